@@ -14,7 +14,7 @@ from hadoctor.collect.inputs.snapshot import (
     HOSTS,
     NodeSnapshot,
     NodeText,
-    dump,
+    dump_facts,
 )
 from hadoctor.facts.node.applications import InstalledAgents
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
@@ -46,7 +46,7 @@ def one_and_many(folder: Path, rounds: int, command: str) -> tuple[dict[str, flo
     files = [folder / f"node{number}.json" for number in range(1, NODES + 1)]
     conf, cib, state = _conf(), _cib(), _state()
     for number, file in enumerate(files, 1):
-        file.write_text(dump(_node(number, conf, cib, state)))
+        file.write_text(dump_facts(_node(number, conf, cib, state)))
     hadoctor = [*beside("hadoctor"), command, "--format", "brief"]
     runs = {
         "1 node": lambda: cpu([*hadoctor, str(files[0])]),

@@ -107,16 +107,16 @@ def large(folder: Path, rounds: int) -> list[Aim]:
     """A file of one megabyte: the parser alone, and the whole program."""
     from hadoctor.source import Source
     from hadoctor.syntax.corosync import parse
-    from hadoctor.target import DEFAULT
+    from hadoctor.target import DEFAULT_COROSYNC
 
     data = inputs.megabyte()
     file = folder / "large.conf"
     file.write_bytes(data)
-    parse(Source("warm", b"a: b\n"), DEFAULT)
+    parse(Source("warm", b"a: b\n"), DEFAULT_COROSYNC)
     speeds = []
     for _ in range(5):
         start = time.process_time()
-        parse(Source("large", data), DEFAULT)
+        parse(Source("large", data), DEFAULT_COROSYNC)
         speeds.append(len(data) / 1e6 / (time.process_time() - start))
     speed = sorted(speeds)[len(speeds) // 2]
     hadoctor = [*beside("hadoctor"), "check", "--format", "brief", str(file)]

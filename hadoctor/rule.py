@@ -150,10 +150,10 @@ class Rule(NamedTuple):
     sample."""
     advice: str = ""
     """What to do next, for findings that have no fix of their own."""
-    deliberate: bool = False
+    is_often_intentional: bool = False
     """Whether clusters are often set up like this on purpose. `diagnose` lists such findings after likely
     oversights."""
-    noted: bool = False
+    always_in_overview: bool = False
     """Whether the overview of `diagnose` names the finding even at severity INFO, because it may well be a
     mistake."""
     shows: Condition = Condition.NONE
@@ -211,8 +211,8 @@ def rule(
     when: When = When.SETUP,
     covers: Selector = (),
     advice: str = "",
-    deliberate: bool = False,
-    noted: bool = False,
+    is_often_intentional: bool = False,
+    always_in_overview: bool = False,
     shows: Condition = Condition.NONE,
     causes: Condition = Condition.NONE,
     may_cause: Condition = Condition.NONE,
@@ -243,8 +243,8 @@ def rule(
             covers,
             _samples(check.__annotations__),
             advice,
-            deliberate,
-            noted,
+            is_often_intentional,
+            always_in_overview,
             shows,
             causes,
             may_cause,

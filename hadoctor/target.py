@@ -93,7 +93,7 @@ class Target(NamedTuple):
         return self._replace(release=(*self.release[:2], 0))
 
 
-TARGETS = {
+COROSYNC_TARGETS = {
     "2.4": Target("2.4", (2, 4, 6)),
     "3.0": Target("3.0", (3, 0, 4)),
     "3.1": Target("3.1", (3, 1, 7)),
@@ -101,8 +101,8 @@ TARGETS = {
     "next": Target("next", (3, 1, 11)),
 }
 """The targets for corosync, by series."""
-DEFAULT = TARGETS["3.1"]._replace(origin="default")
-COROSYNC_2 = TARGETS["2.4"]._replace(origin="file")
+DEFAULT_COROSYNC = COROSYNC_TARGETS["3.1"]._replace(origin="default")
+COROSYNC_2 = COROSYNC_TARGETS["2.4"]._replace(origin="file")
 """For a file that shows by itself that it is for corosync 2."""
 
 PACEMAKER_TARGETS = {
@@ -126,7 +126,7 @@ PCS_TARGETS = {
 
 
 PROGRAMS = {
-    "corosync": TARGETS,
+    "corosync": COROSYNC_TARGETS,
     "pacemaker": PACEMAKER_TARGETS,
     "crmsh": CRMSH_TARGETS,
     "pcs": PCS_TARGETS,
@@ -148,7 +148,7 @@ class DistributionRelease(NamedTuple):
     programs: str
     """The releases of the programs, in the syntax of `--target`. Only the series is given if the release is
     not certain."""
-    follows: str = ""
+    previous_release: str = ""
     """The key of the distribution's previous release in DISTRIBUTIONS; empty if there is none."""
 
 
@@ -181,7 +181,7 @@ DISTRIBUTIONS = {
 dropped."""
 
 
-def nearest(program: str, exact: Release, origin: Origin) -> Target:
+def nearest_target(program: str, exact: Release, origin: Origin) -> Target:
     """Returns the target for a release. An unknown release is treated as the newest known release before
     it, or otherwise as the oldest."""
     released = [target for target in PROGRAMS[program].values() if target.series]
@@ -206,7 +206,7 @@ def supported(program: str, exact: Release) -> bool:
 class Targets(NamedTuple):
     """The versions that a run checks against."""
 
-    corosync: Target = DEFAULT
+    corosync: Target = DEFAULT_COROSYNC
     pacemaker: Target = PACEMAKER_TARGETS["2.1"]._replace(origin="default")
     crmsh: Target = CRMSH_TARGETS["4.4"]._replace(origin="default")
     pcs: Target = PCS_TARGETS["0.11"]._replace(origin="default")
@@ -226,7 +226,7 @@ class Targets(NamedTuple):
             exact = leading_release(text)
             if dotted(exact) != text or not supported(program, exact):
                 raise KeyError(text)
-            target = nearest(program, exact, "chosen")
+            target = nearest_target(program, exact, "chosen")
         target = target._replace(distribution=getattr(self, program).distribution)
         return self._replace(**{program: target})
 
@@ -234,7 +234,7 @@ class Targets(NamedTuple):
         shipped = {}
         for word in DISTRIBUTIONS[name].programs.split():
             program, _, text = word.partition("=")
-            target: Target = getattr(DEFAULTS.with_(program, text), program)
+            target: Target = getattr(DEFAULT_TARGETS.with_(program, text), program)
             shipped[program] = target._replace(distribution=name)
         return self._replace(**shipped)
 
@@ -248,14 +248,14 @@ class Targets(NamedTuple):
         """Returns these targets with the versions found on a machine, by program. Releases named by the
         user or the input are kept."""
         detected = {
-            program: nearest(program, exact, origin)
+            program: nearest_target(program, exact, origin)
             for program, version in versions.items()
             if getattr(self, program).assumed and (exact := leading_release(version or ""))
         }
         return self._replace(**detected)
 
 
-DEFAULTS = Targets()
+DEFAULT_TARGETS = Targets()
 
 
 def release_range(since: str, until: str) -> str:

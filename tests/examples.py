@@ -10,7 +10,7 @@ from hadoctor.engine.examples import Example
 from hadoctor.engine.examples.run import run_example, saved_node_subjects
 from hadoctor.engine.registry import select_rules, selection_of
 from hadoctor.rule import Rule
-from hadoctor.target import DEFAULTS, Targets
+from hadoctor.target import DEFAULT_TARGETS, Targets
 
 __all__ = ["blocks", "check", "codes", "saved_node_subjects"]
 
@@ -20,7 +20,7 @@ def check(
     *,
     name: str = "corosync.conf",
     target: str | None = None,
-    targets: Targets = DEFAULTS,
+    targets: Targets = DEFAULT_TARGETS,
     rules: tuple[Rule, ...] | None = None,
     folder: Path | None = None,
     files: Mapping[str, str] | None = None,

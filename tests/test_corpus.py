@@ -13,7 +13,7 @@ import pytest
 from hadoctor.generate.convert import cmap
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
-from hadoctor.target import TARGETS
+from hadoctor.target import COROSYNC_TARGETS
 from tests.daemon.fixtures import CORPUS
 from tests.differential.agreement import loads, needs_the_node, starts
 from tests.examples import check, codes
@@ -105,8 +105,10 @@ def agree(report: Any, row: dict[str, Any]) -> None:
     ],
 )
 def test_map(target: str, row: dict[str, Any]) -> None:
-    document = parse(Source(row["file"], (CORPUS / row["file"]).read_bytes()), TARGETS[target])
-    ours = json.loads(cmap(document, TARGETS[target]))
+    document = parse(
+        Source(row["file"], (CORPUS / row["file"]).read_bytes()), COROSYNC_TARGETS[target]
+    )
+    ours = json.loads(cmap(document, COROSYNC_TARGETS[target]))
     theirs = row["cmap"]
     for path in ours.keys() | theirs.keys():
         if ADDED.fullmatch(path) or (path not in theirs and DROPPED.fullmatch(path)):

@@ -14,11 +14,11 @@ from hadoctor.model.crm.dump import dump
 from hadoctor.model.crm.load import LoadedCrm, load
 from hadoctor.source import Source
 from hadoctor.syntax.xml import canonical
-from hadoctor.target import DEFAULTS, Targets
+from hadoctor.target import DEFAULT_TARGETS, Targets
 from tests.shell.fixtures import CORPUS
 
-OLD = DEFAULTS.with_("crmsh", "4.4").with_("pacemaker", "2.1")
-NEW = DEFAULTS.with_("crmsh", "5").with_("pacemaker", "2.1")
+OLD = DEFAULT_TARGETS.with_("crmsh", "4.4").with_("pacemaker", "2.1")
+NEW = DEFAULT_TARGETS.with_("crmsh", "5").with_("pacemaker", "2.1")
 NEWEST = NEW.with_("pacemaker", "3.0")
 # The lists of records for each release; later ones contain only the differences from earlier ones.
 RECORDS = {

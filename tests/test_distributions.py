@@ -10,8 +10,8 @@ import pytest
 from hadoctor.collect.inputs.corosync import SETTINGS_FOLDERS
 from hadoctor.collect.probe.host import ZYPPER_LOCKS, upgrades
 from hadoctor.collect.probe.identity import identity
-from hadoctor.facts.node.files import CONF as SHARED
 from hadoctor.facts.node.files import LOCAL_CONF
+from hadoctor.facts.node.files import PROXMOX_CONF as SHARED
 from hadoctor.facts.node.identity import Identity
 from hadoctor.model import distributions
 from hadoctor.model.firewall import iptables
@@ -179,7 +179,7 @@ def test_rules_of_the_proxmox_firewall_are_left_to_it() -> None:
 
 def test_there_is_no_second_list() -> None:
     entries = distributions.from_all_distributions(
-        lambda row: (f"{row.settings}/", row.install, row.create_account, row.chrony.conf)
+        lambda row: (f"{row.settings_folder}/", row.install, row.create_account, row.chrony.conf)
     )
     entries += (
         *(one.path for one in distributions.BOOT_FILES),

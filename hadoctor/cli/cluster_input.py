@@ -86,7 +86,7 @@ class ClusterInput(NamedTuple):
         """Returns the configuration with its status. If the input has no status, that of a healthy, idle
         cluster is simulated; `quick` leaves the monitors and probes out of that simulation."""
         return build_situation(
-            scheduler, self.pacemaker, self.file, self.facts, self.collected_at, quick=True
+            scheduler, self.pacemaker, self.file, self.facts, self.collected_at, skip_monitors=True
         )
 
 
@@ -131,7 +131,7 @@ def cluster_of(facts: Facts, collected_at: float = 0.0) -> ClusterInput | Unknow
 def _from_nodes(
     on: Sequence[str] | None, target: Sequence[str]
 ) -> Iterator[ClusterInput | Unknown]:
-    from hadoctor.collect.inputs.snapshot import installed_targets, subjects
+    from hadoctor.collect.inputs.snapshot import installed_targets, node_subjects
     from hadoctor.collect.probe.node import probe_configurations
     from hadoctor.collect.probe.outage import PROBES as SERVICE_PROBES
     from hadoctor.collect.probe.replicas import PROBES as REPLICA_PROBES
@@ -143,7 +143,7 @@ def _from_nodes(
     if on is None:
         from hadoctor.collect.probe.machine import Machine
 
-        nodes = [(poll(Machine(one_look=True)), None)]
+        nodes = [(poll(Machine(list_processes_once=True)), None)]
     else:
         from hadoctor.cli.all_nodes import poll_all_nodes
 
@@ -151,8 +151,8 @@ def _from_nodes(
             (result.node, result.route) for result in poll_all_nodes(on, poll=poll).node_results
         ]
     for node, route in nodes:
-        # `subjects` yields the node's corosync.conf, its CIB, and last the node itself.
-        *_, node_subject = subjects(node, parse_targets(target, installed_targets(node)))
+        # `node_subjects` yields the node's corosync.conf, its CIB, and last the node itself.
+        *_, node_subject = node_subjects(node, parse_targets(target, installed_targets(node)))
         assert isinstance(node_subject, Subject)
         cluster = cluster_of(node_subject.facts)
         running = node.facts.get(RunningServices)
@@ -196,7 +196,7 @@ def _from_files(paths: Sequence[str], target: Sequence[str]) -> Iterator[Cluster
             except UnrelatedError as error:
                 fail(str(error), Exit.USAGE)
             collected_at = {
-                origin.node: origin.collected_at for origin in bundled.origins if origin.used
+                origin.node: origin.collected_at for origin in bundled.bundle_origins if origin.used
             }
             yield from (
                 cluster_of(member.facts, collected_at.get(member.name, 0))
@@ -234,4 +234,4 @@ def _read_plain_configuration(path: str, target: Sequence[str]) -> Subject | Non
     if isinstance(subject, Input) or subject.scope != PACEMAKER:
         return None
     file = subject.facts.get(PacemakerFile)
-    return subject if isinstance(file, PacemakerFile) and file.session is None else None
+    return subject if isinstance(file, PacemakerFile) and file.first_session_sign is None else None

@@ -37,7 +37,7 @@ def convert(
     from hadoctor.generate.convert import configurations, convert
     from hadoctor.report.text import printable
     from hadoctor.source import TooLargeError
-    from hadoctor.syntax.derived import origin
+    from hadoctor.syntax.derived import original_span
 
     has_stdin_name = stdin_name != DEFAULT_OPTIONS.stdin_name
     warn_ineffective({"--stdin-name without - as the file": has_stdin_name and file != "-"})
@@ -55,7 +55,7 @@ def convert(
     except TooLargeError as error:
         fail(f"{file}: {error}", Exit.INPUT)
     if converted is None:
-        possible = [form for form in ALL_FORMS if any(form in config.forms for config in configs)]
+        possible = [form for form in ALL_FORMS if any(form in config.formats for config in configs)]
         fail(f"cannot convert {file} to {to}; choose {', '.join(possible)}", Exit.USAGE)
     text = converted.text
     if to == "tree":
@@ -66,6 +66,6 @@ def convert(
     # missing from the result.
     refusals = (*((source.span(0, 0), cause) for cause in damage), *converted.refusals)
     for at, why in (*converted.notes, *refusals):
-        line, column = origin(at).first
+        line, column = original_span(at).first
         print_text(printable(f"{source.name}:{line}:{column}: {why}"), sys.stderr)
     sys.exit(Exit.FINDINGS if refusals else Exit.CLEAN)

@@ -45,10 +45,10 @@ from hadoctor.facts.subject import Input
 from hadoctor.finding import Severity
 from hadoctor.repair.step import Disruption
 from hadoctor.report.gaps import unchecked_by_node
-from hadoctor.report.monitoring import PluginState, state, wait_lines
+from hadoctor.report.monitoring import PluginState, plugin_state, wait_lines
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 ALLOW_CHOICES = {
     disruption.word: disruption
@@ -274,7 +274,7 @@ def run_wait(options: Options, on: Sequence[str] | None, limit: float, interval:
         say(list(wait_lines(report, wait)))
     write_outputs(result, options, destinations)
     # The plugin's states OK and UNKNOWN have the same numbers as the exit codes CLEAN and INPUT.
-    status = state(report)
+    status = plugin_state(report)
     is_plugin = options.format == "nagios"
     sys.exit(Exit.FINDINGS if status is PluginState.CRITICAL and not is_plugin else int(status))
 
@@ -297,7 +297,7 @@ def _wait_until_ready(
             result = diagnosis = collector.poll(progress=True)
         except NoNodeAnswers as error:
             hosts = tuple(Input(host.name, "node", host.why) for host in error.unreachable)
-            result = Report(__version__, DEFAULTS, hosts, (), (), (), 0, 0, ())
+            result = Report(__version__, DEFAULT_TARGETS, hosts, (), (), (), 0, 0, ())
             missing = tuple(map(monitoring.unreachable_node, error.unreachable))
             unchecked: tuple[str, ...] = ()
         else:

@@ -149,7 +149,9 @@ def _preview_notes(plan: DrillPlan, diagnosis: Diagnosis) -> Iterator[str]:
         yield f"a node on standby keeps its vote: {votes}"
     cluster = diagnosis.facts.get(ClusterState)
     if isinstance(cluster, ClusterState):
-        consequence = "its node is fenced" if cluster.fencing else "it is blocked and stays down"
+        consequence = (
+            "its node is fenced" if cluster.fencing_enabled else "it is blocked and stays down"
+        )
         yield f"if a resource doesn't stop in time, {consequence}"
     if plan.runs_on != plan.node:
         yield (
@@ -163,4 +165,4 @@ def _exit_code(outcome: DrillOutcome) -> int:
         return Exit.INPUT
     if outcome.stuck or outcome.problems:
         return Exit.FINDINGS
-    return Exit.UNDONE if outcome.aborted else Exit.CLEAN
+    return Exit.CHANGE_FAILED if outcome.aborted else Exit.CLEAN

@@ -21,7 +21,7 @@ class Exit:
     INPUT = 3
     """An input or the state of a node could not be read or checked."""
     INTERNAL = 4
-    UNDONE = 5
+    CHANGE_FAILED = 5
     """A fix, a repair or an undo has failed, or a drill was aborted."""
 
 
@@ -80,7 +80,7 @@ class _RecordingStream:
 def run_as_plugin(run: Callable[[], None]) -> None:
     """Calls `run`, and exits with the state UNKNOWN if it fails without a report. A wrong option must not
     page anybody, but its exit code 2 means CRITICAL to Nagios."""
-    from hadoctor.report.monitoring import PluginState, line
+    from hadoctor.report.monitoring import PluginState, plugin_line
 
     stdout, stderr = _RecordingStream(sys.stdout), _RecordingStream(sys.stderr)
     try:
@@ -92,5 +92,5 @@ def run_as_plugin(run: Callable[[], None]) -> None:
             raise
         if not stdout.last:
             reason = stderr.last.rpartition("\n")[2].removeprefix("hadoctor: ")
-            print(line(PluginState.UNKNOWN, reason))
+            print(plugin_line(PluginState.UNKNOWN, reason))
         sys.exit(PluginState.UNKNOWN)

@@ -17,7 +17,7 @@ _EXIT_CODES = {
     Outcome.CLEAN: Exit.CLEAN,
     Outcome.FINDINGS: Exit.FINDINGS,
     Outcome.INCOMPLETE: Exit.INPUT,
-    Outcome.FIX_FAILED: Exit.UNDONE,
+    Outcome.FIX_FAILED: Exit.CHANGE_FAILED,
     Outcome.RULE_CRASHED: Exit.INTERNAL,
 }
 
@@ -25,9 +25,9 @@ _EXIT_CODES = {
 def exit_code(report: Report, options: Options, fixer: Fixer | None = None) -> int:
     """Returns the exit code for a report. With `--format nagios`, that is the state of the plugin."""
     if options.format == "nagios" and fixer is None and not options.exit_zero:
-        from hadoctor.report.monitoring import state
+        from hadoctor.report.monitoring import plugin_state
 
-        return state(report.with_changes())
+        return plugin_state(report.with_changes())
     outcome = outcome_of(
         report, _fail_on(options), only_selected_rules=bool(options.select), fixer=fixer
     )

@@ -190,7 +190,7 @@ class OutputOptions(NamedTuple):
 def _generate_interactively(options: OutputOptions) -> None:
     """Asks for the description on the terminal, and generates the files."""
     from hadoctor.cli.generate_folder import SavedAnswers, answers_path, ask_for_description
-    from hadoctor.generate.values import toml
+    from hadoctor.generate.values import to_toml
 
     given = {"key": "yes"} if options.authkey else {}
     if options.describe or options.diff is not None:
@@ -201,7 +201,7 @@ def _generate_interactively(options: OutputOptions) -> None:
     with answers.reporting_on_abort():
         request = ask_for_description(answers, given)
         options = options._replace(into=request.folder, authkey=request.authkey)
-        _generate(DescriptionText(toml(request.description)), options, answers)
+        _generate(DescriptionText(to_toml(request.description)), options, answers)
     answers.delete_file()
 
 
@@ -268,12 +268,12 @@ def _describe(description_text: DescriptionText) -> NoReturn:
 
 
 def _parse_description(description_text: DescriptionText) -> Description:
-    from hadoctor.generate.read import read
+    from hadoctor.generate.read import read_description
     from hadoctor.generate.values import DescriptionError
     from hadoctor.report.text import printable
 
     try:
-        return read(description_text.text)
+        return read_description(description_text.text)
     except DescriptionError as error:
         for problem in error.problems:
             place = (
@@ -298,9 +298,9 @@ def _generate_checked(cluster: Description, allow: Iterable[str], *, ask: bool) 
     allowed = [code for text in allow for code in text.upper().split(",")]
     with showing_progress("generating and checking the files"):
         generated = generate_files(cluster, allowed)
-    for broken in generated.broken:
+    for broken in generated.check_errors:
         say(broken)
-    if generated.broken:
+    if generated.check_errors:
         sys.exit(Exit.INTERNAL)
     for reported in generated.blocking_findings:
         why = f" ({reported.finding.why})" if reported.finding.why else ""
@@ -410,7 +410,7 @@ def load_description(
 ) -> DescriptionText:
     """Returns the description from the file `path`, or from the existing cluster `origin` and the options.
     Ends the program if there is nothing to generate."""
-    from hadoctor.generate.values import DescriptionOptions, toml, with_options
+    from hadoctor.generate.values import DescriptionOptions, to_toml, with_options
 
     if path is not None:
         if origin is not None or cluster_options != DescriptionOptions():
@@ -427,7 +427,7 @@ def load_description(
     merged = with_options(data, cluster_options)
     if isinstance(merged, str):
         fail(merged, Exit.USAGE)
-    return DescriptionText(toml(merged), None, dropped)
+    return DescriptionText(to_toml(merged), None, dropped)
 
 
 def _read_description(path: str) -> str:
@@ -450,20 +450,22 @@ def _read_description(path: str) -> str:
 def _describe_existing(origin: str) -> tuple[dict[str, Any], tuple[str, ...]]:
     """Returns the description of an existing cluster as data, and the parts of the cluster that it leaves
     out."""
-    from hadoctor.generate.start_from import start_from
-    from hadoctor.target import DEFAULTS
+    from hadoctor.generate.start_from import describe_existing_cluster
+    from hadoctor.target import DEFAULT_TARGETS
 
     unreadable: list[str] = []
     with showing_progress("reading the existing cluster"):
         subjects, targets = _read_existing(origin)
-        existing = start_from(_noting_unreadable(subjects, unreadable), targets.corosync)
+        existing = describe_existing_cluster(
+            _noting_unreadable(subjects, unreadable), targets.corosync
+        )
     if isinstance(existing, str):
         # A file that could not be read may be the one that is missing.
         fail(list(dict.fromkeys(unreadable)) or f"{origin}: {existing}", Exit.INPUT)
     versions = {
         program: getattr(targets, program).name
         for program in ("corosync", "pacemaker", "crmsh")
-        if getattr(targets, program).name != getattr(DEFAULTS, program).name
+        if getattr(targets, program).name != getattr(DEFAULT_TARGETS, program).name
     }
     return {**existing.data, **({"versions": versions} if versions else {})}, existing.dropped_parts
 
@@ -491,18 +493,18 @@ def _read_existing(origin: str) -> tuple[Iterator[Subject | Input], Targets]:
     """Returns the subjects of the existing configuration, and the installed releases."""
     if origin == THIS_NODE:
         from hadoctor.collect.inputs.snapshot import installed_targets
-        from hadoctor.collect.inputs.snapshot import subjects as node_subjects
+        from hadoctor.collect.inputs.snapshot import node_subjects as node_subjects
         from hadoctor.collect.probe.machine import Machine
         from hadoctor.collect.probe.node import probe_node
 
         node = probe_node(Machine()).node
         targets = installed_targets(node)
         return node_subjects(node, targets), targets
-    from hadoctor.collect.inputs.files import subjects
-    from hadoctor.target import DEFAULTS
+    from hadoctor.collect.inputs.files import subjects_at_paths
+    from hadoctor.target import DEFAULT_TARGETS
 
     try:
         os.stat(origin)
     except OSError as error:
         fail(f"{origin}: {(error.strerror or str(error)).lower()}", Exit.INPUT)
-    return subjects([origin], DEFAULTS), DEFAULTS
+    return subjects_at_paths([origin], DEFAULT_TARGETS), DEFAULT_TARGETS

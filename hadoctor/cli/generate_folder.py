@@ -15,13 +15,13 @@ from hadoctor.cli.terminal import show_prompt
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.generate.ask import SECRET_KEY_PREFIX, Request, ask_all, upgraded_answers
 from hadoctor.generate.files import MANIFEST_NAME, manifest, plan_changes, raise_config_version
-from hadoctor.generate.read import read
-from hadoctor.generate.values import DescriptionError, toml
+from hadoctor.generate.read import read_description
+from hadoctor.generate.values import DescriptionError, to_toml
 from hadoctor.repair.disk import FileAttributes, TempFile
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 from hadoctor.util.compat import parse_toml
-from hadoctor.util.formats import ANSWERS, FOLDER
+from hadoctor.util.formats import ANSWERS, GENERATED_FOLDER
 
 CONF = "corosync.conf"
 AUTHKEY = "authkey"
@@ -60,7 +60,7 @@ def write_folder(
             old_manifest = existing.pop(MANIFEST_NAME, b"") or b""
             if existing and not old_manifest:
                 raise FolderError(f"{folder}: already has other files", Exit.USAGE)
-            if why := FOLDER.refusal_of_text(old_manifest.decode("latin-1")):
+            if why := GENERATED_FOLDER.refusal_of_text(old_manifest.decode("latin-1")):
                 raise FolderError(f"{folder}: {why}", Exit.USAGE)
             if old_conf := existing.get(CONF):
                 wanted[CONF] = raise_config_version(wanted[CONF], old_conf)
@@ -152,7 +152,7 @@ class SavedAnswers(UserDict[str, str]):
         self.data[key] = answer
         previous_error, self._save_error = (
             self._save_error,
-            _write_answers(self._path, toml(self.data, ANSWERS).encode()),
+            _write_answers(self._path, to_toml(self.data, ANSWERS).encode()),
         )
         if self._save_error and not previous_error:
             _say(f"note: the answers cannot be kept in {self._path}: {self._save_error}")
@@ -180,7 +180,7 @@ class SavedAnswers(UserDict[str, str]):
                 if not key.startswith(SECRET_KEY_PREFIX)
             }
             _say("Your answers, without the parameters of fence devices:")
-            print(toml(shown, ANSWERS), end="", file=sys.stderr)
+            print(to_toml(shown, ANSWERS), end="", file=sys.stderr)
             return
         _say(f"Your answers are kept in {self._path}.")
         _say("Run 'hadoctor generate' again to continue: Enter takes each of them.")
@@ -199,7 +199,7 @@ def ask_for_description(answers: SavedAnswers, given: Mapping[str, str]) -> Requ
     while True:
         request = ask_all(ask, Machine(), answers, given)
         try:
-            read(toml(request.description))
+            read_description(to_toml(request.description))
         except DescriptionError as error:
             for problem in error.problems:
                 _say(f"error: {problem.message}")

@@ -133,7 +133,7 @@ EXIT_MEANINGS = {
     Exit.USAGE: "A mistake in the command line or the settings.",
     Exit.INPUT: "An input or the state of a node could not be read or checked.",
     Exit.INTERNAL: "hadoctor itself failed.",
-    Exit.UNDONE: "A fix or repair failed or left the cluster worse, a repair cannot be undone, or a"
+    Exit.CHANGE_FAILED: "A fix or repair failed or left the cluster worse, a repair cannot be undone, or a"
     " drill was aborted.",
 }
 _SETTINGS_GROUP = {"Settings": "--config --no-config"}

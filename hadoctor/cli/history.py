@@ -133,7 +133,7 @@ def run_history(
     )
     # Suspicious lines are not enough for the exit code FINDINGS if a log has lost text, as they may then be
     # mere pieces of lines.
-    if count or (history_report.history.leads and not logs.has_lost_text):
+    if count or (history_report.history.suspicious_lines and not logs.has_lost_text):
         sys.exit(Exit.FINDINGS)
     sys.exit(Exit.INPUT if logs.incomplete else Exit.CLEAN)
 
@@ -157,7 +157,7 @@ def _find_incidents(logs: Logs, period: Period) -> HistoryReport:
         why = f"found no log line in this period, but some from {first} to {last}"
         fail([why, *logs.gaps], Exit.INPUT)
     gaps = list(logs.gaps)
-    if skipped := [span for spans in logs.skipped.values() for span in spans]:
+    if skipped := [span for spans in logs.skipped_periods.values() for span in spans]:
         first = format_time(min(span.first for span in skipped), timeline)
         last = format_time(max(span.last for span in skipped), timeline)
         gaps.append(

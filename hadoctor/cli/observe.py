@@ -32,7 +32,7 @@ from hadoctor.finding import Severity
 if TYPE_CHECKING:
     from hadoctor.collect.probe.world import World
     from hadoctor.collect.remote.survey import NodeResult
-    from hadoctor.collect.remote.world import Remote
+    from hadoctor.collect.remote.world import RemoteWorld
     from hadoctor.collect.snapshots import Snapshots
     from hadoctor.engine import Report
     from hadoctor.repair.plan import Plan
@@ -101,7 +101,7 @@ class Collector:
     def poll_again(self, earlier: Diagnosis) -> Diagnosis:
         """Diagnoses all nodes again, by the routes that worked for the `earlier` diagnosis."""
         return self.diagnose(
-            self._snapshot_all_nodes(self.on or (), False, earlier.snapshots.node_results)
+            self._snapshot_all_nodes(self.on or (), False, earlier.snapshots.ssh_results)
         )
 
     def diagnose(self, snapshots: Snapshots) -> Diagnosis:
@@ -135,9 +135,9 @@ class Collector:
         from hadoctor.collect.probe.machine import Machine
         from hadoctor.collect.probe.node import probe_node
 
-        world = Machine(one_look=True)
+        world = Machine(list_processes_once=True)
         run_probes = partial(
-            probe_node, world, sending=self.options.probe, while_waiting=self._preload
+            probe_node, world, intrusive=self.options.probe, while_waiting=self._preload
         )
         if progress:
             with counting_progress() as advance:
@@ -164,7 +164,7 @@ class Collector:
         from hadoctor.cli.all_nodes import poll_all_nodes
         from hadoctor.collect.remote.survey import run_all_probes
 
-        def poll(world: Remote) -> NodeSnapshot:
+        def poll(world: RemoteWorld) -> NodeSnapshot:
             node = run_all_probes(world, thorough=thorough)
             return self._with_account(world, node) if self.account else node
 
@@ -306,7 +306,7 @@ def _load_snapshot(path: str) -> NodeSnapshot:
     if isinstance(data, Input):
         fail(f"{path}: {data.error}", Exit.INPUT)
     try:
-        return snapshot.load(saved_facts_in(data) or data)
+        return snapshot.load_facts(saved_facts_in(data) or data)
     except (LoadError, UnpackError) as error:
         fail([f"{path}: {error}", COMPARE_USAGE], Exit.INPUT)
 

@@ -10,7 +10,7 @@ import typer
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.collect.probe.local_releases import with_installed
 from hadoctor.report import FORMATS
-from hadoctor.target import DEFAULTS, DISTRIBUTIONS, PROGRAMS, Targets
+from hadoctor.target import DEFAULT_TARGETS, DISTRIBUTIONS, PROGRAMS, Targets
 
 Completer = Callable[[str], list[str]]
 _BASH_WORD_BREAKS = frozenset("=:")
@@ -268,7 +268,7 @@ def with_diagnosis_paths(options: Options, *, is_other_host: bool) -> Options:
     return options._replace(paths=() if is_other_host else DEFAULT_PATHS)
 
 
-def parse_targets(texts: Iterable[str], default: Targets = DEFAULTS) -> Targets:
+def parse_targets(texts: Iterable[str], default: Targets = DEFAULT_TARGETS) -> Targets:
     """Returns the releases that the values of --target choose. The last value for each program wins. Ends
     the program if a release is unknown."""
     targets = default
@@ -292,7 +292,7 @@ def targets_for_node(texts: Iterable[str], installed: Targets) -> Targets:
     return parse_targets(texts, installed).until_upgrade(installed)
 
 
-def targets_for_files(texts: Iterable[str], settings: Targets = DEFAULTS) -> Targets:
+def targets_for_files(texts: Iterable[str], settings: Targets = DEFAULT_TARGETS) -> Targets:
     """Returns the releases to check files for: the chosen ones, and for the other programs those installed
     on this machine."""
     return with_installed(parse_targets(texts, settings))

@@ -100,7 +100,7 @@ def write_report(
             stream,
             color=color,
             verbose=options.verbose,
-            selected=selected,
+            only_some_rules=selected,
             plan=plan,
             repairing=repairing,
         )
@@ -120,7 +120,7 @@ def write_report(
             full=options.full,
         )
     elif options.format == "html":
-        write_page(report, diagnosis, stream, selected=bool(options.select))
+        write_page(report, diagnosis, stream, only_some_rules=bool(options.select))
     elif options.format in ("json", "json-lines") and diagnosis and not diagnosis.snapshots.live:
         from hadoctor.report import json
         from hadoctor.report.json import render_json_lines
@@ -144,7 +144,9 @@ def write_report(
 
         # `brief` is set if the upgrade check adds no finding to those of `check` that were just printed.
         brief = len(report.with_changes().findings) == len(report.findings) and not diagnosis
-        lines = human.upgrade_lines(report.upgrade, brief=brief, selected=bool(options.select))
+        lines = human.upgrade_lines(
+            report.upgrade, brief=brief, only_some_rules=bool(options.select)
+        )
         terminal.write_terminal(
             lines, stream, color=use_color(options.color), pipe_width=terminal.page_width()
         )
@@ -166,7 +168,9 @@ def write_outputs(
     cannot be written."""
     report, diagnosis = _report_and_diagnosis(result)
     if options.open:
-        open_page(lambda page: write_page(report, diagnosis, page, selected=bool(options.select)))
+        open_page(
+            lambda page: write_page(report, diagnosis, page, only_some_rules=bool(options.select))
+        )
     if not destinations:
         return
     read_paths = [entry.path for entry in report.inputs] + [
@@ -324,10 +328,10 @@ class WatchedFile:
 
 
 def write_page(
-    report: Report, diagnosis: Diagnosis | None, stream: TextIO, *, selected: bool
+    report: Report, diagnosis: Diagnosis | None, stream: TextIO, *, only_some_rules: bool
 ) -> None:
     """Writes the HTML page. It first simulates the loss of each node for the clusters that have no such
-    verdict yet. `selected` says whether --select has limited the rules."""
+    verdict yet. `only_some_rules` says whether --select has limited the rules."""
     from hadoctor.report.html import render
     from hadoctor.report.html.clusters import clusters_of
     from hadoctor.scheduler.verdict.survive import verdicts
@@ -337,7 +341,9 @@ def write_page(
     for cluster in clusters_of(report.subjects):
         if cluster.path not in known:
             all_verdicts += verdicts(cluster.files)
-    render(report._replace(verdicts=all_verdicts), stream, diagnosis, selected=selected)
+    render(
+        report._replace(verdicts=all_verdicts), stream, diagnosis, only_some_rules=only_some_rules
+    )
 
 
 def open_page(write: Callable[[TextIO], None]) -> None:

@@ -73,7 +73,7 @@ from hadoctor.scheduler.plan.pacemaker.predict import (
 from hadoctor.scheduler.plan.pacemaker.script import non_corosync_notes
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.source import Source
-from hadoctor.syntax.derived import Remark, origin
+from hadoctor.syntax.derived import SuppressionComment, original_span
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.xml import render
 from hadoctor.target import Targets
@@ -209,12 +209,16 @@ def compare_corosync_findings(
     files and without a node."""
     if old is None or new is None:
         return [], []
-    versions = (corosync.subject(source, targets.corosync) for source in (old, new))
+    versions = (corosync.corosync_subject(source, targets.corosync) for source in (old, new))
     return _compare_findings(*map(check, versions))
 
 
 def compare_pacemaker_findings(
-    old: Element, new: Element, remarks: Sequence[Remark], check: CheckFunction, targets: Targets
+    old: Element,
+    new: Element,
+    remarks: Sequence[SuppressionComment],
+    check: CheckFunction,
+    targets: Targets,
 ) -> FindingChanges:
     """Returns how the findings of two Pacemaker configurations differ. Both are checked as XML, so that their
     notations make no difference. `remarks` are the `hadoctor:` comments of the new text, which can suppress
@@ -251,7 +255,7 @@ def _move_to_source(findings: Sequence[Reported], configuration: Element) -> lis
     elements = dict(zip(starts, configuration.walk(), strict=False))
 
     def moved(reported: Reported) -> Reported:
-        at = origin(elements.get(reported.finding.at.line, configuration).span)
+        at = original_span(elements.get(reported.finding.at.line, configuration).span)
         return reported._replace(finding=reported.finding._replace(at=at, notes=(), fix=None))
 
     return list(map(moved, findings))
@@ -353,7 +357,7 @@ class Predictor:
         confs = corosync_scripts or [subject for subject in subjects if subject.scope == COROSYNC]
         texts = [text for subject in subjects if (text := configuration_text(subject))]
         source = Source(name, recognise(name, data).restored or data)
-        change = read_change(source, texts, corosync=bool(confs))
+        change = read_change(source, texts, corosync_predicted_separately=bool(confs))
         if change is None and not confs and is_command:
             fail(
                 "the effect of this command is unknown; to ask about a reboot, use --stop NODE",
@@ -468,7 +472,7 @@ class Predictor:
                 prediction, before, after = predict(scheduler, change, old, mode)
         except SchedulerError as error:
             fail(str(error), Exit.INPUT)
-        remarks = [remark for subject in new for remark in subject.remarks]
+        remarks = [remark for subject in new for remark in subject.suppression_comments]
         targets = cluster.file.targets
         return prediction, compare_pacemaker_findings(before, after, remarks, self._check, targets)
 

@@ -191,7 +191,7 @@ def _diagnose(options: Options, on: Sequence[str] | None, against: Sequence[str]
 
 def _cluster_views(snapshots: Snapshots) -> Iterator[ClusterInput | Unknown]:
     """Yields the cluster as each node sees it, with what all of them know about the replicas."""
-    times = {origin.node: origin.collected_at for origin in snapshots.origins if origin.used}
+    times = {origin.node: origin.collected_at for origin in snapshots.bundle_origins if origin.used}
     replicas = snapshots.replica_reports
     for member in snapshots.members:
         view = cluster_of(member.facts.with_({ReplicaReports: replicas}), times.get(member.name, 0))
@@ -203,14 +203,14 @@ def _aliases(snapshots: Snapshots, state: ClusterState, on: Sequence[str] | None
     """Returns Pacemaker's name for each host, and for `THIS_NODE` if the command line singles one out."""
     aliases = {member.name: pacemaker_name(member, state) for member in snapshots.members}
     if on:
-        results = snapshots.node_results
+        results = snapshots.ssh_results
         here = [
             result.name
             for result in results
             if [*on] in ([result.name], [result.route.destination])
         ]
     else:
-        here = [snapshots.local_member] if snapshots.local_member else [*aliases]
+        here = [snapshots.local_member_name] if snapshots.local_member_name else [*aliases]
     is_known = len(here) == 1 and not snapshots.pasted
     return aliases | ({THIS_NODE: aliases[here[0]]} if is_known else {})
 

@@ -42,10 +42,13 @@ def run_repairs(options: Options, scope: Scope, on: Sequence[str], consent: Cons
             print_conclusion(outcome, planner, access, dialogue)
     except RefusedError as error:
         extent = "nothing more" if loop.results else "nothing"
-        fail(f"{extent} was changed: {error}", Exit.UNDONE if scope is Scope.FILES else Exit.INPUT)
+        fail(
+            f"{extent} was changed: {error}",
+            Exit.CHANGE_FAILED if scope is Scope.FILES else Exit.INPUT,
+        )
     if destinations:
         write_outputs(planner.diagnosis, options, destinations)
-    sys.exit(Exit.UNDONE if outcome.failed else exit_code(planner.diagnosis.report, options))
+    sys.exit(Exit.CHANGE_FAILED if outcome.failed else exit_code(planner.diagnosis.report, options))
 
 
 def make_planner(

@@ -102,7 +102,7 @@ def _conclude_files(
         dialogue.show(jobs.remaining_steps(title, steps))
     node_plans = outcome.last_plan.by_node
     dialogue.show(jobs.node_plan_lines(node_plans))
-    suspect_nodes = {name for file in outcome.last_plan.proposals for name in file.doubtful}
+    suspect_nodes = {name for file in outcome.last_plan.proposals for name in file.suspect_nodes}
     if names := ", ".join(sorted(planner.causes().keys() & suspect_nodes)):
         dialogue.say(f"for other repairs on {names}, run this again when the files are in use")
     if not files:

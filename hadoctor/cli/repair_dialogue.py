@@ -25,7 +25,7 @@ from hadoctor.repair.plan import Plan
 from hadoctor.repair.rollout.actions import RolloutRun
 from hadoctor.repair.step import Repair, Status
 from hadoctor.report import jobs
-from hadoctor.report.cluster_board import summary
+from hadoctor.report.cluster_board import short_diagnosis_lines
 from hadoctor.report.job_result import result_lines
 from hadoctor.report.repairs import plan_document
 from hadoctor.report.text import printable
@@ -88,7 +88,9 @@ class RepairDialogue(Dialogue):
                 self.show(jobs.jobs_document([job], number))
                 self.say("these are all steps of that run; hadoctor continues where it stopped")
             case events.InterruptedRunLeft(run):
-                self.say(run.doubt or "unless that run is still at work, it is continued first")
+                self.say(
+                    run.why_blocked or "unless that run is still at work, it is continued first"
+                )
                 self._say_undo(run)
             case events.InterruptedRunRefused(job, run, why):
                 self.say(f"- {job.title}: {why}")
@@ -117,7 +119,7 @@ class RepairDialogue(Dialogue):
             return
         self._introduced = True
         if has_jobs and self._may_summarize:
-            self.show(summary(diagnosis))
+            self.show(short_diagnosis_lines(diagnosis))
         else:
             self.show_diagnosis(diagnosis)
 

@@ -116,22 +116,22 @@ def _print_config(options: Options) -> None:
 
 def _print_local_facts(*, probe: bool) -> None:
     from hadoctor.cli.terminal import counting_progress
-    from hadoctor.collect.inputs.snapshot import dump
+    from hadoctor.collect.inputs.snapshot import dump_facts
     from hadoctor.collect.probe.inventory import with_inventory
     from hadoctor.collect.probe.machine import Machine
     from hadoctor.collect.probe.node import probe_node
     from hadoctor.collect.snapshots import with_recent_log
 
-    world = Machine(one_look=True)
+    world = Machine(list_processes_once=True)
     with counting_progress() as advance:
-        node = with_recent_log(world, probe_node(world, advance, sending=probe).node)
+        node = with_recent_log(world, probe_node(world, advance, intrusive=probe).node)
         node = with_inventory(world, node)
-    sys.stdout.write(dump(node) + "\n")
+    sys.stdout.write(dump_facts(node) + "\n")
 
 
 def _save_all_facts(on: list[str], folder: str) -> None:
     from hadoctor.cli.all_nodes import poll_all_nodes, say_unreachable
-    from hadoctor.collect.inputs.snapshot import dump
+    from hadoctor.collect.inputs.snapshot import dump_facts
     from hadoctor.collect.remote.survey import run_all_probes
     from hadoctor.collect.snapshots import with_recent_log
 
@@ -146,7 +146,7 @@ def _save_all_facts(on: list[str], folder: str) -> None:
     try:
         os.makedirs(folder, 0o700, exist_ok=True)
         for result in survey.node_results:
-            _write_atomically(paths[result.name], dump(result.node) + "\n")
+            _write_atomically(paths[result.name], dump_facts(result.node) + "\n")
     except OSError as error:
         fail(f"cannot write to {folder}: {(error.strerror or str(error)).lower()}", Exit.USAGE)
     print(*paths.values(), sep="\n")

@@ -20,7 +20,7 @@ from hadoctor.cli.terminal import (
     progress_paused,
     showing_progress,
 )
-from hadoctor.collect.inputs.snapshot import subjects
+from hadoctor.collect.inputs.snapshot import node_subjects
 from hadoctor.collect.probe.local_releases import with_installed
 from hadoctor.collect.probe.node import probe_configurations
 from hadoctor.collect.remote.survey import NodeResult
@@ -42,7 +42,7 @@ from hadoctor.repair.undo import UndoOutcome, UndoRun, UndoState, must_ask
 from hadoctor.repair.undo_items import UndoItem, undo_items
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 
 def undo(
@@ -88,7 +88,7 @@ def undo(
     except UsageError as error:
         fail(str(error), Exit.USAGE)
     except RefusedError as error:
-        fail(f"nothing was undone: {printable(str(error))}", Exit.UNDONE)
+        fail(f"nothing was undone: {printable(str(error))}", Exit.CHANGE_FAILED)
 
 
 def list_repairs(on: Sequence[str] | None) -> None:
@@ -120,7 +120,7 @@ def undo_repair(
     ask = must_ask(dialogue, yes=yes, all_nodes=on is not None)
     if on is None:
         _warn_of_unfinished_runs()
-        sessions = LIVE.lock((), local_access(os.uname().nodename, with_installed(DEFAULTS)))
+        sessions = LIVE.lock((), local_access(os.uname().nodename, with_installed(DEFAULT_TARGETS)))
         consent, unreachable = None, []
     else:
         survey = poll_all_nodes(on, poll=probe_configurations)
@@ -135,7 +135,7 @@ def undo_repair(
         outcome = UndoRun(sessions, consent, dialogue, LIVE, ask=ask).undo(identity, unreachable)
         _print_outcome(outcome)
     if not outcome.succeeded:
-        sys.exit(Exit.FINDINGS if outcome.state is UndoState.DECLINED else Exit.UNDONE)
+        sys.exit(Exit.FINDINGS if outcome.state is UndoState.DECLINED else Exit.CHANGE_FAILED)
 
 
 class _UndoDialogue:
@@ -210,7 +210,7 @@ def _warn_of_unfinished_runs() -> None:
 
 
 def _node_facts(result: NodeResult) -> Facts:
-    # `subjects` yields the node's corosync.conf, its CIB, and last the node itself.
-    *_, node_subject = subjects(result.node, DEFAULTS)
+    # `node_subjects` yields the node's corosync.conf, its CIB, and last the node itself.
+    *_, node_subject = node_subjects(result.node, DEFAULT_TARGETS)
     assert isinstance(node_subject, Subject)
     return node_subject.facts

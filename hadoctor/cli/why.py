@@ -193,7 +193,9 @@ def _buffer_stdin() -> None:
 def _node_and_resource_names(cluster: ClusterInput) -> tuple[list[str], list[str]]:
     """Returns the names of the nodes and of the resources."""
     nodes = NodeNames(cluster.pacemaker)
-    return [*nodes.members.values(), *nodes.remote.values()], [*cluster.pacemaker.resources]
+    return [*nodes.members.values(), *nodes.remote_and_guests.values()], [
+        *cluster.pacemaker.resources
+    ]
 
 
 def _resolve_name(name: str, known: Sequence[str]) -> str:

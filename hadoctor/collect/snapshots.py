@@ -6,7 +6,7 @@ from collections.abc import Container, Iterator, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.collect.inputs.snapshot import NodeSnapshot, mask_messages, subjects
+from hadoctor.collect.inputs.snapshot import NodeSnapshot, mask_messages, node_subjects
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import Unreachable
 from hadoctor.facts.logs.events import LOOKBACK_SECONDS, Event
@@ -14,7 +14,7 @@ from hadoctor.facts.node.cluster import ClusterState, FailedOn
 from hadoctor.facts.node.log import TROUBLE_KINDS, Log, RecentLog
 from hadoctor.facts.node.replication import ReplicaReports
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.peers import Paths, group_peers
+from hadoctor.facts.peers import BrokenPaths, group_peers
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.finding import Reported
 from hadoctor.source import Span
@@ -49,7 +49,7 @@ class Member(NamedTuple):
 
 def make_member(name: str, node: NodeSnapshot, targets: Targets) -> Member:
     """Returns a snapshot as a member. The names of all its sources begin with `name:`."""
-    return Member(name, tuple(subjects(node, targets, name)), targets)
+    return Member(name, tuple(node_subjects(node, targets, name)), targets)
 
 
 class BundleOrigin(NamedTuple):
@@ -98,26 +98,26 @@ class Snapshots(NamedTuple):
 
     members: tuple[Member, ...]
     unreachable: tuple[Unreachable, ...] = ()
-    local_member: str = ""
+    local_member_name: str = ""
     """The member from which the others were reached, if hadoctor ran on a member."""
     seconds: float = 0.0
     """How long live nodes took to answer."""
-    node_results: Sequence[NodeResult] = ()
+    ssh_results: Sequence[NodeResult] = ()
     """How each member was reached over ssh."""
-    origins: tuple[BundleOrigin, ...] = ()
+    bundle_origins: tuple[BundleOrigin, ...] = ()
     """For support bundles: where the facts of each node come from."""
     absent: tuple[str, ...] = ()
     """The nodes of the cluster that are in no bundle."""
     unreadable: tuple[Input, ...] = ()
     """The inputs that could not be read."""
     pasted: Pasted | None = None
-    paths: tuple[str, ...] = ()
+    cib_paths: tuple[str, ...] = ()
     """For pasted text: the files that contain a CIB."""
 
     @property
     def live(self) -> bool:
         """Returns whether the facts come from running nodes, and not from bundles or pasted text."""
-        return not self.origins and not self.pasted
+        return not self.bundle_origins and not self.pasted
 
     @property
     def is_local_only(self) -> bool:
@@ -135,14 +135,16 @@ class Snapshots(NamedTuple):
 
     def route_to(self, name: str) -> SshRoute | None:
         """Returns the route on which to run a member's programs; None if those of this host will do."""
-        routes = {result.name: result.route for result in self.node_results}
-        return None if self.local_member else routes.get(name)
+        routes = {result.name: result.route for result in self.ssh_results}
+        return None if self.local_member_name else routes.get(name)
 
 
 def local_snapshots(node: NodeSnapshot, targets: Targets, seconds: float = 0.0) -> Snapshots:
     """Returns the local node alone. The names of its sources have no prefix, and its findings name no
     node."""
-    return Snapshots((Member(node.name, tuple(subjects(node, targets)), targets),), seconds=seconds)
+    return Snapshots(
+        (Member(node.name, tuple(node_subjects(node, targets)), targets),), seconds=seconds
+    )
 
 
 RECENT_LOG_TIMEOUT = 10.0
@@ -169,7 +171,8 @@ def with_recent_log(world: World, node: NodeSnapshot) -> NodeSnapshot:
     signs = (
         event.time
         for event in log.events
-        if event.kind in TROUBLE_KINDS or (is_down and (event.kind == "lost" or not log.running))
+        if event.kind in TROUBLE_KINDS
+        or (is_down and (event.kind == "lost" or not log.corosync_running))
     )
     latest = min(log.now, max(filter(None, signs), default=log.now if is_down else 0.0))
     if not is_down and latest < log.now - RECENT_SECONDS:
@@ -223,9 +226,9 @@ class Roster:
     uses."""
 
     def __init__(self, members: Sequence[Member], unreachable: Sequence[str] = ()) -> None:
-        self.examined = tuple(member.name for member in members)
+        self.examined_names = tuple(member.name for member in members)
         """The names of the members. `names` also has those of the unreachable nodes."""
-        self.names = (*self.examined, *unreachable)
+        self.names = (*self.examined_names, *unreachable)
         self._name_by_file = {
             member.subject.saved_facts_path: member.name
             for member in members
@@ -246,12 +249,12 @@ class Roster:
 
     def node_of(self, at: Span) -> str:
         """Returns the node that a span is on."""
-        return self._name_by_file.get(saved_file_of(at, self._name_by_file), self.examined[0])
+        return self._name_by_file.get(saved_file_of(at, self._name_by_file), self.examined_names[0])
 
-    def paths(self, reported: Reported) -> Paths | None:
+    def failing_paths(self, reported: Reported) -> BrokenPaths | None:
         """Returns the failing network paths that a finding is about, with node names instead of files."""
         data = reported.finding.data
-        if not isinstance(data, Paths):
+        if not isinstance(data, BrokenPaths):
             return None
         pairs, separated = (
             frozenset(
@@ -260,7 +263,7 @@ class Roster:
             )
             for file_pairs in (data.pairs, data.separated_pairs)
         )
-        return Paths(pairs, data.is_observed, separated)
+        return BrokenPaths(pairs, data.is_observed, separated)
 
     def nodes_about(self, reported: Reported) -> frozenset[str]:
         """Returns the nodes that a finding is about. Unknown names stay as they are."""

@@ -57,7 +57,7 @@ if TYPE_CHECKING:
 
 def find_history(snapshots: Snapshots) -> History | None:
     """Returns the incidents in the logs of the nodes, or None if there are none."""
-    history = _bundle_history(snapshots) if snapshots.origins else None
+    history = _bundle_history(snapshots) if snapshots.bundle_origins else None
     recent = {
         member.name: log
         for member in snapshots.members
@@ -87,14 +87,14 @@ def _has_sign_of_incident(member: Member) -> bool:
     log, cluster = member.facts.get(Log), member.facts.get(ClusterState)
     return isinstance(log, Log) and (
         any(event.kind in TROUBLE_KINDS for event in log.events)
-        or not log.running
+        or not log.corosync_running
         or (isinstance(cluster, ClusterState) and not all(node.online for node in cluster.nodes))
     )
 
 
 def bundle_paths(snapshots: Snapshots) -> list[str]:
     """Returns the paths of the bundles that were used, except pipes, which cannot be read twice."""
-    paths = dict.fromkeys(origin.path for origin in snapshots.origins if origin.used)
+    paths = dict.fromkeys(origin.path for origin in snapshots.bundle_origins if origin.used)
     return [path for path in paths if os.path.isfile(path) or os.path.isdir(path)]
 
 
@@ -133,7 +133,7 @@ def seconds_since(moment: float, history: History, snapshots: Snapshots) -> floa
         for member in snapshots.members
         if isinstance(log := member.facts.get(Log), Log)
     }
-    return (clocks.get(history.clock) or max(clocks.values(), default=history.last)) - moment
+    return (clocks.get(history.clock_node) or max(clocks.values(), default=history.last)) - moment
 
 
 JUST_NOW_SECONDS = 60.0
@@ -429,7 +429,7 @@ class _IncidentLinker:
         )
 
     def _notes(self, incident: Incident) -> Iterator[Note]:
-        decisive = [step for step in incident.steps if step.decisive and step.lines]
+        decisive = [step for step in incident.steps if step.shows_cause and step.lines]
         for step in decisive[:MAX_QUOTED_STEPS]:
             line = step.lines[0]
             plain = self.snapshots.is_local_only or line.node in line.origin
@@ -490,9 +490,9 @@ class _IncidentLinker:
             if cause.incident or not failed:
                 continue
             root = cause.finding
-            if incident.suspect and failed[0] is root and not causal_role(root).causes:
+            if incident.probable_reason and failed[0] is root and not causal_role(root).causes:
                 finding = root.finding._replace(
-                    message=f"{root.finding.message}; probably because {incident.suspect}",
+                    message=f"{root.finding.message}; probably because {incident.probable_reason}",
                     notes=(*self._notes(incident), *root.finding.notes),
                 )
                 root = root._replace(finding=finding)
@@ -556,7 +556,11 @@ def _sending_nodes(members: Sequence[Member]) -> frozenset[str]:
     paths = (member.facts.get(PacketPaths) for member in members)
     trails = (trail for fact in paths if isinstance(fact, PacketPaths) for trail in fact.trails)
     return comparable_names(
-        [trail.name for trail in trails if not trail.member and (trail.arrived or trail.astray)]
+        [
+            trail.name
+            for trail in trails
+            if not trail.is_member and (trail.arrived or trail.misdirected)
+        ]
     )
 
 
@@ -637,7 +641,7 @@ def with_transition(account: Account, snapshots: Snapshots) -> Account:
     # The quorate partition acts for the cluster, and its DC knows best.
     states.sort(key=lambda entry: (not entry[1].quorate, entry[1].dc != entry[0].name))
     member, state = states[0] if states else (snapshots.members[0], ClusterState(""))
-    busy = state.at_work or any(resource.is_in_transition for resource in state.resources)
+    busy = state.in_transition or any(resource.is_in_transition for resource in state.resources)
     incident = account.incident
     if incident and account.history and not busy:
         is_new = seconds_since(incident.end, account.history, snapshots) < JUST_NOW_SECONDS
@@ -648,7 +652,7 @@ def with_transition(account: Account, snapshots: Snapshots) -> Account:
     moves = tuple(_running_actions(member, state, snapshots)) if state.dc else ()
     # The logs are read after the state, and may already show the fencing.
     fenced = {*incident.fenced} & {*incident.absent} if incident else set()
-    awaits_fencing = state.fencing and any(
+    awaits_fencing = state.fencing_enabled and any(
         node.unclean and node.name not in fenced for node in state.nodes
     )
     clauses = [
@@ -736,9 +740,9 @@ def _running_actions(
     file = member.facts.get(PacemakerFile)
     if isinstance(file, PacemakerFile) and has_status(file):
         # If hadoctor runs on a member, the local scheduler is used instead.
-        routes = {result.name: result.route for result in snapshots.node_results}
+        routes = {result.name: result.route for result in snapshots.ssh_results}
         try:
-            route = None if snapshots.local_member else routes.get(member.name)
+            route = None if snapshots.local_member_name else routes.get(member.name)
             with Scheduler(SCHEDULER_TIMEOUT, route) as scheduler:
                 planned = scheduler.current_state(file.source.data.lstrip())[1]
         except SchedulerError:
@@ -781,7 +785,7 @@ def _result_clauses(incident: Incident, state: ClusterState) -> Iterator[str]:
     down = (name for name, resource in stopped_resources(state).items() if resource.should_run)
     if names := [*down]:
         yield f"{quoted(names)} {'are' if names[1:] else 'is'} down"
-    moved = {outage.resource for outage in incident.outages if outage.before in incident.lost}
+    moved = {outage.resource for outage in incident.outages if outage.node_before in incident.lost}
     by_node: dict[str, list[str]] = {}
     for resource in by_resource(state):
         if resource.id in moved and not resource.first.is_clone_instance:

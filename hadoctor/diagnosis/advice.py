@@ -49,7 +49,7 @@ def with_advice(cause: Cause, snapshots: Snapshots) -> Cause:
     # All the missing nodes were reached over ssh and examined.
     if (
         condition is Condition.NODE_ABSENT
-        and snapshots.node_results
+        and snapshots.ssh_results
         and root.on
         and examined >= {*root.on}
     ):
@@ -143,7 +143,7 @@ def _with_fix(reported: Reported, title: str) -> Reported:
 def _with_hardware_advice(reported: Reported, snapshots: Snapshots) -> Reported:
     """Returns the finding about missing nodes with the advice to check their hardware, if they answer
     neither ssh nor pings. Their logs cannot be read in that case."""
-    unreachable, local_node = snapshots.unreachable, snapshots.local_member
+    unreachable, local_node = snapshots.unreachable, snapshots.local_member_name
     unanswering = [
         host
         for host in unreachable
@@ -210,7 +210,7 @@ def _answers_ping(name: str, snapshots: Snapshots) -> bool:
     """Returns whether a node's address has answered a ping or ARP, so it is neither off nor unplugged."""
     measured = (member.facts.get(Pings) for member in snapshots.members)
     paths = (ping for fact in measured if isinstance(fact, Pings) for ping in fact.pings)
-    return any(path.node == name and (path.answered or path.macs) for path in paths)
+    return any(path.node == name and (path.answered or path.answering_macs) for path in paths)
 
 
 def with_quorum_wait_first(cause: Cause) -> list[Cause]:
@@ -287,7 +287,7 @@ def with_ssh_explained(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapsho
                 why = "it was stopped in an orderly way, and is probably switched off"
                 return host._replace(why=why, hint="")
             if any(
-                _explains_ssh_failure(reported, host, snapshots.local_member)
+                _explains_ssh_failure(reported, host, snapshots.local_member_name)
                 for reported in cause.findings
             ):
                 why = (

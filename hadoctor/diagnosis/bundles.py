@@ -17,7 +17,7 @@ from hadoctor.collect.bundle.tree import (
     NOT_COLLECTED,
     PACEMAKER_LOG,
     CollectedNode,
-    Tree,
+    FileTree,
     logged_events,
 )
 from hadoctor.collect.bundle.world import BundleWorld, recorded_fence_history
@@ -30,7 +30,7 @@ from hadoctor.collect.inputs.snapshot import (
     NodeSnapshot,
     NodeText,
     installed_targets,
-    subjects,
+    node_subjects,
 )
 from hadoctor.collect.probe import changes, log
 from hadoctor.collect.probe.changes import logged
@@ -97,7 +97,10 @@ def snapshots_of_captures(
     unused = [capture for capture in captures if not any(capture is selected for selected in used)]
     return Snapshots(
         members,
-        origins=(*(_origin_of(capture, used=True) for capture in used), *map(_origin_of, unused)),
+        bundle_origins=(
+            *(_origin_of(capture, used=True) for capture in used),
+            *map(_origin_of, unused),
+        ),
         absent=absent_nodes(members),
         unreadable=tuple(unreadable),
     )
@@ -172,7 +175,7 @@ def read_bundle(path: str) -> Iterator[NodeCapture | Input]:
     )
 
 
-def _captures_in_tree(tree: Tree, path: str) -> Iterator[NodeCapture]:
+def _captures_in_tree(tree: FileTree, path: str) -> Iterator[NodeCapture]:
     for node in find_nodes(tree, path):
         facts = snapshot_of_bundle(node, logged_events(node))
         yield NodeCapture(
@@ -180,7 +183,7 @@ def _captures_in_tree(tree: Tree, path: str) -> Iterator[NodeCapture]:
         )
     for name, file in tree.files.items():
         if name.endswith(".json") and (saved := saved_facts_in(file.data)):
-            yield NodeCapture(path, "saved facts", snapshot.load(saved))
+            yield NodeCapture(path, "saved facts", snapshot.load_facts(saved))
 
 
 def select_captures(captures: Sequence[NodeCapture]) -> dict[str, list[NodeCapture]]:
@@ -236,7 +239,7 @@ _NEEDS_TWO_READINGS = "needs two readings of a counter, but a bundle has only on
 def snapshot_of_bundle(node: CollectedNode, events: Sequence[Event]) -> NodeSnapshot:
     """Returns the facts of a node in a bundle. `events` are the events in its logs."""
     world = BundleWorld(node, events)
-    kinds = (probe.kind for probe in all_probes(sending=True) if probe.kind is not Texts)
+    kinds = (probe.kind for probe in all_probes(intrusive=True) if probe.kind is not Texts)
     facts: dict[type, Any] = dict.fromkeys((*kinds, ClockOffset), NOT_COLLECTED)
     facts.update(
         gather(world, (probe for probe in all_probes() if _can_run_probe(probe, world))).facts
@@ -295,9 +298,9 @@ def undecided_rules(node: CollectedNode) -> dict[str, str]:
 
 def _can_run_probe(probe: Probe, world: BundleWorld) -> bool:
     """Returns whether the bundle has the data that the probe needs."""
-    if callable(probe.in_bundle):
-        return not isinstance(probe.in_bundle(world), Unknown)
-    return probe.in_bundle
+    if callable(probe.runs_on_bundles):
+        return not isinstance(probe.runs_on_bundles(world), Unknown)
+    return probe.runs_on_bundles
 
 
 def _cib_status(node: NodeSnapshot) -> CibStatus | None:
@@ -308,7 +311,7 @@ def _cib_status(node: NodeSnapshot) -> CibStatus | None:
         return None
     # The model of the configuration leaves out the results of operations.
     cib = parse_xml_output(ORIGIN, text.data.decode())
-    for subject in subjects(node._replace(texts={CIB: text}), installed_targets(node)):
+    for subject in node_subjects(node._replace(texts={CIB: text}), installed_targets(node)):
         model = subject.facts.get(Pacemaker) if isinstance(subject, Subject) else None
         if cib is not None and isinstance(model, Pacemaker):
             return CibStatus(cib, model)
@@ -333,7 +336,7 @@ def recent_changes(node: CollectedNode, world: BundleWorld, node_snapshot: NodeS
     )
     # The name of a CIB change is its version. The logged changes that the probe has already found are left
     # out, by comparing admin_epoch and epoch.
-    stored = {change.name for change in fact.changes if change.sort is NodeChangeKind.CIB}
+    stored = {change.name for change in fact.changes if change.kind is NodeChangeKind.CIB}
     from_log = (
         change
         for change in _logged_cib_changes(node)

@@ -66,7 +66,7 @@ def group_by_cause(
     infos = _merge_across_nodes(finding for finding in located if not finding.is_warning_or_error)
     ranked = [(root, cause) for _, root, cause in sorted(scored, key=lambda entry: entry[0])]
     return (
-        defects_first(ranked, roster.examined),
+        defects_first(ranked, roster.examined_names),
         [info.reported._replace(on=roster.ordered(_defect_nodes(info))) for info in infos],
     )
 
@@ -76,13 +76,13 @@ def _defect_nodes(finding: LocatedFinding) -> frozenset[str]:
     data = finding.reported.finding.data
     # A failed resource names the nodes where it failed. A traced packet path says whether the other node is
     # at fault.
-    on_peer = isinstance(data, FailedOn) or (isinstance(data, Trail) and data.at_fault)
+    on_peer = isinstance(data, FailedOn) or (isinstance(data, Trail) and data.peer_at_fault)
     elsewhere = (
         finding.named_nodes
         and (on_peer or finding.role.shows & DEFECT_ON_NAMED_NODES)
         and not finding.role.compares_nodes
     )
-    return finding.named_nodes if elsewhere else finding.on
+    return finding.named_nodes if elsewhere else finding.on_nodes
 
 
 def _indirectness(
@@ -93,7 +93,7 @@ def _indirectness(
     If several nodes were examined, any defect on them ranks before a symptom that nothing explains. If two
     partitions report each other as missing, the smaller one has probably dropped out; if they are equally
     large, the one without quorum has."""
-    if not root.role.is_peer_symptom or len(roster.examined) == 1:
+    if not root.role.is_peer_symptom or len(roster.examined_names) == 1:
         return 0, False
     lacks_quorum = any(consequence.role.shows & Condition.NO_QUORUM for consequence in consequences)
     return len(cause.finding.on), lacks_quorum and bool(root.role.shows & Condition.NODE_ABSENT)
@@ -105,11 +105,13 @@ def _merge_across_nodes(findings: Iterable[LocatedFinding]) -> list[LocatedFindi
     by_key: dict[Hashable, list[LocatedFinding]] = {}
     for finding in findings:
         group = by_key.setdefault(finding.key, [])
-        position = next((n for n, earlier in enumerate(group) if not earlier.on & finding.on), None)
+        position = next(
+            (n for n, earlier in enumerate(group) if not earlier.on_nodes & finding.on_nodes), None
+        )
         if position is not None:
             best = best_informed(group[position].reported, finding.reported)
             group[position] = group[position]._replace(
-                reported=best, on=group[position].on | finding.on
+                reported=best, on_nodes=group[position].on_nodes | finding.on_nodes
             )
         else:
             group.append(finding)
@@ -123,22 +125,22 @@ def _blames_named_node(root: LocatedFinding, roster: Roster) -> bool:
     either, weaker evidence is enough: one failed link, or packets that several other nodes drop."""
     if len(root.named_nodes) != 1:
         return False
-    shows, several = root.role.shows, len(root.on) > 1 and not root.role.compares_nodes
+    shows, several = root.role.shows, len(root.on_nodes) > 1 and not root.role.compares_nodes
     if several and shows & PEER_SYMPTOMS:
         return True
     weak_evidence = shows == Condition.LINK_DOWN or (several and bool(shows & Condition.CUT_OFF))
-    return weak_evidence and root.named_nodes.isdisjoint(roster.examined)
+    return weak_evidence and root.named_nodes.isdisjoint(roster.examined_names)
 
 
 def _build_cause(root: LocatedFinding, consequences: list[LocatedFinding], roster: Roster) -> Cause:
     """Returns the cause for a root finding, with the nodes at fault and the nodes affected."""
     blamed = root.named_nodes if _blames_named_node(root, roster) else _defect_nodes(root)
-    affected = root.on.union(*(consequence.on for consequence in consequences)) - blamed
+    affected = root.on_nodes.union(*(consequence.on_nodes for consequence in consequences)) - blamed
     return Cause(
         root.reported._replace(on=roster.ordered(blamed), affects=roster.ordered(affected)),
         tuple(
             consequence.reported._replace(
-                on=roster.ordered(consequence.on), follows_from=root.reported.code
+                on=roster.ordered(consequence.on_nodes), follows_from=root.reported.code
             )
             for consequence in _merge_across_nodes(consequences)
         ),
@@ -219,9 +221,11 @@ class CauseTree:
         # Then those on any node that reports the same cluster-wide symptom, and last those on the network
         # paths.
         if not (peer_conditions and symptom.role.compares_nodes):
-            yield from self._local_causes(symptom, possible, symptom.on)
+            yield from self._local_causes(symptom, possible, symptom.on_nodes)
         if possible and symptom.role.shows & CLUSTER_WIDE:
-            everywhere = symptom.on.union(*(same.on for same in self._by_key[symptom.key]))
+            everywhere = symptom.on_nodes.union(
+                *(same.on_nodes for same in self._by_key[symptom.key])
+            )
             yield from self._local_causes(symptom, possible, everywhere)
         if peer_conditions:
             remote = self._possible_causes(symptom, peer_conditions)
@@ -252,7 +256,7 @@ class CauseTree:
             n: cause
             for n, cause in possible.items()
             if not (resources and resources_of[n] and resources.isdisjoint(resources_of[n]))
-            and cause.on & nodes
+            and cause.on_nodes & nodes
         }
         if symptom.role.shows & PEER_SYMPTOMS:
             # A comparison explains trouble between nodes only if it concerns the network paths of that
@@ -300,7 +304,7 @@ class CauseTree:
                 continue
             for number in numbers:
                 cause = self.findings[number]
-                if cause.on & nodes and cause.reported.finding.at.source.name.endswith(files):
+                if cause.on_nodes & nodes and cause.reported.finding.at.source.name.endswith(files):
                     yield number
 
     def _sort_key(self, number: int, symptom: LocatedFinding) -> tuple[object, ...]:
@@ -428,13 +432,13 @@ def _outranks(measured: LocatedFinding, guess: LocatedFinding) -> bool:
     separates = role.certain_effects & _SEPARATING or (
         is_measured(reported) and role.causes & _SEPARATING
     )
-    nodes = guess.on.union(guess.named_nodes, *(guess.paths.pairs if guess.paths else ()))
+    nodes = guess.on_nodes.union(guess.named_nodes, *(guess.paths.pairs if guess.paths else ()))
     links = link_names(measured)
     return bool(
         separates
         and not reported.finding.by_exclusion
         and when_of(reported) in (When.NOW, When.NOW_WITHOUT_OUTAGE)
-        and measured.on & nodes
+        and measured.on_nodes & nodes
         and (not measured.named_nodes or not guess.named_nodes or measured.named_nodes <= nodes)
         and (not links or links >= link_names(guess))
     )
@@ -465,14 +469,14 @@ def _contributes_to(
         return False
     if _is_bad_path(symptom_root):
         return bool(
-            root.role.certain_effects & _PATH_CONDITIONS and root.on & symptom_root.on
+            root.role.certain_effects & _PATH_CONDITIONS and root.on_nodes & symptom_root.on_nodes
         ) and _has_equally_severe_effect(candidate, symptom_root)
     same_subject = related(root.reported.finding.about, symptom_root.reported.finding.about)
     if symptom_root.role.shows & Condition.CUT_OFF:
         # The symptom shows that packets are being dropped on this node. So a finding on the same node that
         # could drop them is probably the reason, and not just a risk.
         is_local = (
-            bool(root.on & symptom_root.on)
+            bool(root.on_nodes & symptom_root.on_nodes)
             and not root.role.shows
             and not is_measured(root.reported)
         )
@@ -516,7 +520,7 @@ def _is_only_on_failing_nodes(
     shown = reduce(or_, (causal_role(reported).shows for reported in symptom_cause.findings))
     return (
         # The error is only on nodes with the symptom, and at least one examined node lacks the symptom.
-        root.on <= symptom.on < frozenset(examined_nodes)
+        root.on_nodes <= symptom.on_nodes < frozenset(examined_nodes)
         and root.reported.severity >= symptom.reported.severity
         and bool(root.role.certain_effects & shown)
         and not (root.role.shows or may_be_deliberate(root.reported))
@@ -555,7 +559,9 @@ def _symptom_paths(symptom: LocatedFinding) -> frozenset[NodePath]:
     contains only the reporting node."""
     if symptom.paths:
         return symptom.paths.pairs
-    return frozenset(symptom.on | {name} for name in symptom.named_nodes) or frozenset({symptom.on})
+    return frozenset(symptom.on_nodes | {name} for name in symptom.named_nodes) or frozenset(
+        {symptom.on_nodes}
+    )
 
 
 def _causes_cutting(
@@ -580,7 +586,7 @@ def _cuts_path(cause: LocatedFinding, symptom: LocatedFinding, path: NodePath) -
     """Returns whether `cause` can interrupt `path`, one of the paths of `symptom`."""
     if symptom.role.shows & Condition.QDEVICE_LOST:
         # Each node has its own connection to the quorum device.
-        return not cause.role.compares_nodes and cause.on <= symptom.named_nodes
+        return not cause.role.compares_nodes and cause.on_nodes <= symptom.named_nodes
     if len(path) == 1 and not symptom.named_nodes:
         # The symptom names no other node, so a cause on any node may explain it.
         return True
@@ -592,8 +598,8 @@ def _cuts_path(cause: LocatedFinding, symptom: LocatedFinding, path: NodePath) -
     # A cause that names no peer cuts all paths of its node. One that names peers cuts only the paths to
     # them.
     if cause.role.compares_nodes or not cause.named_nodes:
-        return bool(cause.on & path)
-    return cause.on <= path and path - cause.on <= cause.named_nodes
+        return bool(cause.on_nodes & path)
+    return cause.on_nodes <= path and path - cause.on_nodes <= cause.named_nodes
 
 
 def link_names(finding: LocatedFinding) -> set[str]:

@@ -108,7 +108,7 @@ def _unread_source_hints(snapshots: Snapshots) -> Iterator[Hint]:
     for member in snapshots.members:
         fact = member.facts.get(Changes)
         if not isinstance(fact, Unknown):
-            for part, why in fact.unread.items():
+            for part, why in fact.why_not_searched.items():
                 nodes.setdefault(f"changes to {part} ({why.why})", []).append(member.name)
         elif timed_out(fact):
             nodes.setdefault(f"changes ({fact.why})", []).append(member.name)
@@ -159,7 +159,7 @@ def best_origin(known: Sequence[tuple[str, Origin, float]]) -> tuple[Origin, flo
 
 def _describe_setting(intent: Intent, origin: Origin, node_time: float) -> str:
     """Returns a sentence on who set a state, and when."""
-    since = f"{intent.state} since {_format_time(origin, node_time)}{'' if origin.exact else ' or earlier'}"
+    since = f"{intent.state} since {_format_time(origin, node_time)}{'' if origin.is_exact else ' or earlier'}"
     if not origin.user:
         return f"{since}; it is not known who set it"
     return f"{since}, set by {origin.user}" + (f" on {origin.node}" if origin.node else "")
@@ -196,7 +196,7 @@ def _nodes_in_standby_or_maintenance(snapshots: Snapshots) -> Iterator[PlannedSt
         for node in cluster.nodes:
             applies = {
                 # Pacemaker itself puts a node in standby while it is pending, or after a failure.
-                "standby": node.standby and not (node.on_fail or node.pending),
+                "standby": node.standby and not (node.standby_on_fail or node.pending),
                 "maintenance": node.maintenance or cluster.maintenance,
             }
             for state in filter(applies.get, applies):
@@ -209,7 +209,9 @@ def _nodes_in_standby_or_maintenance(snapshots: Snapshots) -> Iterator[PlannedSt
                     yield PlannedState(node.name, state)
                     continue
                 origin, now = best_origin(known)
-                yield PlannedState(node.name, state, origin.time, now - origin.time, origin.exact)
+                yield PlannedState(
+                    node.name, state, origin.time, now - origin.time, origin.is_exact
+                )
 
 
 def _setting_keys(node: str, state: str, pacemaker: Pacemaker | Unknown) -> Iterator[str]:
@@ -242,7 +244,7 @@ def _is_stopped(name: str, snapshots: Snapshots) -> bool:
     services = facts.get(Services)
     units = services.services if isinstance(services, Services) else ()
     return isinstance(facts.get(ClusterState), Unknown) and not any(
-        unit.active in ("failed", "activating") or unit.gave_up
+        unit.active_state in ("failed", "activating") or unit.exited_fatally
         for unit in units
         if unit.name in STOP_INTENTS and not unit.masked
     )
@@ -323,7 +325,7 @@ def _compare_node(
     unsorted = [*_cib_differences(*flattened, live.targets), *differences_over_time(*flattened)]
     differences = tuple(map(_describe_change, sort_by_relevance(unsorted, profile)))
     # The facts and texts that only one of the two snapshots has, and that could not be compared.
-    one_sided = tuple(sorted(flattened[0].parts ^ flattened[1].parts))
+    one_sided = tuple(sorted(flattened[0].part_names ^ flattened[1].part_names))
     return Comparison(live.name, path, saved[path].collected_at, differences, one_sided)
 
 
@@ -339,7 +341,7 @@ def _is_other_cluster(live: Facts, saved: Facts) -> bool:
     Many clusters have a node1. If the machine is the same, another cluster name or nodelist is only a
     difference to report."""
     machines = {
-        identity.machine
+        identity.machine_id_hash
         for facts in (live, saved)
         if isinstance(identity := facts.get(Identity), Identity)
     }

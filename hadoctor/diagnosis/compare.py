@@ -75,10 +75,10 @@ def items_of_facts(node: NodeSnapshot) -> Iterator[tuple[str, list[SnapshotItem]
     saved_facts = json.loads(node.file_content).get("facts", {}) if node.file_content else {}
     for kind, fact in node.facts.items():
         probe = _probes_by_fact().get(kind)
-        if isinstance(fact, Unknown) or (isinstance(gaps, Gaps) and gaps.of([kind])):
+        if isinstance(fact, Unknown) or (isinstance(gaps, Gaps) and gaps.why_incomplete([kind])):
             continue
         # A probe that sends packets or waits takes a measurement.
-        if kind in COMPARISON_SPECS or not (probe and (probe.sends or probe.waits)):
+        if kind in COMPARISON_SPECS or not (probe and (probe.is_intrusive or probe.pauses)):
             name = probe.name if probe else _class_name_as_words(kind)
             root = SnapshotItem(
                 COMPARISON_SPECS[kind].title if kind in COMPARISON_SPECS else name,
@@ -89,7 +89,7 @@ def items_of_facts(node: NodeSnapshot) -> Iterator[tuple[str, list[SnapshotItem]
 
 @cache
 def _probes_by_fact() -> dict[type, Probe]:
-    return {probe.kind: probe for probe in all_probes(sending=True)}
+    return {probe.kind: probe for probe in all_probes(intrusive=True)}
 
 
 def _class_name_as_words(kind: type) -> str:
@@ -145,12 +145,12 @@ def _record_items(record: Any, parent: SnapshotItem, saved_record: Any) -> Itera
             value, saved = field.convert(value), None
         if hasattr(value, "_fields"):
             title = _format_title(_comparison_spec(type(value)).title, value)
-            label = _join_label(parent.label, field.words, title)
+            label = _join_label(parent.label, field.label, title)
             yield from _record_items(value, child._replace(label=label), saved)
         elif isinstance(value, (tuple, Mapping)):
             yield from _collection_items(value, child, field, stored.replace("_", " "), saved)
         elif value is not None and not _is_counter(value, kind):
-            label = _join_label(parent.label, field.words or stored.replace("_", " "))
+            label = _join_label(parent.label, field.label or stored.replace("_", " "))
             yield child._replace(label=label, value=_format_value(value), collection="")
 
 
@@ -173,7 +173,7 @@ def _collection_items(
     if not field.may_be_incomplete:
         # An item without a label marks the collection as complete.
         yield parent._replace(label="")
-    template = field.words or f"{name} {{}}"
+    template = field.label or f"{name} {{}}"
     if isinstance(values, Mapping):
         for key, value in values.items():
             if value is not None and not isinstance(value, (float, tuple)):
@@ -191,7 +191,7 @@ def _collection_items(
                 )
         else:
             declared = _comparison_spec(type(element))
-            label = _join_label(parent.label, field.words, _format_title(declared.title, element))
+            label = _join_label(parent.label, field.label, _format_title(declared.title, element))
             entry = parent.with_field(Field(topic=declared.topic))._replace(label=label)
             yield entry
             yield from _record_items(
@@ -283,7 +283,7 @@ def _interface_items(interfaces: Interfaces | Unknown) -> Iterator[SnapshotItem]
             for assigned in interface.addresses
             if assigned.literal.family == 4 or not assigned.dynamic
         )
-        addresses = (f"{assigned.literal}/{assigned.length}" for assigned in lasting)
+        addresses = (f"{assigned.literal}/{assigned.prefix_length}" for assigned in lasting)
         routable = tuple(text for text in addresses if not text.startswith("fe80:"))
         yield from _collection_items(routable, item, Field("address {}"))
 
@@ -305,7 +305,7 @@ class FlatSnapshot(NamedTuple):
     items: tuple[SnapshotItem, ...]
     cib: bytes
     """The XML of the CIB, which is not flattened; empty if there is none."""
-    parts: frozenset[str]
+    part_names: frozenset[str]
     """The names of the facts and texts in the snapshot."""
 
 
@@ -444,7 +444,7 @@ def _resource_owned_names(snapshot: FlatSnapshot) -> set[str]:
     addresses = parameter_values(pacemaker, "ip", "ipaddress", "ipv6addr", "destination")
     parsed = (address.parse(text.partition("/")[0]) for text in addresses)
     return mount_points(pacemaker) | {
-        str(literal) for literal in parsed if isinstance(literal, address.Literal)
+        str(literal) for literal in parsed if isinstance(literal, address.IpLiteral)
     }
 
 
@@ -604,7 +604,9 @@ class NodeComparer:
 
     def __init__(self, snapshots: Snapshots, problems: Sequence[Cause]) -> None:
         self._members = {member.name: member for member in snapshots.members}
-        self._tools = {origin.node: origin.tool for origin in snapshots.origins if origin.used}
+        self._tools = {
+            origin.node: origin.tool for origin in snapshots.bundle_origins if origin.used
+        }
         self._roster = Roster(snapshots.members)
         self._all_faulty = {name for problem in problems for name in self._faulty_nodes(problem)}
         self._flat_snapshot = cache(self._flatten)

@@ -177,7 +177,7 @@ def is_modifying_command(line: str) -> bool:
 
 def effects_of_change(change: Change) -> Effect:
     """Returns the effects of a change, apart from those on the resources that it is `about`."""
-    match change.sort:
+    match change.kind:
         case NodeChangeKind.CIB:
             return Effect.CIB
         case NodeChangeKind.BOOT:

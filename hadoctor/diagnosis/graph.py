@@ -16,7 +16,7 @@ from hadoctor.engine import Cause
 from hadoctor.engine.registry import is_selected, rule_files, rule_of
 from hadoctor.facts.node.cluster import FailedOn
 from hadoctor.facts.node.packet_paths import OnPath
-from hadoctor.facts.peers import Paths
+from hadoctor.facts.peers import BrokenPaths
 from hadoctor.facts.subject import FLEET, PEERS
 from hadoctor.finding import Note, Reported, Severity
 from hadoctor.rule import FAMILIES, LAYERS, Selector, When
@@ -131,7 +131,7 @@ def when_of(reported: Reported) -> When:
 def may_be_deliberate(reported: Reported) -> bool:
     """Returns whether a finding is about a state that people usually choose on purpose."""
     rule = rule_of(reported.code)
-    return rule is not None and rule.deliberate
+    return rule is not None and rule.is_often_intentional
 
 
 def is_current_problem(findings: Iterable[Reported]) -> bool:
@@ -258,11 +258,11 @@ class LocatedFinding(NamedTuple):
 
     reported: Reported
     role: CausalRole
-    on: frozenset[str]
+    on_nodes: frozenset[str]
     """The node that reports the finding; for a comparison, the nodes that it blames."""
     named_nodes: frozenset[str]
     """The nodes that the finding is about."""
-    paths: Paths | None
+    paths: BrokenPaths | None
     """The failing network paths, if the finding names any."""
     supporting_findings: tuple[int, ...] = ()
     """For a comparison: the positions of the findings that show the defect on the blamed nodes."""
@@ -304,7 +304,7 @@ def locate_findings(findings: Iterable[Reported], roster: Roster) -> list[Locate
         finding_role, named, paths = (
             causal_role(reported),
             roster.nodes_about(reported),
-            roster.paths(reported),
+            roster.failing_paths(reported),
         )
         for at in (reported.finding.at, *reported.copies):
             located.append(
@@ -321,8 +321,8 @@ def locate_findings(findings: Iterable[Reported], roster: Roster) -> list[Locate
         )
     reporters: dict[Hashable, set[str]] = {}
     for finding in located:
-        reporters.setdefault(finding.key, set()).update(finding.on)
-    examined_nodes = frozenset(roster.examined)
+        reporters.setdefault(finding.key, set()).update(finding.on_nodes)
+    examined_nodes = frozenset(roster.examined_names)
     not_on_all = [
         (number, finding)
         for number, finding in enumerate(located)
@@ -335,8 +335,8 @@ def locate_findings(findings: Iterable[Reported], roster: Roster) -> list[Locate
             # A comparison blames the nodes that it names. If it names none, it blames the nodes that report
             # it if they are a minority, and otherwise all.
             minority = 2 * len(reporters[finding.key]) < len(examined_nodes)
-            blamed = finding.named_nodes or (finding.on if minority else examined_nodes)
-            located[number] = _narrow_blame(finding._replace(on=blamed), not_on_all, roster)
+            blamed = finding.named_nodes or (finding.on_nodes if minority else examined_nodes)
+            located[number] = _narrow_blame(finding._replace(on_nodes=blamed), not_on_all, roster)
     return located
 
 
@@ -353,12 +353,15 @@ def _narrow_blame(
     clues = {
         n: clue
         for n, clue in not_on_all
-        if is_selected(clue.reported, selector) and clue.on <= comparison.on
+        if is_selected(clue.reported, selector) and clue.on_nodes <= comparison.on_nodes
     }
     # A file that changed under a running daemon is the best clue. The edit may already have fixed what the
     # other nodes still report.
     best = [clue for clue in clues.values() if clue.role.shows & Condition.STALE_SETTINGS]
-    blamed = frozenset(name for clue in best or clues.values() for name in clue.on) or comparison.on
+    blamed = (
+        frozenset(name for clue in best or clues.values() for name in clue.on_nodes)
+        or comparison.on_nodes
+    )
     if not clues and comparison.role.causes == Condition.COROSYNC_DOWN:
         # The difference keeps corosync from starting, and a file can only stop the daemon that reads it. So
         # the node with that file is blamed.
@@ -368,16 +371,16 @@ def _narrow_blame(
     mirror = reported.finding.mirror
     if mirror and roster.node_of(reported.finding.at) not in blamed:
         reported = reported._replace(finding=mirror)
-    positions = tuple(number for number, clue in clues.items() if clue.on <= blamed)
-    return comparison._replace(reported=reported, on=blamed, supporting_findings=positions)
+    positions = tuple(number for number, clue in clues.items() if clue.on_nodes <= blamed)
+    return comparison._replace(reported=reported, on_nodes=blamed, supporting_findings=positions)
 
 
 class _PathFinding(NamedTuple):
     """A finding about network paths, with the node that reports it and the nodes that it names."""
 
     reported: Reported
-    on: frozenset[str]
-    named: frozenset[str]
+    on_nodes: frozenset[str]
+    named_nodes: frozenset[str]
 
 
 def is_measured(reported: Reported) -> bool:
@@ -387,7 +390,7 @@ def is_measured(reported: Reported) -> bool:
 
 def merge_measurements(
     measured: Sequence[Reported], comparisons: Sequence[Reported], roster: Roster
-) -> Iterator[tuple[Reported, frozenset[str], Paths]]:
+) -> Iterator[tuple[Reported, frozenset[str], BrokenPaths]]:
     """Yields one finding for each rule and link, with the nodes that it blames and the faulty paths.
 
     A measurement is left out if a comparison of both ends reports the same fault."""
@@ -402,8 +405,8 @@ def merge_measurements(
         # If a second host seems to use the address of a node that was examined, that node has checked this
         # itself, which is more reliable.
         refuted = measurement.reported.finding.data == OnPath(
-            owner=True
-        ) and measurement.named <= set(roster.examined)
+            is_about_address_owner=True
+        ) and measurement.named_nodes <= set(roster.examined_names)
         if not refuted and not any(
             _is_covered_by(measurement, with_nodes(comparison)) for comparison in comparisons
         ):
@@ -427,7 +430,7 @@ def _is_covered_by(measurement: _PathFinding, comparison: _PathFinding) -> bool:
     return (
         is_selected(measurement.reported, rule.explains if rule else ())
         and _links_and_addresses(measurement) == _links_and_addresses(comparison)
-        and not comparison.named.isdisjoint(measurement.on | measurement.named)
+        and not comparison.named_nodes.isdisjoint(measurement.on_nodes | measurement.named_nodes)
     )
 
 
@@ -435,13 +438,14 @@ def _node_pairs(measurement: _PathFinding, roster: Roster) -> Iterator[frozenset
     """Yields the pairs of nodes that a measurement is about. A finding about the node's own address names
     no other node, and concerns the paths to all of them."""
     return (
-        measurement.on | {name} for name in measurement.named or set(roster.names) - measurement.on
+        measurement.on_nodes | {name}
+        for name in measurement.named_nodes or set(roster.names) - measurement.on_nodes
     )
 
 
 def _merge_group(
     group: Sequence[_PathFinding], roster: Roster
-) -> tuple[Reported, frozenset[str], Paths]:
+) -> tuple[Reported, frozenset[str], BrokenPaths]:
     """Returns one finding for a group of measurements, with the nodes that it blames and the faulty
     paths."""
     pairs = frozenset(pair for measurement in group for pair in _node_pairs(measurement, roster))
@@ -449,11 +453,14 @@ def _merge_group(
     blamed = frozenset.intersection(*pairs) or frozenset().union(*pairs)
     # A fault of an address is with the node that has the address.
     if any(component.kind is ThingKind.ADDRESS for component in _links_and_addresses(group[0])):
-        blamed = group[0].named or group[0].on
+        blamed = group[0].named_nodes or group[0].on_nodes
     # The most severe measurement leads, preferably one from a blamed node.
     first, *others = sorted(
         group,
-        key=lambda measurement: (-measurement.reported.severity, not measurement.on <= blamed),
+        key=lambda measurement: (
+            -measurement.reported.severity,
+            not measurement.on_nodes <= blamed,
+        ),
     )
     finding = first.reported.finding
     # The opposite direction of a path adds nothing.
@@ -477,4 +484,8 @@ def _merge_group(
     separated = frozenset(
         frozenset((node, name)) for node in blamed for name in roster.names if node != name
     )
-    return first.reported._replace(finding=finding), blamed, Paths(pairs, separated_pairs=separated)
+    return (
+        first.reported._replace(finding=finding),
+        blamed,
+        BrokenPaths(pairs, separated_pairs=separated),
+    )

@@ -76,7 +76,7 @@ def unmet_conditions(diagnosis: Diagnosis, steady_seconds: float) -> tuple[Unmet
     unmet = [*map(unreachable_node, snapshots.unreachable), *_unmet_invariants(diagnosis)]
     unmet += _unusable_services(diagnosis)
     states = (member.facts.get(ClusterState) for member in snapshots.members)
-    if any(isinstance(state, ClusterState) and state.at_work for state in states):
+    if any(isinstance(state, ClusterState) and state.in_transition for state in states):
         unmet.append(Unmet("idle", diagnosis.report.account.headline or "Pacemaker is not idle"))
     if view := best_member_view(snapshots):
         unmet += _unmonitored(view.state)
@@ -99,7 +99,7 @@ def _unmet_invariants(diagnosis: Diagnosis) -> Iterator[Unmet]:
     for item in health.problems:
         if item.gap is not IN_TRANSITION:
             unmet = Unmet(item.invariant.name.lower(), item.text, item.status is Status.BROKEN)
-            observers.setdefault(unmet, {})[names.get(item.node, item.node)] = None
+            observers.setdefault(unmet, {})[names.get(item.input_path, item.input_path)] = None
     for unmet, nodes in observers.items():
         where = f"on {listed(nodes)}: " if len(nodes) < len(names) else ""
         yield unmet._replace(text=where + unmet.text)
@@ -117,7 +117,7 @@ def _unmonitored(state: ClusterState) -> Iterator[Unmet]:
     """Yields the settings under which Pacemaker's status does not show that the resources work."""
     if state.maintenance:
         yield Unmet("resources", "the cluster is in maintenance mode, so nothing is monitored")
-    elif state.stopped:
+    elif state.stop_all_resources:
         yield Unmet("resources", "stop-all-resources is set")
     else:
         for node in state.nodes:
@@ -167,7 +167,7 @@ def why_not_current(copy: DataCopy, replication: Replication) -> str:
     # An agent that hadoctor does not know has only the promotion score to show that a replica is fit.
     if copy.is_current or (not replication.kind and (copy.score or 0) > 0):
         return ""
-    return copy.report.text or copy.objection or "its agent shows no state"
+    return copy.report.text or copy.why_not_promotable or "its agent shows no state"
 
 
 def _monitor_interval(view: MemberView, replication: Replication) -> float:
@@ -227,7 +227,7 @@ def survival(diagnosis: Diagnosis) -> dict[str, bool | None]:
     nodes = examined_nodes(diagnosis, view.state)
     answers = {
         # A certain outage outweighs a doubt, and a doubt outweighs a yes.
-        failover.lost: min(
+        failover.lost_node: min(
             _survives(failover, view, health),
             _can_serve(failover, view, nodes),
             key=(False, None, True).index,
@@ -245,13 +245,13 @@ def _survives(failover: Failover, view: MemberView, health: Health) -> bool | No
     cannot_be_fenced = any(
         item.invariant is Invariant.FENCING
         and item.breach
-        and node_thing(failover.lost) in item.breach.about
+        and node_thing(failover.lost_node) in item.breach.about
         for item in health.observations
     )
     if failover.works is False or cannot_be_fenced:
         return False
     if Invariant.QUORUM in broken:
-        return False if _loses_quorum(failover.lost, view) else None
+        return False if _loses_quorum(failover.lost_node, view) else None
     own = health.of_node(view.member.subject.input.path)
     assumed = Invariant.QUORUM, Invariant.FENCING, Invariant.RESOURCES
     replications = view.facts.get(Replications)
@@ -275,7 +275,9 @@ def _can_serve(
         return None
     before = active_nodes(view.state, pacemaker)
     after = {id_: _place_after(failover, id_, place) for id_, place in before.items()}
-    judge = TakeoverJudge(pacemaker, view.state, view.facts, nodes, [failover.lost], before, after)
+    judge = TakeoverJudge(
+        pacemaker, view.state, view.facts, nodes, [failover.lost_node], before, after
+    )
     serving = (
         id_ for id_ in before if after[id_].nodes and not pacemaker.resources[id_].is_fencing
     )
@@ -296,7 +298,10 @@ def _place_after(failover: Failover, id_: str, place: ActiveNodes) -> ActiveNode
     nodes = (*place.nodes, *(target.node for target in targets if not target.promotes))
     promoted = (*place.promoted, *(target.node for target in targets if target.promotes))
     return ActiveNodes(
-        *(tuple(name for name in names if name != failover.lost) for names in (nodes, promoted))
+        *(
+            tuple(name for name in names if name != failover.lost_node)
+            for names in (nodes, promoted)
+        )
     )
 
 

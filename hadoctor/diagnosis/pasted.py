@@ -54,7 +54,7 @@ def diagnose(
     paths_with_cib = dict.fromkeys(part.source.path for part in parts if part.has_cib)
     paths = tuple("-" if path == STDIN else path for path in paths_with_cib)
     nodes = tuple(pasted_members(parts, targets, current_time))
-    snapshots = Snapshots(nodes, unreadable=tuple(unreadable), paths=paths)
+    snapshots = Snapshots(nodes, unreadable=tuple(unreadable), cib_paths=paths)
     history = _pasted_history(parts, nodes, current_time)
     report = run.diagnose(snapshots, rules, settings, history).report
     causes = tuple(

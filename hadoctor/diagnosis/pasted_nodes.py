@@ -11,9 +11,9 @@ from typing import Any, NamedTuple, TypeVar
 from hadoctor.collect.bundle.tree import (
     CONF_FILE,
     NOT_COLLECTED,
+    BundleFile,
     CollectedNode,
-    File,
-    Tree,
+    FileTree,
     command_name,
 )
 from hadoctor.collect.inputs import corosync, foreign
@@ -40,7 +40,7 @@ from hadoctor.collect.inputs.snapshot import (
     NodeText,
     configuration_masks,
     installed_targets,
-    subjects,
+    node_subjects,
 )
 from hadoctor.collect.pasted.excerpts import PastedConfig, blanked_readers, extract_configs
 from hadoctor.collect.pasted.part import (
@@ -83,7 +83,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.scheduler.transition import ClusterAction
 from hadoctor.source import Source
-from hadoctor.target import DEFAULTS, Targets
+from hadoctor.target import DEFAULT_TARGETS, Targets
 
 Key = TypeVar("Key")
 NOT_PASTED = Unknown("not in the pasted text")
@@ -134,7 +134,9 @@ def parse_parts(parts: Sequence[LocatedPart]) -> list[ParsedPart]:
         ParsedPart(part, answers)
         for part in parts
         # Only the readers of configuration files have a notation.
-        for answers in ([PartData()] if part.reader.notation else part.reader.read(part.part))
+        for answers in (
+            [PartData()] if part.reader.config_notation else part.reader.read(part.part)
+        )
     ]
 
 
@@ -161,7 +163,11 @@ def parts_by_node(parts: Sequence[ParsedPart]) -> dict[str, list[ParsedPart]]:
 
 def applies_to_all_nodes(part: ParsedPart) -> bool:
     """Returns whether a part is valid for all nodes: a configuration, a CIB or a cluster status."""
-    return bool(part.source.reader.notation) or part.has_cib or ClusterState in part.extracted.facts
+    return (
+        bool(part.source.reader.config_notation)
+        or part.has_cib
+        or ClusterState in part.extracted.facts
+    )
 
 
 def pasted_members(
@@ -244,18 +250,18 @@ def _as_bundle(
     """Returns the parts of a node in the form of a bundle, so that the probes for bundles can read them."""
     answers = [part.extracted for part in parts]
     files = {
-        path.lstrip("/"): File(text.encode())
+        path.lstrip("/"): BundleFile(text.encode())
         for answer in answers
         for path, text in answer.files.items()
     }
     for notation, excerpt in configurations.items():
         if notation in _CONFIG_PATHS and excerpt.is_complete:
-            files[_CONFIG_PATHS[notation]] = File(excerpt.data)
+            files[_CONFIG_PATHS[notation]] = BundleFile(excerpt.data)
     outputs = {
         command_name(line): text for answer in answers for line, text in answer.outputs.items()
     }
     log = "".join(answer.log for answer in answers)
-    return CollectedNode(name, "pasted text", collected_at, 0, Tree(files), outputs, log)
+    return CollectedNode(name, "pasted text", collected_at, 0, FileTree(files), outputs, log)
 
 
 def _build_snapshot(
@@ -311,7 +317,9 @@ def _node_names_by_id(
 ) -> dict[str, str]:
     """Returns the node names by ID, from Pacemaker's log lines, corosync.conf or the running daemon."""
     nodes = running.nodes if isinstance(running, RunningMap) else ()
-    file = conf and corosync.subject(Source(conf.path, conf.data), DEFAULTS.corosync)
+    file = conf and corosync.corosync_subject(
+        Source(conf.path, conf.data), DEFAULT_TARGETS.corosync
+    )
     return {
         **stated_names([pasted_node_log(node.name, node.journal, node.collected_at)]),
         **(node_names(file.facts.get(Corosync)) if isinstance(file, Subject) else {}),
@@ -340,7 +348,7 @@ def _build_member(
     if conf:
         source = Source(f"{prefix}:{conf.path}" if prefix else conf.path, conf.data)
         # If only corosync 2 can run the file, check the node against that release.
-        for_corosync_2 = as_corosync_2(corosync.subject(source, targets.corosync), targets)
+        for_corosync_2 = as_corosync_2(corosync.corosync_subject(source, targets.corosync), targets)
         targets = (for_corosync_2 and for_corosync_2.targets) or targets
         # The rules about the node would treat an excerpt as the whole file, so it is checked separately.
         if not conf.is_complete:
@@ -356,7 +364,7 @@ def _build_member(
     readers = {CIB: pacemaker.read} if pacemaker and in_use else {}
     return Member(
         prefix or node.name,
-        (*partial, *subjects(node, targets, prefix, {**blanked_readers(node), **readers})),
+        (*partial, *node_subjects(node, targets, prefix, {**blanked_readers(node), **readers})),
         targets,
     )
 
@@ -380,8 +388,8 @@ def simulated_state(cib: bytes, parsed: ClusterState) -> ClusterState:
         for action in actions
         if action.task in ("start", "promote")
     )
-    pending = tuple(dict.fromkeys((*parsed.pending, *starting)))
-    return parsed._replace(nodes=state.nodes, resources=state.resources, pending=pending)
+    pending = tuple(dict.fromkeys((*parsed.pending_resources, *starting)))
+    return parsed._replace(nodes=state.nodes, resources=state.resources, pending_resources=pending)
 
 
 @lru_cache(maxsize=1)
@@ -457,7 +465,7 @@ def _mask_logs(parts: list[ParsedPart]) -> list[ParsedPart]:
     masks = configuration_masks(
         part.source.part.text.encode(errors="replace")
         for part in parts
-        if part.has_cib or part.source.reader.notation in (CRM, PCS, PCS_CONFIG)
+        if part.has_cib or part.source.reader.config_notation in (CRM, PCS, PCS_CONFIG)
     )
     if not masks.in_messages:
         return parts
@@ -489,7 +497,7 @@ def _with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> lis
             for line in (*before, *after)
             if line.strip() not in tail and not typed_command(line)
         ]
-        is_read_whole = reader.notation or any(
+        is_read_whole = reader.config_notation or any(
             entry.extracted.log or entry.has_cib for entry in own
         )
         if not is_read_whole and not part.text.lstrip().startswith("<"):
@@ -541,9 +549,13 @@ def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
     notation = notation_by_name(os.path.basename(path))
     # A corosync.conf or crm file, recognised by its name, is read as a whole and not split into parts.
     if notation in (LANGUAGE_CONF, CRM):
-        reader = next(reader for reader in READERS if reader.notation == notation)
+        reader = next(reader for reader in READERS if reader.config_notation == notation)
         return parse_parts(
-            [LocatedPart(path, reader, Part(data.decode(errors="surrogateescape")), file=True)]
+            [
+                LocatedPart(
+                    path, reader, Part(data.decode(errors="surrogateescape")), is_whole_file=True
+                )
+            ]
         )
     restored = restored_lines(data)
     cut = lost_relevant_lines or Alteration.CUT in restored.alterations

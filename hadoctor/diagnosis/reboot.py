@@ -112,9 +112,13 @@ def _units_not_enabled(node: ExaminedNode) -> Iterator[str]:
     services = node.facts.get(Services)
     for name in ("pacemaker", "sbd"):
         unit = unit_of(services, name)
-        is_needed = unit is not None and (name == "pacemaker" or unit.active == "active")
-        if unit and is_needed and (unit.enabled is False or unit.state == "enabled-runtime"):
-            yield f"{name} does not start at boot: its unit is {unit.state or 'not enabled'}"
+        is_needed = unit is not None and (name == "pacemaker" or unit.active_state == "active")
+        if (
+            unit
+            and is_needed
+            and (unit.enabled is False or unit.unit_file_state == "enabled-runtime")
+        ):
+            yield f"{name} does not start at boot: its unit is {unit.unit_file_state or 'not enabled'}"
 
 
 def _pending_settings(
@@ -135,7 +139,7 @@ def _pending_settings(
         must_agree = difference.key.startswith(
             ("totem.crypto_cipher", "totem.crypto_hash", "totem.secauth")
         )
-        is_fatal = must_agree or difference.needs is Requires.FULL_STOP
+        is_fatal = must_agree or difference.required_action is Requires.FULL_STOP
         yield f"its corosync.conf is not in effect yet: {difference}", is_fatal
 
 
@@ -192,7 +196,9 @@ def _unchecked(node: ExaminedNode) -> Iterator[str]:
     # ufw and firewalld store their rules themselves, so those of the next boot are known while they run.
     if isinstance(rules, Unknown):
         for unit in units:
-            if unit.boots and not (unit.active and unit.name.startswith(("ufw", "firewalld"))):
+            if unit.starts_at_boot and not (
+                unit.active and unit.name.startswith(("ufw", "firewalld"))
+            ):
                 yield f"the rules that {unit.name} loads at boot"
     if boot and boot.unstored_addresses is None:
         yield "its addresses: hadoctor found no network configuration"

@@ -79,8 +79,8 @@ def diagnose(
     # No ssh routes are used if hadoctor ran on a member of the cluster.
     routes = (
         {}
-        if snapshots.local_member
-        else {result.name: result.route for result in snapshots.node_results}
+        if snapshots.local_member_name
+        else {result.name: result.route for result in snapshots.ssh_results}
     )
     options = rules, members[0].targets, settings
     report = run(
@@ -135,12 +135,14 @@ def _without_repeated_failures(findings: Sequence[Reported]) -> tuple[Reported, 
 
 def _source_arguments(snapshots: Snapshots) -> tuple[str, ...]:
     """Returns the command line arguments with which another hadoctor command examines the same cluster."""
-    if snapshots.node_results:
+    if snapshots.ssh_results:
         return (
-            () if snapshots.local_member else ("--on", snapshots.node_results[0].route.destination)
+            ()
+            if snapshots.local_member_name
+            else ("--on", snapshots.ssh_results[0].route.destination)
         )
-    return snapshots.paths or tuple(
-        dict.fromkeys(origin.path for origin in snapshots.origins if origin.used)
+    return snapshots.cib_paths or tuple(
+        dict.fromkeys(origin.path for origin in snapshots.bundle_origins if origin.used)
     )
 
 

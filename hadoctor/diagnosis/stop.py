@@ -124,13 +124,13 @@ class ExaminedCluster(NamedTuple):
     """The examined nodes, by Pacemaker's names."""
     shell: Shell
     live: bool
-    source: tuple[str, ...]
+    source_options: tuple[str, ...]
     """The options with which hadoctor reaches all nodes."""
 
 
 def plan_stop(scheduler: Scheduler, cluster: ExaminedCluster, nodes: Sequence[str]) -> StopPlan:
     """Returns whether these members may be stopped together. Raises SchedulerError without a prediction."""
-    wait = sh("hadoctor diagnose {} --wait {}", cluster.source, WAIT_SECONDS)
+    wait = sh("hadoctor diagnose {} --wait {}", cluster.source_options, WAIT_SECONDS)
     plan = StopPlan(tuple(nodes), cluster.live, next_command=wait if cluster.live else "")
     state = with_stopped_offline(cluster.state, cluster.situation.cib)
     cluster = cluster._replace(state=state)
@@ -142,7 +142,7 @@ def plan_stop(scheduler: Scheduler, cluster: ExaminedCluster, nodes: Sequence[st
     judge = _StopJudge(scheduler, cluster, tuple(nodes))
     plan = judge.plan()
     if plan.answer > StopAnswer.MOVES:
-        diagnose = sh("hadoctor diagnose {}", cluster.source)
+        diagnose = sh("hadoctor diagnose {}", cluster.source_options)
         return plan._replace(next_command=diagnose if cluster.live else "")
     before, after = _commands(plan, cluster, judge.staying[0])
     return plan._replace(stop_commands=tuple(before), return_commands=(*after, StopCommand(wait)))
@@ -157,7 +157,11 @@ def _why_unpredictable(cluster: ExaminedCluster) -> Iterator[str]:
         yield "Pacemaker has not elected a designated controller (DC) yet"
     elif joining:
         yield f"{listed(joining)} is joining or leaving the cluster"
-    elif any(view.at_work or view.changed or view.pending for view in views if view):
+    elif any(
+        view.in_transition or view.changed_while_probing or view.pending_resources
+        for view in views
+        if view
+    ):
         yield "the cluster is still starting or stopping resources"
     elif not state.quorate and state.no_quorum_policy != "ignore":
         yield "the cluster has no quorum, so what runs on the missing nodes is unknown"
@@ -346,7 +350,7 @@ class _StopJudge:
 
     def _has_dlm_unit(self, name: str) -> bool:
         unit = unit_of(self.takeover.node(name).facts.get(Services), "dlm")
-        return unit is not None and unit.active == "active"
+        return unit is not None and unit.active_state == "active"
 
     def _stop_failures(self, node: ExaminedNode) -> Iterator[str]:
         readiness = node.fact(Readiness) or Readiness()
@@ -430,15 +434,15 @@ class _StopJudge:
         before, after = (
             FencingPredictor(self.pacemaker, nodes) for nodes in (self.online, self.staying)
         )
-        if not before.on:
+        if not before.is_enabled:
             return
         for name in self.staying:
-            if (why := after.why_not(name)) and not before.why_not(name):
+            if (why := after.why_not_fenceable(name)) and not before.why_not_fenceable(name):
                 yield f"{name} could no longer be fenced: {why}"
 
     def _fencing(self, lost: Sequence[str]) -> tuple[bool | None, str]:
         """Returns whether the remaining nodes could fence, with a sentence about it."""
-        if self.pacemaker.fencing is False:
+        if self.pacemaker.is_fencing_enabled is False:
             return False, "is switched off"
         if not (self.staying and self.keeps_running):
             return False, "is impossible without quorum"
@@ -455,7 +459,7 @@ class _StopJudge:
         broken += (
             f"{name} cannot be fenced: {why}"
             for name in self.online
-            if (why := predictor.why_not(name))
+            if (why := predictor.why_not_fenceable(name))
         )
         if lost or broken:
             return False, (*lost, *broken)[0]

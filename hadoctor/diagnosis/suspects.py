@@ -38,7 +38,7 @@ from hadoctor.facts.node.changes import (
 )
 from hadoctor.facts.node.host import ClockOffset
 from hadoctor.facts.node.running import RunningMap, differences
-from hadoctor.facts.node.services import CONF
+from hadoctor.facts.node.services import COROSYNC_CONF
 from hadoctor.facts.node.wording import ago
 from hadoctor.finding import Hint, HintKind
 from hadoctor.model.corosync import Corosync
@@ -130,20 +130,20 @@ class _SuspectChange(NamedTuple):
     def sort_key(self) -> tuple[int, bool, float, float]:
         """Returns the sort key, the likeliest change first. An edit is more informative than a restart or
         boot."""
-        return self.rank, self.change.applies, self.age, -self.change.time
+        return self.rank, self.change.applies_edits, self.age, -self.change.time
 
     @property
     def key(self) -> Hashable:
         """Returns a key that identifies the change. A change of the CIB is the same on all nodes."""
         change = self.change
-        return change.name if change.sort is NodeChangeKind.CIB else (self.node.name, change.text)
+        return change.name if change.kind is NodeChangeKind.CIB else (self.node.name, change.text)
 
     @property
     def is_onset(self) -> bool:
         """Returns whether the change is the very start or stop of a daemon that marks the onset."""
         change, onset = self.change, self.onset
         return bool(
-            onset and change.sort is NodeChangeKind.UNIT and change.name == onset.trouble.value
+            onset and change.kind is NodeChangeKind.UNIT and change.name == onset.kind.value
         )
 
     def to_hint(self, is_only_node: bool) -> Hint:
@@ -157,7 +157,7 @@ class _SuspectChange(NamedTuple):
             text = f"{change.text} {ago(node.fact.now - change.time)}"
         if self.applied_by:
             text += f", and {self.applied_by.text} {'in between' if self.onset else 'since'}"
-        where = "" if is_only_node or change.sort is NodeChangeKind.CIB else node.name
+        where = "" if is_only_node or change.kind is NodeChangeKind.CIB else node.name
         return Hint(HintKind.CHANGE, text, where, change.details, change.time - node.clock_offset)
 
 
@@ -179,11 +179,13 @@ class SuspectFinder:
         )
         # That a daemon was started is no explanation for its failure to start.
         suspects = [
-            suspect for suspect in suspects if not (suspect.is_onset and suspect.change.applies)
+            suspect
+            for suspect in suspects
+            if not (suspect.is_onset and suspect.change.applies_edits)
         ]
         if any(suspect.rank == SAME_OBJECT for suspect in suspects):
             suspects = [
-                suspect for suspect in suspects if suspect.change.sort is not NodeChangeKind.BOOT
+                suspect for suspect in suspects if suspect.change.kind is not NodeChangeKind.BOOT
             ]
         best: dict[Hashable, _SuspectChange] = {}
         for suspect in suspects:
@@ -208,10 +210,10 @@ class SuspectFinder:
                 for change in node.fact.changes
                 if change.time
                 <= until
-                + (CIB_WRITE_DELAY if change.sort is NodeChangeKind.CIB else ROUNDING_ERROR)
+                + (CIB_WRITE_DELAY if change.kind is NodeChangeKind.CIB else ROUNDING_ERROR)
                 and (is_involved or _is_cluster_wide(change))
                 and not _is_successful_start(change, onset)
-                and not (booted_well and change.sort is NodeChangeKind.BOOT)
+                and not (booted_well and change.kind is NodeChangeKind.BOOT)
                 and not _is_proven_harmless(change, proven_before, problem)
                 and not _resource_worked_since(change, onset)
             ]
@@ -268,14 +270,14 @@ class SuspectFinder:
         common = [_shift_onset(onset, -node.clock_offset) for node, onset in local_onsets if onset]
         first = min(common, key=lambda onset: onset.time, default=None)
         # In a split, each side reports the other as missing. Follow the side that the diagnosis blames.
-        lost = [onset for onset in common if onset.trouble is ProblemKind.NODE]
+        lost = [onset for onset in common if onset.kind is ProblemKind.NODE]
         blamed = [onset for onset in lost if self._is_among(onset.name, problem.blamed)] or lost
         for node, local_onset in local_onsets:
             onset = local_onset
             delay = onset.time - node.clock_offset - first.time if first and onset else None
             if first and (delay is None or delay > UNEXPLAINED_WINDOW):
                 onset, delay = _shift_onset(first, node.clock_offset), 0
-            if onset and onset.trouble is ProblemKind.NODE:
+            if onset and onset.kind is ProblemKind.NODE:
                 # An onset well after the earliest one is a later attempt of this node to join.
                 rejoins = delay and delay > DETECTION_SPREAD
                 text = f"{node.name} failed to rejoin" if rejoins else blamed[0].text
@@ -346,7 +348,7 @@ def _with_running_differences(fact: Changes, node: Member) -> Changes:
                 f"running: {difference}" for difference in differences(conf, running)[:MAX_HINTS]
             )
         )
-        if change.name == CONF and not change.details
+        if change.name == COROSYNC_CONF and not change.details
         else change
         for change in fact.changes
     )
@@ -357,7 +359,7 @@ def _find_onset(node: _NodeChanges, problem: _Problem) -> Onset | None:
     """Returns the first sign of `problem` in the node's logs, if there is one."""
     names = {component.name for component in problem.about}
     for trouble in ProblemKind:
-        onsets = [onset for onset in node.fact.onsets if onset.trouble is trouble]
+        onsets = [onset for onset in node.fact.onsets if onset.kind is trouble]
         matching = [onset for onset in onsets if onset.name in names]
         # Trouble with a daemon, a node or a link counts if the problem shows a fitting condition, even if
         # no name matches. A stopped resource without an onset of its own takes the latest one of any
@@ -380,7 +382,7 @@ def _find_onset(node: _NodeChanges, problem: _Problem) -> Onset | None:
 def _onset_of_loss(onsets: Sequence[Onset], never_joined: frozenset[str]) -> Onset:
     """Returns the earliest onset for missing nodes, with a text that names them. Only a node that is known
     to have been a member is said to have gone missing."""
-    lost = [onset for onset in onsets if onset.worked or onset.name not in never_joined]
+    lost = [onset for onset in onsets if onset.working_since or onset.name not in never_joined]
     first = min(lost or onsets, key=lambda onset: onset.time)
     names = listed(
         (onset.name for onset in lost or onsets if onset.time < first.time + DETECTION_SPREAD), 3
@@ -390,21 +392,23 @@ def _onset_of_loss(onsets: Sequence[Onset], never_joined: frozenset[str]) -> Ons
 
 
 def _shift_onset(onset: Onset, seconds: float) -> Onset:
-    return onset._replace(time=onset.time + seconds, worked=onset.worked + seconds)
+    return onset._replace(time=onset.time + seconds, working_since=onset.working_since + seconds)
 
 
 def _is_successful_start(change: Change, onset: Onset | None) -> bool:
     """Returns whether `change` is a boot or a start of corosync after which the cluster worked. Such a
     change is not suspect."""
-    if change.sort is NodeChangeKind.BOOT:
-        return onset is None or change.time < onset.worked
-    starts = change.sort is NodeChangeKind.UNIT and change.topic is ChangeTopic.COROSYNC
-    return starts and onset is not None and change.time < onset.worked - 1
+    if change.kind is NodeChangeKind.BOOT:
+        return onset is None or change.time < onset.working_since
+    starts = change.kind is NodeChangeKind.UNIT and change.topic is ChangeTopic.COROSYNC
+    return starts and onset is not None and change.time < onset.working_since - 1
 
 
 def _last_good_start(changes: Sequence[Change], onset: Onset | None) -> float:
     """Returns the time of the last start of corosync after which it worked, or 0 if that is not known."""
-    starts = (change for change in changes if change.sort is NodeChangeKind.UNIT and change.applies)
+    starts = (
+        change for change in changes if change.kind is NodeChangeKind.UNIT and change.applies_edits
+    )
     return max((start.time for start in starts if _is_successful_start(start, onset)), default=0.0)
 
 
@@ -420,15 +424,15 @@ def _resource_worked_since(change: Change, onset: Onset | None) -> bool:
     worked."""
     return (
         onset is not None
-        and onset.trouble is ProblemKind.RESOURCE
-        and change.sort is NodeChangeKind.FILE
-        and change.time + UNEXPLAINED_WINDOW < onset.worked < onset.time - WORKING_SECONDS
+        and onset.kind is ProblemKind.RESOURCE
+        and change.kind is NodeChangeKind.FILE
+        and change.time + UNEXPLAINED_WINDOW < onset.working_since < onset.time - WORKING_SECONDS
     )
 
 
 def _is_cluster_wide(change: Change) -> bool:
-    return change.sort is NodeChangeKind.CIB or (
-        change.sort is NodeChangeKind.COMMAND and Effect.CIB in effects_of_command(change.name)
+    return change.kind is NodeChangeKind.CIB or (
+        change.kind is NodeChangeKind.COMMAND and Effect.CIB in effects_of_command(change.name)
     )
 
 
@@ -443,7 +447,7 @@ def _match_rank(
         return None
     # A changed file or package may only take effect at a much later start. Other changes take effect at
     # once.
-    any_age = change.sort in (NodeChangeKind.FILE, NodeChangeKind.PACKAGE) or not onset_is_known
+    any_age = change.kind in (NodeChangeKind.FILE, NodeChangeKind.PACKAGE) or not onset_is_known
     if problem.about.intersection(change.about) and (any_age or age < UNEXPLAINED_WINDOW):
         return SAME_OBJECT
     if (problem.explained and not onset_is_known) or not effects & problem.depends_on:
@@ -465,9 +469,9 @@ def group_changes(changes: Sequence[Change]) -> Iterator[tuple[Change, Change | 
     """Yields each change with the restart or boot that put it into effect, if any.
 
     `changes` must be in order of time. A command becomes a detail of the change that it made."""
-    commands = [change for change in changes if change.sort is NodeChangeKind.COMMAND]
+    commands = [change for change in changes if change.kind is NodeChangeKind.COMMAND]
     others = _collapse_restarts(
-        [change for change in changes if change.sort is not NodeChangeKind.COMMAND]
+        [change for change in changes if change.kind is not NodeChangeKind.COMMAND]
     )
     joined: set[Change] = set()
     for change in others:
@@ -483,7 +487,7 @@ def group_changes(changes: Sequence[Change]) -> Iterator[tuple[Change, Change | 
         applying = (
             candidate
             for candidate in others
-            if candidate.sort is not NodeChangeKind.BOOT or not _is_bulk_edit(change, others)
+            if candidate.kind is not NodeChangeKind.BOOT or not _is_bulk_edit(change, others)
         )
         if applied_by := next(
             (candidate for candidate in applying if _puts_into_effect(candidate, change)), None
@@ -510,7 +514,7 @@ def _collapse_restarts(changes: Sequence[Change]) -> list[Change]:
         } == {_TARGET_ROLE}
         undone = [earlier for earlier in kept if toggles and earlier.about == change.about]
         kept = [earlier for earlier in kept if earlier not in undone]
-        kept.append(change._replace(applies=True) if undone else change)
+        kept.append(change._replace(applies_edits=True) if undone else change)
     return kept
 
 
@@ -519,16 +523,20 @@ def _is_bulk_edit(edit: Change, changes: Sequence[Change]) -> bool:
     near = (
         change
         for change in changes
-        if change.sort is NodeChangeKind.FILE and abs(change.time - edit.time) < BULK_SECONDS
+        if change.kind is NodeChangeKind.FILE and abs(change.time - edit.time) < BULK_SECONDS
     )
-    return edit.name != CONF and not edit.concerns_resource and sum(1 for _ in near) >= BULK_FILES
+    return (
+        edit.name != COROSYNC_CONF
+        and not edit.concerns_resource
+        and sum(1 for _ in near) >= BULK_FILES
+    )
 
 
 def _puts_into_effect(later: Change, edit: Change) -> bool:
     """Returns whether `later` is a restart or boot that put `edit` into effect."""
     if (
-        edit.sort not in (NodeChangeKind.FILE, NodeChangeKind.PACKAGE)
-        or not later.applies
+        edit.kind not in (NodeChangeKind.FILE, NodeChangeKind.PACKAGE)
+        or not later.applies_edits
         or later.time < edit.time - 1
     ):
         return False
@@ -536,7 +544,7 @@ def _puts_into_effect(later: Change, edit: Change) -> bool:
         return bool(set(later.about) & set(edit.about))
     # A boot applies any edit. A restart only applies the edits of its own topic, and none that concern the
     # whole host.
-    return later.sort is NodeChangeKind.BOOT or (
+    return later.kind is NodeChangeKind.BOOT or (
         later.topic is edit.topic and edit.topic is not ChangeTopic.HOST
     )
 
@@ -545,8 +553,8 @@ def _made_change(command: Change, change: Change) -> bool:
     """Returns whether `command` probably made `change`, judging by its words and its time."""
     # A delay down to -1 second is accepted, as one of the times may be rounded.
     delay, words = change.time - command.time, command.name.split()
-    if change.sort is NodeChangeKind.FILE:
+    if change.kind is NodeChangeKind.FILE:
         return -1 < delay < EDITOR_DELAY and change.name in words
-    if change.sort is NodeChangeKind.CIB:
+    if change.kind is NodeChangeKind.CIB:
         return -1 < delay < COMMAND_DELAY and Effect.CIB in effects_of_command(command.name)
     return -1 < delay < COMMAND_DELAY and bool({change.name, f"{change.name}.service"} & set(words))

@@ -22,7 +22,7 @@ from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.node.replication import POSTGRESQL_KINDS, ReplicaReports, Replications
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Reported, Severity
-from hadoctor.model.address import Literal
+from hadoctor.model.address import IpLiteral
 from hadoctor.model.pacemaker.agent_info import floating_addresses, setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.scheduler.moves import ActiveNodes
@@ -80,7 +80,7 @@ def examined_nodes(diagnosis: Diagnosis, state: ClusterState) -> dict[str, Exami
             if reported.severity > Severity.INFO and member.name in (reported.on or [member.name])
         )
         name, readiness = pacemaker_name(member, state), member.facts.get(Readiness)
-        has_failed = snapshots.node_results and isinstance(readiness, Unknown)
+        has_failed = snapshots.ssh_results and isinstance(readiness, Unknown)
         reason = readiness.why if has_failed and isinstance(readiness, Unknown) else why
         nodes[name] = ExaminedNode(name, member.facts, findings, reason)
     return nodes
@@ -210,13 +210,13 @@ class TakeoverJudge:
                 is_started = change.action != "promote" or name not in running
                 for _, _, need, _ in start_obstacles(id_, readiness, active):
                     if (
-                        need.unchecked
+                        need.why_unchecked
                         and is_started
                         and _is_rejected(need, id_, active or readiness)
                     ):
                         doubts.append(f"'{id_}' may not start on {name}: {need.description}")
-                    elif need.unchecked and is_started:
-                        unchecked.append(f"the test of '{id_}' on {name}: {need.unchecked}")
+                    elif need.why_unchecked and is_started:
+                        unchecked.append(f"the test of '{id_}' on {name}: {need.why_unchecked}")
                     elif need.problem and (is_started or need.kind is NeedKind.AGENT):
                         obstacles.append(f"{name} cannot take over '{id_}': {need.description}")
                         break
@@ -229,7 +229,7 @@ class TakeoverJudge:
             doubts=(*doubts, *self._differences(id_, *working, *change.nodes)),
         )
 
-    def _floating_address(self, id_: str) -> Literal | None:
+    def _floating_address(self, id_: str) -> IpLiteral | None:
         addresses = floating_addresses(self.pacemaker)
         return next((address.literal for address in addresses if address.resource.id == id_), None)
 
@@ -260,8 +260,8 @@ class TakeoverJudge:
             return
         for name in (target, source):
             settings = (self.node(name).fact(Readiness) or Readiness()).settings.get(id_)
-            if settings and settings.unread:
-                yield f"the settings of '{id_}': {settings.unread[0]} could not be read on {name}"
+            if settings and settings.unread_files:
+                yield f"the settings of '{id_}': {settings.unread_files[0]} could not be read on {name}"
                 break
         facts = self.node(target).facts
         rings = facts.get(RingAddresses)
@@ -313,7 +313,7 @@ class TakeoverJudge:
 
     def _findings_about(self, id_: str, name: str) -> Iterator[Reported]:
         """Yields the findings of a node that are about a resource, or about no particular one."""
-        ids = {owner.id for owner in self.pacemaker.resources[id_].lineage}
+        ids = {owner.id for owner in self.pacemaker.resources[id_].self_and_ancestors}
         for reported in self.node(name).findings:
             about = reported.finding.about
             named = {thing.name for thing in about if thing.kind is ThingKind.RESOURCE}
@@ -366,14 +366,14 @@ class TakeoverJudge:
         if id_ not in self.replications:
             return
         for name in nodes or self.staying:
-            if why := self.replications[id_].objection(name):
+            if why := self.replications[id_].why_not_promotable(name):
                 yield f"the replica of '{id_}' on {name} cannot take over: {why}"
 
 
 def _is_rejected(need: Need, id_: str, active: Readiness) -> bool:
     """Returns whether a service's own test fails, and nothing shows that the service starts anyway."""
     tests = (other for other in active.needs.get(id_, ()) if other.kind is NeedKind.TEST)
-    return bool(need.lines) and not any(test.unchecked and test.lines for test in tests)
+    return bool(need.lines) and not any(test.why_unchecked and test.lines for test in tests)
 
 
 def message_with_ignore_hint(reported: Reported) -> str:

@@ -21,7 +21,7 @@ from hadoctor.engine.settings import Settings
 from hadoctor.finding import Severity
 from hadoctor.phrase import did_you_mean, either
 from hadoctor.source import suggest
-from hadoctor.target import DEFAULTS, PROGRAMS, Targets
+from hadoctor.target import DEFAULT_TARGETS, PROGRAMS, Targets
 
 FILE_NAMES = ("hadoctor.toml", "pyproject.toml")
 PROFILES = ("lab", "default", "strict")
@@ -57,7 +57,7 @@ class Config(NamedTuple):
     select: tuple[str, ...] = ()
     ignore: tuple[str, ...] = ()
     severity: dict[str, Severity] = {}  # noqa: RUF012 a NamedTuple's default is never changed
-    targets: Targets = DEFAULTS
+    targets: Targets = DEFAULT_TARGETS
     per_file_ignores: dict[str, tuple[str, ...]] = {}  # noqa: RUF012
     per_object_ignores: dict[str, tuple[str, ...]] = {}  # noqa: RUF012
     platform: str = "auto"
@@ -77,7 +77,7 @@ class Config(NamedTuple):
     unknown_keys: tuple[str, ...] = ()
     counted_kinds: tuple[str, ...] = ()
     """The setting `count`. By default, the findings in some kinds of files that are found in a folder
-    (`folders.KINDS`) do not affect the exit code. The kinds that are listed here do affect it."""
+    (`folders.COUNTABLE_KINDS`) do not affect the exit code. The kinds that are listed here do affect it."""
 
     def settings(self, *, with_fix_limits: bool = False) -> Settings:
         """Returns the settings for a run.
@@ -223,15 +223,15 @@ def parse_count(place: str, value: object) -> tuple[str, ...]:
     """Validates the setting `count`. `place` is its name in error messages."""
     if value in ([], ()):
         return ()
-    from hadoctor.collect.inputs.folders import KINDS
+    from hadoctor.collect.inputs.folders import COUNTABLE_KINDS
 
     if not isinstance(value, list | tuple):
         raise ConfigError(f'{place} must be a list, such as ["all"]')
     words = [word.strip() for item in value for word in str(item).split(",")]
     for word in words:
-        if word not in (*KINDS, "all"):
-            raise ConfigError(f"{place} takes {either((*KINDS, 'all'))}, not {word!r}")
-    return KINDS if "all" in words else tuple(words)
+        if word not in (*COUNTABLE_KINDS, "all"):
+            raise ConfigError(f"{place} takes {either((*COUNTABLE_KINDS, 'all'))}, not {word!r}")
+    return COUNTABLE_KINDS if "all" in words else tuple(words)
 
 
 def parse_platform(place: str, value: object) -> str:
@@ -268,7 +268,7 @@ def _parse_targets(path: str, value: object) -> Targets:
         raise ConfigError(
             f'{path}: target must be {{ corosync = "…", pacemaker = "…", crmsh = "…", pcs = "…" }}'
         )
-    targets = DEFAULTS
+    targets = DEFAULT_TARGETS
     for program, release in value.items():
         try:
             targets = targets.with_(program, release if isinstance(release, str) else "")

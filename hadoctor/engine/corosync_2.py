@@ -18,7 +18,7 @@ from hadoctor.facts.groups import Group
 from hadoctor.facts.kinds import AsCorosync3
 from hadoctor.facts.subject import COROSYNC, NODE, Subject
 from hadoctor.finding import Finding, Reported, guided
-from hadoctor.target import COROSYNC_2, DEFAULTS, Targets
+from hadoctor.target import COROSYNC_2, DEFAULT_TARGETS, Targets
 
 if TYPE_CHECKING:
     from hadoctor.model.corosync import Corosync
@@ -32,7 +32,7 @@ def read_for_their_releases(subjects: tuple[Subject, ...], targets: Targets) -> 
     return tuple(read_for_its_release(subject, targets) for subject in subjects)
 
 
-def read_for_its_release(subject: Subject, targets: Targets = DEFAULTS) -> Subject:
+def read_for_its_release(subject: Subject, targets: Targets = DEFAULT_TARGETS) -> Subject:
     """Returns the subject, read for corosync 2 if it was written for it. A file from a node keeps the
     node's release."""
     if subject.saved_facts_path or subject.input.kind != CONF:
@@ -60,9 +60,9 @@ def as_corosync_2(subject: Subject, targets: Targets) -> Subject | None:
     installed = conf.target.origin == "installed" and is_local_conf(subject.input.path)
     if installed or not _is_rejected(subject.facts):
         return None
-    facts = corosync.subject(conf.source, COROSYNC_2, subject.companion_folder).facts.merged(
-        subject.facts
-    )
+    facts = corosync.corosync_subject(
+        conf.source, COROSYNC_2, subject.companion_folder
+    ).facts.merged(subject.facts)
     if _is_rejected(facts):
         return None
     targets = (subject.targets or targets)._replace(corosync=COROSYNC_2)

@@ -53,5 +53,5 @@ def _failures_in_cib(subject: Subject, text: bytes) -> tuple[Failure, ...]:
     running = {resource.id for resource in state.resources if resource.active}
     return (
         *state.failures,
-        *(failure for failure in state.unfit if failure.resource not in running),
+        *(failure for failure in state.failed_probes if failure.resource not in running),
     )

@@ -94,7 +94,9 @@ def _masked_context(at: Span) -> tuple[bytes, int]:
     text = at.source.data[start : at.start + CONTEXT_BYTES]
     if re.search(rb"(?i)key|pass|secret|credential", text):
         for form in _SECRET_VALUES:
-            text = re.sub(form, lambda match: match["before"] + b"*" * len(match["value"]), text)
+            text = re.sub(
+                form, lambda match: match["before"] + b"*" * len(match["value"]), text
+            )
     return text, at.start - start
 
 

@@ -21,7 +21,7 @@ from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import Input, Subject, allow_no_edit, mark_uncounted, split_uncounted
 from hadoctor.finding import Applicability
-from hadoctor.target import DEFAULTS, Targets
+from hadoctor.target import DEFAULT_TARGETS, Targets
 from hadoctor.util.files import ChangedError, deferred_signals, replace
 
 
@@ -191,5 +191,5 @@ def _precedes_upgrade(path: str, targets: Targets) -> bool:
     corosync is not known to be installed yet. The running release may then reject the fixed file."""
     if not targets.distribution or not is_local_conf(path):
         return False
-    installed = with_installed(DEFAULTS).corosync
+    installed = with_installed(DEFAULT_TARGETS).corosync
     return installed.origin != "installed" or installed.name != targets.corosync.name

@@ -8,7 +8,7 @@ from hadoctor.facts.groups import Group
 from hadoctor.facts.subject import COROSYNC, Subject
 from hadoctor.finding import Reach, Reported, Severity
 from hadoctor.source import Span
-from hadoctor.syntax.derived import origin
+from hadoctor.syntax.derived import original_span
 
 _CONTRADICTION_RULES = (
     "CON005 FEN012 FEN015 FEN044 OPS004 PCM011 PCM018 PCM023 RES011 RES035".split()
@@ -37,7 +37,9 @@ def _applies_to(reported: Reported, subject: Subject) -> bool:
         same_file = (step for step in alternatives if step.source.name == at.source.name)
         return next((step for step in same_file if step.start <= at.start < step.end), None)
 
-    steps = [step_at(origin(at)) for at in (finding.at, *(note.at for note in finding.notes))]
+    steps = [
+        step_at(original_span(at)) for at in (finding.at, *(note.at for note in finding.notes))
+    ]
     conditions = [alternatives[step] if step else () for step in steps]
     # Each file of a role reports its own findings, and cannot rely on a conditional step of another.
     for number, step in enumerate(steps):

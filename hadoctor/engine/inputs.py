@@ -6,7 +6,12 @@ import os
 from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.collect.inputs.files import is_companion, maybe_pasted, subjects, subjects_in_text
+from hadoctor.collect.inputs.files import (
+    is_companion,
+    maybe_pasted,
+    subjects_at_paths,
+    subjects_in_text,
+)
 from hadoctor.collect.inputs.folders import SearchOptions, Unread
 from hadoctor.collect.inputs.language import SIZE_MAX, read_stdin, too_many_bytes
 from hadoctor.facts.subject import Input, Subject, unique_files
@@ -36,7 +41,7 @@ def read_paths(paths: list[str], targets: Targets, counted_kinds: Collection[str
     """Reads files and folders for another program, each exactly as it is given."""
     unread: list[Unread] = []
     search = SearchOptions(counted_kinds=counted_kinds, named_paths=paths)
-    items = tuple(subjects(paths, targets, unread, search))
+    items = tuple(subjects_at_paths(paths, targets, unread, search))
     return Inputs(items, tuple(paths), tuple(unread), any(map(os.path.isdir, paths)))
 
 
@@ -83,7 +88,8 @@ def read_arguments(
             continue
         if path != "-":
             in_path = map(
-                without_prose, unique_files(subjects([path], targets, unread, search), seen)
+                without_prose,
+                unique_files(subjects_at_paths([path], targets, unread, search), seen),
             )
             items += fixer.fix_files(in_path) if fixer else in_path
         # Standard input can be read only once, even if `-` is given twice.

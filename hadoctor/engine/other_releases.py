@@ -11,7 +11,7 @@ from hadoctor.facts.groups import Group, group_subjects
 from hadoctor.facts.subject import COROSYNC, Subject
 from hadoctor.finding import Reported, Severity
 from hadoctor.source import Span
-from hadoctor.syntax.derived import origin
+from hadoctor.syntax.derived import original_span
 from hadoctor.target import Targets
 
 _STACK_GENERATIONS = (
@@ -47,7 +47,7 @@ class OtherReleases:
             return False
         at = reported.finding.at
         source = first.source if is_conf else None
-        block = origin(source.span(0, len(source.data))) if source else _logical_line(at)
+        block = original_span(source.span(0, len(source.data))) if source else _logical_line(at)
         known = {other.finding.at.start for other in findings if other.severity is Severity.ERROR}
 
         def is_objection(other: Reported) -> bool:

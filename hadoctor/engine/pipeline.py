@@ -22,7 +22,7 @@ from hadoctor.facts.kinds import Fleet
 from hadoctor.facts.node.gaps import Unseen, unexamined_parts
 from hadoctor.facts.subject import FLEET, NODE, PEERS, Input, Subject, Template, with_parts
 from hadoctor.finding import Reported
-from hadoctor.target import DEFAULTS, Target, Targets
+from hadoctor.target import DEFAULT_TARGETS, Target, Targets
 
 if TYPE_CHECKING:
     from hadoctor.collect.remote.route import SshRoute
@@ -33,7 +33,7 @@ FindingsListener = Callable[[list[Reported]], None]
 def run(
     inputs: Iterable[Subject | Input],
     rules: RuleSelection,
-    targets: Targets = DEFAULTS,
+    targets: Targets = DEFAULT_TARGETS,
     settings: Settings = Settings(),  # noqa: B008 an immutable value
     *,
     per_node: bool = False,

@@ -102,7 +102,7 @@ class RuleRunner:
     ) -> None:
         """Adds the answers of one rule to the results `into`."""
         old_count, completed = len(into.findings), True
-        gap = None if isinstance(gaps, Unknown) else gaps.of(rule.needs.values())
+        gap = None if isinstance(gaps, Unknown) else gaps.why_incomplete(rule.needs.values())
         for answer in answers:
             if isinstance(answer, Finding):
                 into.findings.append(self._reported(rule, answer))
@@ -171,6 +171,6 @@ def _highest_severity(findings: Sequence[Reported], rule: Rule) -> Severity:
 def _span_in_file(unchecked: Unchecked) -> Span:
     if unchecked.at.source.file is unchecked.at.source:
         return unchecked.at
-    from hadoctor.syntax.derived import origin
+    from hadoctor.syntax.derived import original_span
 
-    return origin(unchecked.at)
+    return original_span(unchecked.at)

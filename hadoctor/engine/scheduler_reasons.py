@@ -99,7 +99,7 @@ class _ReasonFinder:
             )
             with Scheduler(min(limit, remaining), route) as scheduler:
                 self._cache[key] = find_reasons(scheduler, situation, questions)._replace(
-                    source=why_arguments
+                    why_arguments=why_arguments
                 )
         return subject._replace(facts=subject.facts.with_({Reasons: self._cache[key]}))
 

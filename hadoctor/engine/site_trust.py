@@ -34,7 +34,7 @@ def trust(settings: str) -> None:
         raise ValueError(why)
     with open(os.open(path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600), "ab") as stream:
         if stream.tell() == 0:
-            stream.write(TRUSTED.comment.encode())
+            stream.write(TRUSTED.mark_comment.encode())
         stream.write(entry + b"\n")
 
 

@@ -18,7 +18,7 @@ from hadoctor.engine.results import Unused
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Finding, Reported
 from hadoctor.source import Span, suggest
-from hadoctor.syntax.derived import Remark
+from hadoctor.syntax.derived import SuppressionComment
 
 if TYPE_CHECKING:
     from hadoctor.engine.answer_cache import AnswerCache
@@ -63,7 +63,7 @@ class Suppressions:
         self._all: list[Suppression] = []
         self._by_file: dict[str, list[Suppression]] = {}
         for subject in subjects:
-            for comment in find_suppressions(subject.remarks):
+            for comment in find_suppressions(subject.suppression_comments):
                 if subject.prefix:
                     comment = comment._replace(
                         at=answer_cache.with_prefix(comment.at, subject.prefix)
@@ -95,11 +95,11 @@ class Suppressions:
         return apply_suppressions(findings, comments).remaining
 
 
-def find_suppressions(remarks: Iterable[Remark]) -> list[Suppression]:
+def find_suppressions(remarks: Iterable[SuppressionComment]) -> list[Suppression]:
     return list(_parse_suppressions(remarks))
 
 
-def _parse_suppressions(remarks: Iterable[Remark]) -> Iterator[Suppression]:
+def _parse_suppressions(remarks: Iterable[SuppressionComment]) -> Iterator[Suppression]:
     for remark in remarks:
         match = re.fullmatch(_SUPPRESSION, remark.text)
         if match is None:
@@ -108,7 +108,7 @@ def _parse_suppressions(remarks: Iterable[Remark]) -> Iterator[Suppression]:
                 yield Suppression((), _WHOLE_FILE, _WHOLE_FILE, remark.at, "", fault)
             continue
         codes = tuple(code.strip().upper() for code in match[2].split(",") if code.strip())
-        first, last = remark.first, remark.last
+        first, last = remark.first_line, remark.last_line
         if match[1] == "ignore-file":
             first = last = _WHOLE_FILE
         until = re.match(_UNTIL, match[3])

@@ -11,7 +11,7 @@ from hadoctor.engine.results import Skipped
 from hadoctor.facts.subject import Reading, Template
 from hadoctor.finding import Blocks, Finding, Fix, Reach, Reported, guided
 from hadoctor.source import Span
-from hadoctor.syntax.derived import origin
+from hadoctor.syntax.derived import original_span
 
 
 class _Ranges:
@@ -34,9 +34,9 @@ class Agreement:
 
     def __init__(self, template: Template) -> None:
         self._template = template
-        self._placeholders = _Ranges(template.unknown)
+        self._placeholders = _Ranges(template.placeholder_ranges)
         self._dependent_statements = _Ranges(template.dependent_ranges)
-        self._variable_names = _Ranges(template.names)
+        self._variable_names = _Ranges(template.name_ranges)
         self._branches_by_reading = [_Ranges(reading.included) for reading in template.readings]
 
     def findings(self, per_reading: Sequence[Iterable[Reported]]) -> Iterator[Reported]:
@@ -52,7 +52,7 @@ class Agreement:
                     key = (
                         reported.code,
                         reported.severity,
-                        origin(reported.finding.at),
+                        original_span(reported.finding.at),
                         named.finding.message,
                     )
                     by_key.setdefault(key, {}).setdefault(number, named)
@@ -61,7 +61,7 @@ class Agreement:
             if self._is_agreed(first.finding.at, number, set(versions)):
                 finding = _common_finding([reported.finding for reported in versions.values()])
                 # If only the rendered text is ever loaded, nothing in the template itself blocks a program.
-                blocks = None if self._template.rendered else finding.blocks
+                blocks = None if self._template.is_only_loaded_rendered else finding.blocks
                 yield first._replace(finding=finding._replace(blocks=blocks))
 
     def placeholder_finding(self, reported: Reported, literal: Iterable[Reported]) -> Reported:
@@ -156,7 +156,9 @@ def _restore_placeholders(finding: Finding, reading: Reading) -> Finding:
 
     def restore(text: str) -> str:
         # `collect/inputs/templates/placeholders.py` makes up these names, such as `zqa1z`.
-        return re.sub(r"zq[a-z]\d+z", lambda word: reading.names.get(word[0], word[0]), text)
+        return re.sub(
+            r"zq[a-z]\d+z", lambda word: reading.placeholder_by_name.get(word[0], word[0]), text
+        )
 
     return finding._replace(
         message=restore(finding.message),
@@ -175,8 +177,10 @@ def _common_finding(versions: list[Finding]) -> Finding:
     def alike(field: str) -> bool:
         return all(getattr(version, field) == getattr(first, field) for version in versions)
 
-    notes = [{(origin(note.at), note.text) for note in version.notes} for version in versions]
-    kept = {(origin(note.at), note.text): note for note in first.notes}
+    notes = [
+        {(original_span(note.at), note.text) for note in version.notes} for version in versions
+    ]
+    kept = {(original_span(note.at), note.text): note for note in first.notes}
     return first._replace(
         why=first.why if alike("why") else "",
         blocks=first.blocks if alike("blocks") else None,
@@ -196,6 +200,8 @@ def _common_fix(fixes: list[Fix | None]) -> Fix | None:
     first = fixes[0]
     if first is None or any(fix is None or fix.title != first.title for fix in fixes):
         return None
-    edits = {tuple((origin(edit.span), edit.text) for edit in fix.edits) for fix in fixes if fix}
+    edits = {
+        tuple((original_span(edit.span), edit.text) for edit in fix.edits) for fix in fixes if fix
+    }
     replaces = all(edit.span.text for edit in first.edits)
     return first if replaces and len(edits) == 1 else guided(first.title)

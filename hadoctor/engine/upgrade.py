@@ -22,7 +22,7 @@ from hadoctor.facts.subject import COROSYNC, NODE, PACEMAKER, Subject
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.pacemaker.agent_history import dropped_features
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.target import DEFAULTS, DISTRIBUTIONS, Targets
+from hadoctor.target import DEFAULT_TARGETS, DISTRIBUTIONS, Targets
 
 
 def with_upgrade(
@@ -83,7 +83,7 @@ class _UpgradeChecker:
         """Whether a checked file moves from corosync 2 to 3, whose nodes cannot be in one cluster."""
 
     def findings(self, subjects: Sequence[Subject]) -> Sequence[Reported]:
-        return run(subjects, self.rules, DEFAULTS, self.settings).findings
+        return run(subjects, self.rules, DEFAULT_TARGETS, self.settings).findings
 
     def changes(self, subjects: Sequence[Subject], findings: Sequence[Reported]) -> list[Change]:
         """Returns those `findings` for the target that matter for the upgrade: the warnings and errors that
@@ -114,8 +114,8 @@ class _UpgradeChecker:
 
         These are the node's releases, or those that a file names, or else those of the distribution's
         previous release. If there is none, the file is left out, so all its findings are treated as new."""
-        earlier = DISTRIBUTIONS[self.targets.distribution].follows
-        defaults = DEFAULTS.with_("distribution", earlier) if earlier else DEFAULTS
+        earlier = DISTRIBUTIONS[self.targets.distribution].previous_release
+        defaults = DEFAULT_TARGETS.with_("distribution", earlier) if earlier else DEFAULT_TARGETS
         defaults = Targets(*(target._replace(origin="default") for target in defaults))
         for subject in subjects:
             releases = subject.targets or self.targets
@@ -126,7 +126,7 @@ class _UpgradeChecker:
                 yield read_for_its_release(new, releases)
 
     def _leaves_corosync_2(self, today: Subject) -> bool:
-        old = today.scope == COROSYNC and (today.targets or DEFAULTS).corosync.before("3")
+        old = today.scope == COROSYNC and (today.targets or DEFAULT_TARGETS).corosync.before("3")
         return old and self.targets.corosync.since("3")
 
     def _possible_today(self, reported: Reported, today: Subject | None) -> bool:
@@ -221,8 +221,8 @@ def _unchecked(report: Report, configurations: Sequence[Subject], name: str) -> 
             if language not in languages and not (language == PACEMAKER and name.startswith("pve")):
                 yield f"{what}, which is not among the files"
     # This names a kind of agents for which hadoctor does not know which ones the distribution ships.
-    if used and dropped_agents.kind_without_list:
-        kind = dropped_agents.kind_without_list
+    if used and dropped_agents.unlisted_agent_kinds:
+        kind = dropped_agents.unlisted_agent_kinds
         yield f"whether {title} has all {kind} in use: hadoctor has no complete list"
     for agent in filter(None, used):
         if caveat := dropped_agents.uncertain_agents.get(agent.name):

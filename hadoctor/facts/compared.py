@@ -41,7 +41,7 @@ class Nature(IntEnum):
 class Field(NamedTuple):
     """How one field of a record is compared and described."""
 
-    words: str = ""
+    label: str = ""
     """The label in reports. For a collection, `{}` is replaced by each key or element."""
     nature: Nature = Nature.SETTING
     topic: SymptomTopic | None = None

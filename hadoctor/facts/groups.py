@@ -58,7 +58,7 @@ def group_subjects(subjects: Sequence[Subject], platform: str = "auto") -> Itera
     by_example: dict[str, list[Subject]] = {}
     for subject in subjects:
         if subject.is_whole_configuration:
-            by_example.setdefault(subject.example, []).append(subject)
+            by_example.setdefault(subject.example_key, []).append(subject)
     paired = tuple(pair for related in by_example.values() for pair in pair_configurations(related))
     facts_by_cib = {id(cib): cib.facts.merged(conf.facts) for conf, cib in paired if conf and cib}
     sbd_by_conf = {

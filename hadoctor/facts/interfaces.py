@@ -7,8 +7,8 @@ from functools import cached_property
 from typing import Any, NamedTuple
 
 from hadoctor.facts import Unknown
-from hadoctor.model.address import Literal, parse
-from hadoctor.model.addresses import BITS, Network, network
+from hadoctor.model.address import IpLiteral, parse
+from hadoctor.model.addresses import ADDRESS_BITS, Network, network
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import NodelistNode
@@ -20,11 +20,11 @@ _MAC = r"[0-9a-f]{2}(?::[0-9a-f]{2}){5}"
 class HostAddress(NamedTuple):
     """An IP address of this host.
 
-    `literal` is the parsed address and `length` its prefix length. `dynamic` says that it was assigned by
+    `literal` is the parsed address and `prefix_length` its prefix length. `dynamic` says that it was assigned by
     DHCP or the like, not configured manually."""
 
-    literal: Literal
-    length: int
+    literal: IpLiteral
+    prefix_length: int
     interface: str
     dynamic: bool
     secondary: bool = False
@@ -34,11 +34,11 @@ class HostAddress(NamedTuple):
     """An IPv6 address that the kernel does not use, because another host answered for it."""
 
     def __str__(self) -> str:
-        return f"{self.literal}/{self.length} ({self.interface})"
+        return f"{self.literal}/{self.prefix_length} ({self.interface})"
 
     @property
     def network(self) -> Network:
-        return network(self.literal, self.length)
+        return network(self.literal, self.prefix_length)
 
 
 class Interface(NamedTuple):
@@ -80,7 +80,7 @@ class Interfaces:
         return tuple(address for interface in self.interfaces for address in interface.addresses)
 
     @cached_property
-    def _by_value(self) -> dict[Literal, HostAddress]:
+    def _by_value(self) -> dict[IpLiteral, HostAddress]:
         return {address.literal: address for address in reversed(self.addresses)}
 
     @cached_property
@@ -95,17 +95,17 @@ class Interfaces:
         """Returns the prefix lengths of the host's networks in ascending order, by address family."""
         return {
             family: sorted({net.length for net in self._by_network if net.family == family})
-            for family in BITS
+            for family in ADDRESS_BITS
         }
 
     def find_address(self, literal: object) -> HostAddress | None:
         """Returns the host's address that equals `literal`; None if the host does not have it. Loopback
         addresses do not count, as every host has them."""
-        if not isinstance(literal, Literal) or literal.loopback:
+        if not isinstance(literal, IpLiteral) or literal.loopback:
             return None
         return self._by_value.get(literal)
 
-    def in_network_of(self, literal: Literal) -> list[HostAddress]:
+    def in_network_of(self, literal: IpLiteral) -> list[HostAddress]:
         """Returns the host's addresses that are in the same network as `literal`, in the order in which
         corosync sees them."""
         matches: list[HostAddress] = []
@@ -116,7 +116,7 @@ class Interfaces:
         unique = set(matches)
         return [address for address in self.addresses if address in unique]
 
-    def network_containing(self, literal: Literal) -> Network | None:
+    def network_containing(self, literal: IpLiteral) -> Network | None:
         """Returns the smallest network of the host that contains an address."""
         for length in reversed(self._lengths[literal.family]):
             candidate = network(literal, length)
@@ -124,7 +124,7 @@ class Interfaces:
                 return candidate
         return None
 
-    def broadcast_of(self, literal: Literal) -> HostAddress | None:
+    def broadcast_of(self, literal: IpLiteral) -> HostAddress | None:
         """Returns the host's address whose network has `literal` as its broadcast address."""
         if literal in self._by_value:
             return None
@@ -143,7 +143,7 @@ class Interfaces:
         ]
 
     def contradicts(
-        self, node: NodelistNode, literal: Literal, local: NodelistNode | Unknown | None
+        self, node: NodelistNode, literal: IpLiteral, local: NodelistNode | Unknown | None
     ) -> bool:
         """Returns whether this host's addresses contradict the claim that `literal` belongs to `node`.
 
@@ -181,9 +181,9 @@ class Interfaces:
         return binds
 
 
-def _entry_address(entry: Entry) -> Literal:
+def _entry_address(entry: Entry) -> IpLiteral:
     literal = parse(entry.text)
-    assert isinstance(literal, Literal)
+    assert isinstance(literal, IpLiteral)
     return literal
 
 
@@ -240,9 +240,9 @@ def _parse_address(info: object, interface: str) -> HostAddress | None:
     if not isinstance(info, dict) or not isinstance(text, str) or len(text) > 45:
         return None
     literal = parse(text)
-    if not isinstance(literal, Literal):
+    if not isinstance(literal, IpLiteral):
         return None
-    length = _bounded_int(info.get("prefixlen"), BITS[literal.family])
+    length = _bounded_int(info.get("prefixlen"), ADDRESS_BITS[literal.family])
     if length is None:
         return None
     secondary = info.get("secondary") is True and literal.family == 4
@@ -267,10 +267,10 @@ _LINE = rb"[^\n#\0]*"
 _WORD = rb"[^ \t\v\f\r]+"
 
 
-class Mapping(NamedTuple):
+class HostsMapping(NamedTuple):
     """A host name and the address that a line of the hosts file assigns to it."""
 
-    literal: Literal
+    literal: IpLiteral
     address: Span
     """The place of the address in the file."""
     name: Span
@@ -301,7 +301,7 @@ class Hosts:
                 places.setdefault(name[0].lower(), []).append((*address.span(), *name.span()))
         return places
 
-    def mappings(self, name: str) -> tuple[Mapping, ...]:
+    def mappings(self, name: str) -> tuple[HostsMapping, ...]:
         """Returns the addresses of a name, in file order. `name` has one character per byte, like the
         values of a corosync.conf."""
         mappings = []
@@ -311,10 +311,10 @@ class Hosts:
             literal = _parse_strict_address(self.source.text[start:end])
             if literal is not None:
                 spans = self.source.span(start, end), self.source.span(name_start, name_end)
-                mappings.append(Mapping(literal, *spans))
+                mappings.append(HostsMapping(literal, *spans))
         return tuple(mappings)
 
-    def resolve(self, name: str, families: tuple[int, ...]) -> Mapping | None:
+    def resolve(self, name: str, families: tuple[int, ...]) -> HostsMapping | None:
         """Returns the address that getaddrinfo(3) would return from this file, and that corosync therefore
         uses.
 
@@ -337,13 +337,13 @@ class Hosts:
         return None
 
 
-def _parse_strict_address(text: str) -> Literal | None:
+def _parse_strict_address(text: str) -> IpLiteral | None:
     """Parses an IP address, but only in the notations that inet_pton(3) accepts."""
     # 45 characters is the longest notation of an IPv6 address.
     if len(text) > 45:
         return None
     literal = parse(text) if "." in text or ":" in text else None
     # `parse` also accepts old notations of IPv4, which differ from the canonical text.
-    if not isinstance(literal, Literal) or (literal.family == 4 and str(literal) != text):
+    if not isinstance(literal, IpLiteral) or (literal.family == 4 and str(literal) != text):
         return None
     return literal

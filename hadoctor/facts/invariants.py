@@ -84,7 +84,7 @@ class Observation(NamedTuple):
     text: str
     """What is broken, or why the invariant was not seen or is off; empty if it holds."""
     layer: str
-    node: str = ""
+    input_path: str = ""
     """The path of the input with the facts of the node."""
     breach: Breach | None = None
     gap: Unknown | None = None
@@ -130,7 +130,9 @@ class Health(NamedTuple):
         )
 
     def of_node(self, prefix: str) -> Health:
-        return Health(tuple(item for item in self.observations if item.node.startswith(prefix)))
+        return Health(
+            tuple(item for item in self.observations if item.input_path.startswith(prefix))
+        )
 
     def with_stopped(self, names: Iterable[str]) -> Health:
         """Returns the observations with the links to these nodes switched off instead of broken."""
@@ -191,7 +193,7 @@ def _corosync_members(facts: Facts) -> CheckResults:
         known_or_none(facts, RunningMap),
         known_or_none(facts, Ring),
     )
-    if stack and stack.configured and not stack.corosync:
+    if stack and stack.has_corosync_conf and not stack.corosync:
         yield Breach("corosync is not running", sh("systemctl status corosync"), _STACK_DOWN)
     if ring and (ring.firewall_suspected or (running and ring.stuck(running))):
         yield Breach("corosync has no ring", sh("corosync-cmapctl -m stats"), Condition.NO_RING)
@@ -211,13 +213,15 @@ _NOT_JOINED = _NODE_GONE | Condition.NOT_JOINED | Condition.NODE_UNCLEAN | Condi
 def _pacemaker_members(facts: Facts) -> CheckResults:
     stack, cluster = known_or_none(facts, Stack), known_or_none(facts, ClusterState)
     if cluster is None:
-        expected = stack and stack.configured and stack.corosync and stack.pacemaker_installed
+        expected = (
+            stack and stack.has_corosync_conf and stack.corosync and stack.pacemaker_installed
+        )
         if stack and expected and not stack.pacemaker:
             yield Breach("Pacemaker is not running", sh("systemctl status pacemaker"), _STACK_DOWN)
         return
     if cluster.starting:
         return
-    if not cluster.dc and "dc" not in cluster.unshown:
+    if not cluster.dc and "dc" not in cluster.missing_parts:
         yield Breach("Pacemaker has no designated controller (DC)", CRM_MON, Condition.NO_DC)
         return
     running, connections = known_or_none(facts, RunningMap), _remote_connections(facts)
@@ -226,7 +230,7 @@ def _pacemaker_members(facts: Facts) -> CheckResults:
     for state in cluster.nodes:
         about = (node(state.name),)
         # If the cluster changed while the probes ran, a node may just be joining or leaving.
-        if state.is_steady_member or (cluster.changed and state.online):
+        if state.is_steady_member or (cluster.changed_while_probing and state.online):
             continue
         if state.type == "member":
             # An offline entry that the nodelist does not have is a leftover, and not a node. That cannot be
@@ -237,7 +241,7 @@ def _pacemaker_members(facts: Facts) -> CheckResults:
         elif connections.get(state.name) in wanted and not _why_resources_off(cluster):
             connection = resources(connections[state.name])
             text = f"the remote node {state.name} is not connected"
-            if cluster.at_work and not state.unclean:
+            if cluster.in_transition and not state.unclean:
                 yield gaps.IN_TRANSITION
             else:
                 explained_by = Condition.RESOURCE_DOWN | _cluster_obstacles(cluster)
@@ -341,7 +345,7 @@ def _links(facts: Facts) -> CheckResults:
 
 def _fencing(facts: Facts) -> CheckResults:
     cluster, pacemaker = known_or_none(facts, ClusterState), known_or_none(facts, Pacemaker)
-    if cluster and not cluster.fencing:
+    if cluster and not cluster.fencing_enabled:
         yield "fencing is off"
         return
     if cluster is None or pacemaker is None or not pacemaker.is_complete or cluster.is_pasted:
@@ -367,7 +371,7 @@ def _fencing(facts: Facts) -> CheckResults:
     else:
         by_reason: dict[tuple[str, Severity], list[str]] = {}
         for name in targets:
-            if why := predictor.why_not(name):
+            if why := predictor.why_not_fenceable(name):
                 by_reason.setdefault((why, Severity.ERROR), []).append(name)
             elif why := _why_fencing_fails(name, predictor, cluster, facts):
                 lost = any(state.name == name and state.unclean for state in cluster.nodes)
@@ -408,7 +412,7 @@ def _why_fencing_fails(
     only_sbd = all(device.is_sbd for device in devices)
     if only_sbd and is_local and stack and stack.corosync and not stack.sbd:
         return "sbd is not running there"
-    if predictor.watchdog:
+    if predictor.uses_watchdog:
         return ""
     if only_sbd and disks and disks.disks and not disks.has_usable_majority:
         return "too few SBD disks are usable"
@@ -433,7 +437,7 @@ def _has_working_instance(resource: Instances) -> bool:
 def _why_resources_off(cluster: ClusterState) -> str:
     if cluster.maintenance:
         return "the cluster is in maintenance mode"
-    return "stop-all-resources is set" if cluster.stopped else ""
+    return "stop-all-resources is set" if cluster.stop_all_resources else ""
 
 
 def _cluster_obstacles(cluster: ClusterState) -> Condition:
@@ -460,7 +464,7 @@ def _resources(facts: Facts) -> CheckResults:
     if pacemaker is None or not pacemaker.is_complete or cluster.is_pasted:
         return
     obstacles = _cluster_obstacles(cluster)
-    if cluster.at_work and not obstacles:
+    if cluster.in_transition and not obstacles:
         return
     reasons = known_or_none(facts, Reasons) or Reasons()
     wanted, stopped = WantedState(pacemaker, cluster, reasons), stopped_resources(cluster)
@@ -478,7 +482,7 @@ def _resources(facts: Facts) -> CheckResults:
                 obstacles & Condition.STANDBY
                 or root is not item
                 # The scheduler says that nothing prevents the start.
-                or reasons.of(WhyDownQuestion(item.id)).starts
+                or reasons.of(WhyDownQuestion(item.id)).can_start
             ):
                 severity = min(severity, Severity.WARNING)
             yield Breach(
@@ -514,7 +518,7 @@ def _resource_fault(
         for name in instance.nodes
         if name in nodes
     ]
-    least, most = wanted.primaries(item.id)
+    least, most = wanted.promoted_range(item.id)
     if most is not None and len(primaries) > most:
         return f"is promoted on {listed(primaries)}, but promoted-max is {most}", Severity.ERROR
     if least and not primaries:
@@ -717,7 +721,7 @@ def conflicting_controllers(peers: Peers) -> str:
     rings = {running.member_ids for _, running in peers.with_fact(RunningMap)}
     views: dict[str, list[str]] = {}
     for peer, cluster in peers.with_fact(ClusterState):
-        if cluster.dc and not cluster.changed:
+        if cluster.dc and not cluster.changed_while_probing:
             views.setdefault(cluster.dc, []).append(peer.name)
     if len(rings) != 1 or len(views) < 2 or not peers.simultaneous:
         return ""
@@ -744,7 +748,7 @@ def with_comparison(health: Health, peers: Peers) -> Health:
     prefixes = tuple(f"{peer.file}:" for peer in peers.members)
     observations = (
         item._replace(status=Status.HOLDS, text="", gap=None)
-        if all_seen and item.gap is OTHER_PARTITION and item.node.startswith(prefixes)
+        if all_seen and item.gap is OTHER_PARTITION and item.input_path.startswith(prefixes)
         else item
         for item in health.observations
     )

@@ -121,15 +121,15 @@ class PacemakerFile(NamedTuple):
     """The releases that the text was read for."""
     accepted: bool
     """Whether the crm shell accepts the text for an empty CIB, or the schema accepts the CIB."""
-    session: Span | None = None
+    first_session_sign: Span | None = None
     """The first place which shows that crm text is a pasted session rather than a file to load."""
-    commented: bool = False
+    is_commented_out: bool = False
     """Whether the crm shell would treat every line of the pasted session as a comment."""
-    variables: tuple[Span, ...] = ()
+    statements_with_variables: tuple[Span, ...] = ()
     """Statements of a script that contain shell variables; they are not read."""
     cib: Element | None = None
     """The `<cib>` element, if the XML has one."""
-    batch: bool = False
+    is_batch_input: bool = False
     """Whether the session is input for `crm configure < FILE`."""
     undefined_names: tuple[Span, ...] = ()
     """Names that a fragment uses but does not define: they may exist in the cluster."""
@@ -138,13 +138,13 @@ class PacemakerFile(NamedTuple):
     hadoctor has restored as `source`."""
     not_understood: tuple[Unchecked, ...] = ()
     """Commands or lines that a tolerant reader has skipped."""
-    confs: tuple[tuple[Source, bool], ...] = ()
+    written_confs: tuple[tuple[Source, bool], ...] = ()
     """Each corosync.conf that the commands write, and whether it is for corosync 2."""
     old_forms: tuple[OldForm, ...] = ()
     """Syntax that the target release of pcs no longer accepts, whether that release was chosen or assumed."""
-    undone: tuple[UndoneCommand, ...] = ()
+    undone_commands: tuple[UndoneCommand, ...] = ()
     """Commands whose change a later `cib-push` overwrites."""
-    excerpt: Source | None = None
+    conf_excerpt: Source | None = None
     """The settings that commands change in an existing corosync.conf, as a partial file."""
     unchecked: tuple[Unchecked, ...] = ()
     """Commands that change something that the text does not show."""

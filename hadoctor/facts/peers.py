@@ -31,7 +31,7 @@ SIMULTANEOUS_SECONDS = 60.0
 """Facts gathered within this many seconds are compared as one state of the network."""
 
 
-class Paths(NamedTuple):
+class BrokenPaths(NamedTuple):
     """The `Finding.data` of a finding about the network between nodes."""
 
     pairs: frozenset[frozenset[str]]
@@ -136,7 +136,7 @@ class Peers:
         have only one node."""
 
     @cached_property
-    def configuration(self) -> tuple[Peer, Pacemaker] | None:
+    def newest_cib(self) -> tuple[Peer, Pacemaker] | None:
         """Returns a node that has the newest CIB, and that CIB. Nodes that were stopped have older ones."""
         from hadoctor.facts.kinds import PacemakerFile
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -275,4 +275,8 @@ def _node_key(subject: Subject, peer: Peer | None) -> Hashable:
         return subject.saved_facts_path
     links = [interface for _, interface in peer.interfaces()] if peer is not None else []
     hardware = frozenset(interface.mac for interface in links or known.interfaces if interface.mac)
-    return (identity.hostname, identity.machine, hardware) if hardware else subject.saved_facts_path
+    return (
+        (identity.hostname, identity.machine_id_hash, hardware)
+        if hardware
+        else subject.saved_facts_path
+    )

@@ -46,7 +46,7 @@ class Reason(NamedTuple):
     """A set of circumstances that together keep a resource down."""
 
     summary: str
-    words: str
+    description: str
     """A description of all the circumstances, beginning at the resource."""
     element_ids: frozenset[str]
     """The IDs of the constraints, tickets and settings involved."""
@@ -57,9 +57,9 @@ class SchedulerAnswer(NamedTuple):
 
     reasons: tuple[Reason, ...] = ()
     """The reasons, each of which is sufficient by itself."""
-    starts: bool = False
+    can_start: bool = False
     """Whether nothing prevents the resource from starting."""
-    limit: str = ""
+    why_incomplete: str = ""
     """Why the search for reasons ended early; empty if it was complete."""
 
 
@@ -69,7 +69,7 @@ class Reasons(NamedTuple):
     answers: Mapping[WhyDownQuestion, SchedulerAnswer] = {}
     why_not_asked: str = ""
     """Why the questions that are not in `answers` were not put to the scheduler."""
-    source: tuple[str, ...] = ()
+    why_arguments: tuple[str, ...] = ()
     """The arguments with which `hadoctor why` examines the same cluster."""
 
     @staticmethod
@@ -78,7 +78,7 @@ class Reasons(NamedTuple):
         return NOT_SEARCHED
 
     def of(self, question: WhyDownQuestion) -> SchedulerAnswer:
-        return self.answers.get(question, SchedulerAnswer(limit=self.why_not_asked))
+        return self.answers.get(question, SchedulerAnswer(why_incomplete=self.why_not_asked))
 
 
 NOT_SEARCHED = Reasons()
@@ -94,17 +94,19 @@ class DownExplainer:
     def why(self, question: WhyDownQuestion) -> str:
         answer = self._reasons.of(question)
         if answer.reasons:
-            more = f" (there may be more: {answer.limit})" if answer.limit else ""
-            return "; also, ".join(reason.words for reason in answer.reasons) + more
+            more = f" (there may be more: {answer.why_incomplete})" if answer.why_incomplete else ""
+            return "; also, ".join(reason.description for reason in answer.reasons) + more
         delay = self._property("transition-delay")
         if (
-            answer.starts
+            answer.can_start
             and (values.interval(delay, self._pacemaker.target) or 0) >= LONG_TRANSITION_DELAY
         ):
             return f"transition-delay is '{delay}': the cluster waits that long before it acts"
-        if answer.starts:
+        if answer.can_start:
             return f"{NONE_FOUND}: nothing in the CIB prevents it"
-        otherwise = f"{NONE_FOUND} ({answer.limit})" if answer.limit else NONE_FOUND
+        otherwise = (
+            f"{NONE_FOUND} ({answer.why_incomplete})" if answer.why_incomplete else NONE_FOUND
+        )
         return next(self._certain_reasons(question), otherwise)
 
     def _certain_reasons(self, question: WhyDownQuestion) -> Iterator[str]:
@@ -137,7 +139,7 @@ class DownExplainer:
         known = self._pacemaker.cached(_location_bans)
         bans = {
             node: location
-            for ancestor in resource.lineage
+            for ancestor in resource.self_and_ancestors
             for node, location in known.get(ancestor.id, {}).items()
         }
         causes = []
@@ -239,14 +241,14 @@ class WaitFinder:
             self._pacemaker.resources.get(id_),
             self._pacemaker.cached(mandatory_dependencies),
         )
-        lineage = resource.lineage if resource else ()
+        lineage = resource.self_and_ancestors if resource else ()
         for need in (need for ancestor in lineage for need in known.get(ancestor.id, ())):
             # `any_of` has alternatives, of which one running resource is enough. `to_promote` marks a
             # dependency of the promotion, rather than of the start.
             met = any(self._runs(name, need.other_promoted) for name in need.any_of)
             # A dependency with the relation `apart` keeps resources on different nodes, so nothing waits
             # for it.
-            if need.to_promote == promoted and need.relation != "apart" and not met:
+            if need.is_only_for_promotion == promoted and need.relation != "apart" and not met:
                 for other in self._pacemaker.resources_named(need.other):
                     yield from ((need, primitive) for primitive in [*other.primitives()] or [other])
 
@@ -267,18 +269,21 @@ class WantedState:
         self._pacemaker, self._cluster, self._reasons = pacemaker, cluster, reasons
 
     @cached_property
-    def purposes(self) -> dict[str, str]:
+    def stop_purposes(self) -> dict[str, str]:
         """Returns why a stop may be intended (or an empty string) for each set of related resources that has
         a ticket, or a location constraint with rules, a resource pattern or a lifetime. The keys are the
         names from `related_resources`."""
         sets = self._pacemaker.cached(related_resources)
         return {sets[name]: purpose for name, purpose in _conditional_resources(self._pacemaker)}
 
-    def purpose(self, question: WhyDownQuestion) -> str:
+    def stop_purpose(self, question: WhyDownQuestion) -> str:
         """Returns why a resource may be down on purpose: it runs only at some hours, or at one of several
         sites. Empty if there is no such reason, or if the scheduler names only others."""
         related_set = self._pacemaker.cached(related_resources).get(question.resource, "")
-        purpose, reasons = self.purposes.get(related_set, ""), self._reasons.of(question).reasons
+        purpose, reasons = (
+            self.stop_purposes.get(related_set, ""),
+            self._reasons.of(question).reasons,
+        )
         if purpose and reasons:
             intended = {item.id for item in self._pacemaker.constraints if _intended_reason(item)}
             return purpose if any(reason.element_ids & intended for reason in reasons) else ""
@@ -288,9 +293,9 @@ class WantedState:
         """Returns whether a ticket or a rule may keep a resource down on purpose."""
         resource = self._pacemaker.resources.get(question.resource)
         by_rule = resource is not None and any(map(resource.meta_depends_on_rule, STATE_ATTRIBUTES))
-        return by_rule or bool(self.purpose(question))
+        return by_rule or bool(self.stop_purpose(question))
 
-    def primaries(self, name: str) -> tuple[int, int | None]:
+    def promoted_range(self, name: str) -> tuple[int, int | None]:
         """Returns how many instances should be promoted, and how many may be (None if that is unknown)."""
         resource = self._pacemaker.resources.get(name)
         if (
@@ -327,9 +332,9 @@ class WantedState:
         idle = [name for name in idle if name.lower() not in avoided]
         # An instance is only expected on nodes where its dependencies are met. A resource that is missing
         # there is reported separately.
-        for ancestor in resource.lineage:
+        for ancestor in resource.self_and_ancestors:
             for need in pacemaker.cached(mandatory_dependencies).get(ancestor.id, ()):
-                if not need.to_promote:
+                if not need.is_only_for_promotion:
                     nodes = self._nodes_of(need)
                     idle = [name for name in idle if (name in nodes) != (need.relation == "apart")]
         return idle

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from hadoctor.facts import Facts
 from hadoctor.finding import Edit, Finding, Unchecked
 from hadoctor.source import Source, Span
-from hadoctor.syntax.derived import Remark
+from hadoctor.syntax.derived import SuppressionComment
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:
@@ -80,7 +80,7 @@ class Subject(NamedTuple):
     """The text of the input itself, which fixes change."""
     original_bytes: bytes | None = None
     """The original bytes of the file, if they were damaged and `source` is the restored text."""
-    remarks: tuple[Remark, ...] = ()
+    suppression_comments: tuple[SuppressionComment, ...] = ()
     """The comments in the input that are addressed to hadoctor."""
     targets: Targets | None = None
     """The releases to check it against, if they may differ from those of the run."""
@@ -95,7 +95,7 @@ class Subject(NamedTuple):
     alternatives: Alternatives | None = None
     ignored_rules: tuple[str, ...] = ()
     """The rules that would only object to the defaults of the program that generates it."""
-    example: str = ""
+    example_key: str = ""
     """If the input is part of an example in a document or a folder of templates: a key for that example. The
     input is never paired with inputs from outside its example."""
     uncounted_notations: frozenset[str] = frozenset()
@@ -144,21 +144,21 @@ def split_uncounted(
             yield subject
             continue
         parts = (subject, *subject.parts)
-        remarks = tuple(remark for part in parts for remark in part.remarks)
+        remarks = tuple(remark for part in parts for remark in part.suppression_comments)
         counted = [part for part in parts if part.input.kind not in subject.uncounted_notations]
         uncounted = [part for part in parts if part.input.kind in subject.uncounted_notations]
         if any(part.scope == COROSYNC for part in counted):
             # The file's corosync.conf stays with the counted parts. The uncounted ones become an example of
             # their own, so that they are not paired with the corosync.conf of another file.
-            uncounted = [part._replace(example=subject.input.path) for part in uncounted]
+            uncounted = [part._replace(example_key=subject.input.path) for part in uncounted]
         aside += _join_parts(uncounted, remarks)
         yield from _join_parts(counted, remarks)
 
 
-def _join_parts(parts: list[Subject], remarks: tuple[Remark, ...]) -> list[Subject]:
+def _join_parts(parts: list[Subject], remarks: tuple[SuppressionComment, ...]) -> list[Subject]:
     """Returns a list with the parts of a file joined into one subject; empty if there are no parts."""
-    others = tuple(part._replace(remarks=()) for part in parts[1:])
-    return [first._replace(parts=others, remarks=remarks) for first in parts[:1]]
+    others = tuple(part._replace(suppression_comments=()) for part in parts[1:])
+    return [first._replace(parts=others, suppression_comments=remarks) for first in parts[:1]]
 
 
 def unique_files(subjects: Iterable[Subject | Input], seen: set[str]) -> Iterator[Subject | Input]:
@@ -182,7 +182,7 @@ class Reading(NamedTuple):
     subject: Subject
     text: DerivedSource
     included: Ranges
-    names: dict[str, str]
+    placeholder_by_name: dict[str, str]
     """The placeholder behind each made-up name."""
 
     def place(self, at: Span) -> Span | None:
@@ -202,14 +202,14 @@ class Template(NamedTuple):
     placeholders taken literally."""
     branches: list[tuple[int, dict[str, bool]]]
     """The offset of each piece of text, with the conditions that it depends on."""
-    unknown: Ranges
-    """The words and values with placeholders, except for those in `names`."""
+    placeholder_ranges: Ranges
+    """The words and values with placeholders, except for those in `name_ranges`."""
     dependent_ranges: Ranges
     """The options and statements whose meaning depends on the placeholders."""
     incomplete: bool
     """Whether it may have more statements or references than the readings show."""
-    rendered: bool
+    is_only_loaded_rendered: bool
     """Whether only the text that is rendered from it is ever loaded."""
-    names: Ranges = []  # noqa: RUF012 never changed
+    name_ranges: Ranges = []  # noqa: RUF012 never changed
     """The names of resources that have placeholders, or that a placeholder may define. Only their spelling is
     unknown."""

@@ -24,20 +24,20 @@ from hadoctor.generate.read import CLUSTER_NAME, OPEN_PORT
 from hadoctor.generate.read_nodes import (
     FENCE_AGENT,
     HOST,
-    ID,
+    IDENTIFIER,
     NODE_NAME,
     SERVICE_AGENT,
     read_fencing,
     read_nodes,
 )
-from hadoctor.generate.values import Form, TomlPositions, Values, is_address
+from hadoctor.generate.values import TextFormat, TomlPositions, Validator, is_address
 from hadoctor.host_name import short_name
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.distributions import BOOT_FILES
 from hadoctor.model.pacemaker.services import catalogue_entry, fill_in
 from hadoctor.phrase import either
 from hadoctor.source import Source
-from hadoctor.target import COROSYNC_2, DEFAULT, Target
+from hadoctor.target import COROSYNC_2, DEFAULT_COROSYNC, Target
 
 Ask = Callable[[str, str], str]
 """Asks a question with its default and returns the answer. The question may have several lines."""
@@ -61,7 +61,7 @@ class HostDefaults(NamedTuple):
     addresses: tuple[HostAddress, ...] = ()
     """One address of each interface, with its prefix length."""
     firewall: str = "none"
-    corosync: Target = DEFAULT
+    corosync: Target = DEFAULT_COROSYNC
 
 
 class Assumption(NamedTuple):
@@ -174,7 +174,7 @@ def ask_all(ask: Ask, world: World, answers: Answers, from_options: Mapping[str,
     data: TomlTable = {"cluster": {"name": settings["name"]}, "nodes": nodes}
     if settings["transport"] != "knet":
         data["cluster"]["transport"] = settings["transport"]
-    if host.corosync != DEFAULT:
+    if host.corosync != DEFAULT_COROSYNC:
         data["versions"] = {"corosync": host.corosync.name}
     if settings.get("quorum-device"):
         data["quorum"] = {"device": settings["quorum-device"]}
@@ -231,7 +231,7 @@ def _assume_output(
             ("yes", "create an authkey") if is_new else ("no", "the folder has a cluster")
         )
         yield "key", Assumption(value, reason, check_choice(("yes", "no")))
-    path = Form(lambda text: bool(text) and text.isprintable(), "the name of a folder")
+    path = TextFormat(lambda text: bool(text) and text.isprintable(), "the name of a folder")
     yield "folder", Assumption(folder, "write the files there", _check_form(path))
 
 
@@ -258,14 +258,14 @@ def upgraded_answers(saved: Mapping[str, str]) -> dict[str, str]:
     return {**{key: text for key, text in lists.items() if text}, **saved}
 
 
-def _check_form(form: Form) -> Check:
+def _check_form(form: TextFormat) -> Check:
     """Returns a check that an answer has a form, such as that of a host name."""
     return lambda text: (
         "" if form.fits(text) else f"'{text}' is not valid; expected {form.expected}"
     )
 
 
-def _check_list(form: Form) -> Check:
+def _check_list(form: TextFormat) -> Check:
     """Returns a check that every word of a list has the given form."""
     check = _check_form(form)
     return lambda text: next(filter(None, map(check, _split_words(text))), "")
@@ -280,7 +280,9 @@ def _check_named(check_value: Check) -> Check:
 
     def check(text: str) -> str:
         pairs = _named_values(text)
-        errors = ((name and _check_form(ID)(name)) or check_value(value) for name, value in pairs)
+        errors = (
+            (name and _check_form(IDENTIFIER)(name)) or check_value(value) for name, value in pairs
+        )
         return next(filter(None, errors), "")
 
     return check
@@ -306,7 +308,7 @@ def _ask_nodes(
             # This host comes last, as its addresses follow from those of the others.
             name = min(missing, key=lambda name: name == host.name)
             return f"Write '{name}' as NAME=ADDRESS"
-        validator = Values(TomlPositions(""))
+        validator = Validator(TomlPositions(""))
         read_nodes(validator, nodes, next(iter(transports(host.corosync).values())))
         return validator.problems[0].message if validator.problems else ""
 
@@ -349,7 +351,7 @@ def _ask_floating_ips(questions: Questions, host: HostDefaults) -> list[TomlTabl
         if slash:
             entry["prefix"] = int(prefix)
         elif local := _local_address(address, host):
-            entry["prefix"] = local.length
+            entry["prefix"] = local.prefix_length
         addresses.append({**entry, "services": _ask_services(questions, number, address)})
     return addresses
 
@@ -424,7 +426,7 @@ def _check_fence_device(agent: str, name: str) -> Check:
             return "Each parameter has the form NAME=VALUE"
         # Runs the reader of a description on this one device. There is no TOML text, so positions are not
         # needed.
-        validator = Values(TomlPositions(""))
+        validator = Validator(TomlPositions(""))
         read_fencing(
             validator, {"agent": agent, "nodes": {name: parameters}}, [NodeSpec(name, 1, ())]
         )
@@ -467,7 +469,7 @@ def hosts_file_addresses(world: World) -> dict[str, str]:
     return {
         name.lower(): address
         for address, name in reversed(hosts_entries(_read_text(world, "/etc/hosts")))
-        if isinstance(literal := parse(address), Literal) and not literal.loopback
+        if isinstance(literal := parse(address), IpLiteral) and not literal.loopback
     }
 
 
@@ -497,7 +499,9 @@ def _installed_corosync(world: World) -> Target:
     files are the same for all releases of corosync 3."""
     result = world.run("corosync", "-v")
     return (
-        COROSYNC_2 if not isinstance(result, Unknown) and "version '2." in result.out else DEFAULT
+        COROSYNC_2
+        if not isinstance(result, Unknown) and "version '2." in result.out
+        else DEFAULT_COROSYNC
     )
 
 
@@ -523,7 +527,7 @@ def _active_firewall(world: World) -> str:
     unit_states = firewall_units(world)
     if isinstance(unit_states, Unknown):
         return "none"
-    units = [unit for unit in unit_states.units if unit.active or unit.boots]
+    units = [unit for unit in unit_states.units if unit.active or unit.starts_at_boot]
     return next(
         (_FIREWALL_BY_UNIT[unit.name] for unit in units if unit.name in _FIREWALL_BY_UNIT), "none"
     )

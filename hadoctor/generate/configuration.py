@@ -9,7 +9,7 @@ from hadoctor.generate.description import (
     NONE,
     BanSpec,
     Description,
-    Element,
+    ElementSpec,
     FloatingIp,
     GroupSpec,
     OpSpec,
@@ -20,7 +20,7 @@ from hadoctor.generate.description import (
 )
 from hadoctor.generate.read_nodes import platform_of
 from hadoctor.model.distributions import GUEST_AGENT_FILE, GUEST_AGENT_SETTINGS, PLATFORMS
-from hadoctor.model.pacemaker.options import spellings
+from hadoctor.model.pacemaker.options import property_names
 from hadoctor.model.pacemaker.timing import agent_recommendation, format_milliseconds
 
 MONITOR_BY_CLASS = {
@@ -58,7 +58,7 @@ _CLOUD_FENCING = {
 def properties(cluster: Description) -> dict[str, str]:
     """Returns the cluster properties, named as the target release of Pacemaker expects."""
     settings = {
-        "fencing-enabled": "true" if cluster.fenced else "false",
+        "fencing-enabled": "true" if cluster.has_fencing else "false",
         # Pacemaker copies the name from corosync only while this property is unset, and so would keep the
         # name of a previous cluster.
         "cluster-name": cluster.name,
@@ -75,31 +75,32 @@ def properties(cluster: Description) -> dict[str, str]:
     # Some properties were renamed, such as stonith-enabled. The first spelling is the one that the release
     # prefers.
     return {
-        spellings(name, cluster.targets.pacemaker)[0]: value for name, value in settings.items()
+        property_names(name, cluster.targets.pacemaker)[0]: value
+        for name, value in settings.items()
     }
 
 
-def defaults(cluster: Description) -> Settings:
+def resource_defaults(cluster: Description) -> Settings:
     """Returns the resource defaults (`rsc_defaults`)."""
-    return cluster.workload.defaults if cluster.workload else _RESOURCE_DEFAULTS
+    return cluster.workload.resource_defaults if cluster.workload else _RESOURCE_DEFAULTS
 
 
 def operation_defaults(cluster: Description) -> Settings:
     return cluster.workload.operation_defaults if cluster.workload else {}
 
 
-def elements(cluster: Description) -> Iterator[Element]:
+def elements(cluster: Description) -> Iterator[ElementSpec]:
     """Yields the resources and constraints, each after the elements that it refers to."""
-    fenced_nodes = [node.name for node in cluster.nodes] if cluster.fenced else []
+    fenced_nodes = [node.name for node in cluster.nodes] if cluster.has_fencing else []
     yield from (_fence_device(cluster, node) for node in fenced_nodes)
     groups: dict[str, list[str]] = {}
-    for address in cluster.addresses:
+    for address in cluster.floating_ips:
         resources = address_resources(cluster, address)
         groups.setdefault(address.group, []).extend(resource.id for resource in resources)
         yield from resources
         for name, agent, parameters in address.services:
             yield PrimitiveSpec(name, agent, dict(parameters), _operations(agent))
-    for address in cluster.addresses:
+    for address in cluster.floating_ips:
         groups[address.group] += [service.name for service in address.services]
     yield from (
         GroupSpec(name, tuple(members)) for name, members in groups.items() if len(members) > 1
@@ -143,7 +144,7 @@ def _uses_cloud_fencing(cluster: Description) -> bool:
 def _can_fence_each_other(cluster: Description) -> bool:
     """Returns whether both sides of a split would fence: two nodes without a quorum device both keep
     quorum."""
-    return cluster.fenced and len(cluster.nodes) == 2 and cluster.device is None
+    return cluster.has_fencing and len(cluster.nodes) == 2 and cluster.quorum_device is None
 
 
 def _uses_priority_fencing(cluster: Description) -> bool:
@@ -242,7 +243,7 @@ def _probe_resource(cluster: Description, floating: FloatingIp) -> PrimitiveSpec
 
 def cloud_preparations(cluster: Description) -> Iterator[str]:
     """Yields the README steps that prepare the cloud platform for the floating IPs."""
-    for floating in cluster.all_addresses:
+    for floating in cluster.all_floating_ips:
         if floating.routing_table:
             yield (
                 f"Add a route for {floating.address}/32 to one of the nodes in {floating.routing_table}. The"
@@ -254,7 +255,7 @@ def cloud_preparations(cluster: Description) -> Iterator[str]:
                 f" backends, and a TCP health probe on port {floating.probe_port}."
                 f" {_probe_instructions(cluster, floating)}"
             )
-    if cluster.all_addresses and cluster.platform in _NODE_PREPARATIONS:
+    if cluster.all_floating_ips and cluster.platform in _NODE_PREPARATIONS:
         yield _NODE_PREPARATIONS[cluster.platform]
 
 
@@ -272,17 +273,17 @@ def _probe_instructions(cluster: Description, floating: FloatingIp) -> str:
 class Choice(NamedTuple):
     """A deliberate choice in the description that rules would otherwise warn about."""
 
-    words: str
+    setting: str
     """The setting in the description."""
     codes: frozenset[str]
     """The codes of the rules that the choice silences."""
-    meaning: str
+    consequences: str
     """The consequences of the choice."""
 
 
 def choices(cluster: Description) -> Iterator[Choice]:
     """Yields the deliberate choices that the description makes."""
-    if not cluster.fenced:
+    if not cluster.has_fencing:
         yield _choice(
             'fencing.agent = "none"',
             "FEN001 QUO005",
@@ -301,7 +302,7 @@ def choices(cluster: Description) -> Iterator[Choice]:
             "SEC001 SEC013",
             "anyone who can reach the nodes can join the cluster",
         )
-    if cluster.links == 1:
+    if cluster.link_count == 1:
         yield _choice(
             "one address per node",
             "TOT015",
@@ -309,7 +310,7 @@ def choices(cluster: Description) -> Iterator[Choice]:
         )
     # With start-failure-is-fatal, one failed start bans a resource from its node, whatever the threshold.
     fatal = properties(cluster)["start-failure-is-fatal"] == "true"
-    if fatal and "migration-threshold" in defaults(cluster):
+    if fatal and "migration-threshold" in resource_defaults(cluster):
         yield _choice(
             "the vendor's migration-threshold",
             "OPS003",
@@ -323,8 +324,8 @@ def choices(cluster: Description) -> Iterator[Choice]:
             "timeouts and addresses are not adapted to the provider: a pause of a machine can get it"
             " fenced, and a takeover can fail",
         )
-    served = {address.group for address in cluster.addresses if address.services}
-    unserved = [address.name for address in cluster.addresses if address.group not in served]
+    served = {address.group for address in cluster.floating_ips if address.services}
+    unserved = [address.name for address in cluster.floating_ips if address.group not in served]
     if unserved:
         yield _choice(
             f"no services for {', '.join(unserved)}",

@@ -19,7 +19,7 @@ from hadoctor.model.pcs.write import configuration_steps
 from hadoctor.model.pcs.write.step import CibadminCall, PcsCall, Unwritable
 from hadoctor.source import Source, Span, TooLargeError, decode_for_display
 from hadoctor.syntax.corosync import parse
-from hadoctor.syntax.derived import origin
+from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.tree import Comment, Document, Pair, Section
 from hadoctor.target import Target, Targets
@@ -32,7 +32,7 @@ def configurations(source: Source, kind: str, targets: Targets) -> Iterator[Conv
     for part in embedded.parts_or_whole(source, kind):
         warnings = _placeholder_warnings(part)
         for config in _part_configurations(part, targets):
-            yield config._replace(refusals=warnings)
+            yield config._replace(warnings=warnings)
 
 
 def _part_configurations(part: embedded.EmbeddedPart, targets: Targets) -> Iterator[Convertible]:
@@ -54,10 +54,10 @@ def _placeholder_warnings(part: embedded.EmbeddedPart) -> Messages:
     from hadoctor.collect.inputs.templates.placeholders import (
         cover_control_tags,
         find_placeholders,
-        tags,
+        find_tags,
     )
 
-    template_tags = list(tags(source.text))
+    template_tags = list(find_tags(source.text))
     text = cover_control_tags(source.text, template_tags)
     # Each place is a pair of start and end offsets.
     places = find_placeholders(text, kind, template_tags)
@@ -68,13 +68,13 @@ def _placeholder_warnings(part: embedded.EmbeddedPart) -> Messages:
 
 def convert(configs: list[Convertible], format_name: str) -> Converted | None:
     """Converts the first configuration that supports the format `format_name`; returns None if none does."""
-    convertible = [config for config in configs if format_name in config.forms]
+    convertible = [config for config in configs if format_name in config.formats]
     if not convertible:
         return None
     first, *others = convertible
     converted = first.convert(format_name)
     skipped = ((config.at, "not converted: another configuration begins here") for config in others)
-    return converted._replace(refusals=(*first.refusals, *converted.refusals, *skipped))
+    return converted._replace(refusals=(*first.warnings, *converted.refusals, *skipped))
 
 
 Messages = tuple[tuple[Span, str], ...]
@@ -97,11 +97,11 @@ class Convertible(NamedTuple):
     it."""
 
     at: Span
-    forms: Collection[str]
+    formats: Collection[str]
     """The names of the output formats, such as `json`."""
     convert: Callable[[str], Converted]
     """Converts the configuration to the format with the given name."""
-    refusals: Messages = ()
+    warnings: Messages = ()
     """Warnings that apply to every format; `convert.convert` adds them to the
     result."""
 
@@ -114,8 +114,8 @@ def cmap(document: Document, target: Target) -> str:
         path: entry.value if isinstance(entry.value, int) else _decode(entry.value)
         for path, entry in corosync.cmap.entries.items()
     }
-    if corosync.local is not None:
-        for number, entry in corosync.local.addresses.items():
+    if corosync.assumed_local_node is not None:
+        for number, entry in corosync.assumed_local_node.addresses.items():
             path = f"totem.interface.{number}.bindnetaddr"
             if path in values:
                 values[path] = _decode(entry.text)
@@ -152,7 +152,9 @@ def _corosync_tree_lines(root: Section) -> Iterator[str]:
     todo: list[tuple[int, Any]] = [(0, child) for child in reversed(root.children)]
     while todo:
         depth, node = todo.pop()
-        line, column = origin(node.name_span if isinstance(node, Section) else node.span).first
+        line, column = original_span(
+            node.name_span if isinstance(node, Section) else node.span
+        ).first
         place = f"{line}:{column}".ljust(8) + "  " * min(depth, MAX_SECTION_DEPTH)
         if isinstance(node, Pair):
             yield f"{place}pair {_decode(node.key)} = {_decode(node.value)}"
@@ -169,7 +171,7 @@ def _corosync_tree_lines(root: Section) -> Iterator[str]:
 def describe_section_end(section: Section) -> str:
     if not section.closed:
         return "(not closed)"
-    return f"(to line {origin(section.source.span(section.close_start, section.close_start)).line})"
+    return f"(to line {original_span(section.source.span(section.close_start, section.close_start)).line})"
 
 
 def _decode(latin: str) -> str:
@@ -177,7 +179,7 @@ def _decode(latin: str) -> str:
     return decode_for_display(latin.encode("latin-1"))
 
 
-COROSYNC_FORMS: dict[str, Callable[[Document, Target], str]] = {
+COROSYNC_FORMATS: dict[str, Callable[[Document, Target], str]] = {
     "cmap": cmap,
     "json": corosync_json,
     "tree": corosync_tree,
@@ -192,9 +194,9 @@ def corosync_configuration(source: Source, targets: Targets) -> Convertible:
             for problem in document.problems
             if problem.rejects_file
         )
-        return Converted(COROSYNC_FORMS[format_name](document, targets.corosync), tuple(refusals))
+        return Converted(COROSYNC_FORMATS[format_name](document, targets.corosync), tuple(refusals))
 
-    return Convertible(source.span(0, 0), COROSYNC_FORMS, convert_to)
+    return Convertible(source.span(0, 0), COROSYNC_FORMATS, convert_to)
 
 
 def pacemaker_configurations(source: Source, kind: str, targets: Targets) -> Iterator[Convertible]:
@@ -206,7 +208,7 @@ def pacemaker_configurations(source: Source, kind: str, targets: Targets) -> Ite
         if loaded.kind == kind:
             raise TooLargeError(loaded.error)
         refusal = Converted("", ((at, f"this is {loaded.error}"),))
-        yield Convertible(at, PACEMAKER_FORMS, lambda _: refusal)
+        yield Convertible(at, PACEMAKER_FORMATS, lambda _: refusal)
         return
     file, model = loaded.facts.get(PacemakerFile), loaded.facts.get(Pacemaker)
     assert isinstance(file, PacemakerFile)
@@ -219,14 +221,14 @@ def pacemaker_configurations(source: Source, kind: str, targets: Targets) -> Ite
         schema = schema_version_of_cib(file.cib, targets) or schema_version_text(
             newest_schema(targets.pacemaker)
         )
-        converted = PACEMAKER_FORMS[format_name](pacemaker.configuration, targets, schema)
+        converted = PACEMAKER_FORMATS[format_name](pacemaker.configuration, targets, schema)
         return converted._replace(refusals=(*missing, *converted.refusals))
 
     has_content = pacemaker and any(child.children for child in pacemaker.configuration.children)
     # Commands that only write a corosync.conf have no Pacemaker configuration to convert.
-    if has_content or missing or not file.confs:
-        yield Convertible(at, PACEMAKER_FORMS, convert_to)
-    for conf, corosync_2 in file.confs:
+    if has_content or missing or not file.written_confs:
+        yield Convertible(at, PACEMAKER_FORMATS, convert_to)
+    for conf, corosync_2 in file.written_confs:
         yield corosync_configuration(
             conf, targets.with_("corosync", "2.4") if corosync_2 else targets
         )
@@ -238,27 +240,29 @@ def _omissions(file: PacemakerFile) -> Iterator[tuple[Span, str]]:
         (refusal.at, refusal.text) for refusal in file.refusals if refusal.rejects_configuration
     )
     yield from ((at, f"'{at.text}' is not defined in this file") for at in file.undefined_names)
-    yield from ((at, "not converted: it contains a shell variable") for at in file.variables)
+    yield from (
+        (at, "not converted: it contains a shell variable") for at in file.statements_with_variables
+    )
     yield from (
         (statement.at, f"not converted: {statement.why}") for statement in file.not_understood
     )
 
 
-def cib(configuration: Element, targets: Targets, schema: str) -> Converted:
+def cib_xml(configuration: Element, targets: Targets, schema: str) -> Converted:
     """Returns the `<configuration>` element as XML."""
     from hadoctor.syntax.xml import render
 
     return Converted(render(configuration))
 
 
-def crm(configuration: Element, targets: Targets, schema: str) -> Converted:
+def crm_text(configuration: Element, targets: Targets, schema: str) -> Converted:
     """Returns the configuration as `crm configure show` prints it."""
     from hadoctor.model.crm.dump import dump
 
     return Converted(dump(configuration, targets.crmsh, schema=schema))
 
 
-def pcs(configuration: Element, targets: Targets, schema: str) -> Converted:
+def pcs_commands(configuration: Element, targets: Targets, schema: str) -> Converted:
     return pcs_script(configuration, targets)
 
 
@@ -286,7 +290,7 @@ def _pacemaker_tree_lines(configuration: Element) -> Iterator[str]:
     todo = [(0, configuration)]
     while todo:
         depth, element = todo.pop()
-        line, column = origin(element.span).first
+        line, column = original_span(element.span).first
         attributes = "".join(
             f" {name}={value.text!r}" + ("" if value.is_in_text else " (made)")
             for name, value in element.attributes.items()
@@ -295,10 +299,10 @@ def _pacemaker_tree_lines(configuration: Element) -> Iterator[str]:
         todo.extend((depth + 1, child) for child in reversed(element.children))
 
 
-PACEMAKER_FORMS: dict[str, Callable[[Element, Targets, str], Converted]] = {
-    "cib": cib,
-    "crm": crm,
-    "pcs": pcs,
+PACEMAKER_FORMATS: dict[str, Callable[[Element, Targets, str], Converted]] = {
+    "cib": cib_xml,
+    "crm": crm_text,
+    "pcs": pcs_commands,
     "json": pacemaker_json,
     "tree": pacemaker_tree,
 }

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import NamedTuple
 
-from hadoctor.model.address import Literal
-from hadoctor.target import DEFAULTS, Target, Targets
+from hadoctor.model.address import IpLiteral
+from hadoctor.target import DEFAULT_TARGETS, Target, Targets
 
 TRANSPORTS = ("knet", "udpu", "udp")
 FIREWALLS = ("none", "ufw", "firewalld", "nftables", "iptables")
@@ -20,7 +20,7 @@ class Transport(NamedTuple):
     """What a transport can do in a release of corosync."""
 
     name: str
-    links: int
+    max_links: int
     """The maximum number of links."""
     encrypts: bool
 
@@ -38,7 +38,7 @@ def transports(corosync: Target) -> dict[str, Transport]:
 class NodeSpec(NamedTuple):
     name: str
     id: int
-    addresses: tuple[Literal, ...]
+    addresses: tuple[IpLiteral, ...]
     """The addresses, indexed by link number."""
 
 
@@ -61,7 +61,7 @@ class FloatingIp(NamedTuple):
     """A floating IP, which moves between the nodes together with its services."""
 
     name: str
-    address: Literal
+    address: IpLiteral
     prefix: int | None = None
     """None: the agent uses the prefix length of the network that contains the address."""
     nic: str = ""
@@ -77,10 +77,10 @@ class FloatingIp(NamedTuple):
 class Workload(NamedTuple):
     """An application whose vendor prescribes the cluster's configuration."""
 
-    elements: tuple[Element, ...]
+    elements: tuple[ElementSpec, ...]
     addresses: tuple[FloatingIp, ...]
     """The floating IPs of the workload. Their resources are included in `elements`."""
-    defaults: Settings
+    resource_defaults: Settings
     """The resource defaults (`rsc_defaults`)."""
     operation_defaults: Settings
     properties: Settings
@@ -89,9 +89,9 @@ class Workload(NamedTuple):
     """The ranges of TCP ports on which the nodes connect to each other."""
     preparations: tuple[str, ...]
     """The steps that have to be done outside the cluster, for the README."""
-    healthy: str
+    healthy_status: str
     """What crm_mon shows for a healthy cluster, in words."""
-    takeover: str
+    takeover_advice: str
     """Advice for testing a takeover."""
     token: int | None = None
     """The token timeout outside of clouds, in milliseconds."""
@@ -127,19 +127,19 @@ class Description(NamedTuple):
     nodes: tuple[NodeSpec, ...]
     transport: str = "knet"
     encrypted: bool = True
-    device: QuorumDeviceSpec | None = None
-    addresses: tuple[FloatingIp, ...] = ()
+    quorum_device: QuorumDeviceSpec | None = None
+    floating_ips: tuple[FloatingIp, ...] = ()
     """The floating IPs, without those of the workload."""
     fencing: Fencing = Fencing(NONE)
     firewall: str = NONE
-    open: tuple[str, ...] = ("tcp/22",)
+    open_ports: tuple[str, ...] = ("tcp/22",)
     """The ports that the firewall opens for everybody, e.g. tcp/22."""
     pcsd: bool = False
     """Whether the nodes can connect to each other's pcsd, the daemon of pcs."""
-    time: str = "chrony"
+    time_service: str = "chrony"
     """The time service: one of TIME_SERVICES."""
     time_servers: tuple[str, ...] = ()
-    targets: Targets = DEFAULTS
+    targets: Targets = DEFAULT_TARGETS
     """The releases of corosync, Pacemaker and the other programs that the files are written for."""
     config_version: int = 1
     """config_version in corosync.conf: a node with a lower version than the others stops."""
@@ -150,7 +150,7 @@ class Description(NamedTuple):
     workload: Workload | None = None
 
     @property
-    def links(self) -> int:
+    def link_count(self) -> int:
         """Returns the number of corosync links."""
         return len(self.nodes[0].addresses)
 
@@ -159,18 +159,18 @@ class Description(NamedTuple):
         return self.targets.corosync.before("3.0")
 
     @property
-    def fenced(self) -> bool:
+    def has_fencing(self) -> bool:
         """Returns whether the cluster has fencing."""
         return self.fencing.agent != NONE
 
     @property
     def services(self) -> tuple[ServiceSpec, ...]:
-        return tuple(service for address in self.addresses for service in address.services)
+        return tuple(service for address in self.floating_ips for service in address.services)
 
     @property
-    def all_addresses(self) -> tuple[FloatingIp, ...]:
+    def all_floating_ips(self) -> tuple[FloatingIp, ...]:
         """Returns all floating IPs, including those of the workload."""
-        return (*self.addresses, *(self.workload.addresses if self.workload else ()))
+        return (*self.floating_ips, *(self.workload.addresses if self.workload else ()))
 
 
 Settings = Mapping[str, str]
@@ -236,7 +236,7 @@ class OrderSpec(NamedTuple):
     options: Settings = EMPTY
 
 
-Element = PrimitiveSpec | GroupSpec | CloneSpec | BanSpec | ColocationSpec | OrderSpec
+ElementSpec = PrimitiveSpec | GroupSpec | CloneSpec | BanSpec | ColocationSpec | OrderSpec
 """A resource or constraint of the configuration."""
 
 
@@ -257,7 +257,7 @@ def timeouts(**seconds: int) -> tuple[OpSpec, ...]:
     )
 
 
-def roles(targets: Targets) -> tuple[str, str]:
+def role_names(targets: Targets) -> tuple[str, str]:
     """Returns the names of the promoted and the unpromoted role."""
     return ("Promoted", "Unpromoted") if targets.pacemaker.since("2.1") else ("Master", "Slave")
 
@@ -266,5 +266,6 @@ def role_monitors(targets: Targets, interval: int, timeout: int) -> tuple[OpSpec
     """Returns a monitor for each role. Their intervals differ, as Pacemaker tells monitors apart only by
     interval."""
     return tuple(
-        monitor(interval + offset, timeout, role=role) for offset, role in enumerate(roles(targets))
+        monitor(interval + offset, timeout, role=role)
+        for offset, role in enumerate(role_names(targets))
     )

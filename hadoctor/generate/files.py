@@ -11,9 +11,9 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from hadoctor.collect.inputs.corosync import subject
+from hadoctor.collect.inputs.corosync import corosync_subject
 from hadoctor.command import sh
-from hadoctor.facts.node.files import CONF as PROXMOX_CONF
+from hadoctor.facts.node.files import PROXMOX_CONF as PROXMOX_CONF
 from hadoctor.facts.node.shell import Shell
 from hadoctor.finding import Reported
 from hadoctor.generate.configuration import Choice, choices, cloud_preparations, primitives
@@ -29,7 +29,7 @@ from hadoctor.generate.node_files import (
 )
 from hadoctor.generate.read import MAX_CONFIG_VERSION
 from hadoctor.generate.read_nodes import platform_of
-from hadoctor.generate.values import toml
+from hadoctor.generate.values import to_toml
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import (
     BOOT_FILES,
@@ -47,7 +47,7 @@ from hadoctor.repair.disk import digest
 from hadoctor.source import Source
 from hadoctor.target import Targets
 from hadoctor.util.compat import read_text
-from hadoctor.util.formats import FOLDER, SETTINGS
+from hadoctor.util.formats import GENERATED_FOLDER, SETTINGS
 
 
 class Generated(NamedTuple):
@@ -57,7 +57,7 @@ class Generated(NamedTuple):
     """Findings that the description or --allow has accepted; a comment in the file mentions each."""
     blocking_findings: tuple[Reported, ...]
     """All other findings. If there are any, nothing may be written."""
-    broken: tuple[str, ...] = ()
+    check_errors: tuple[str, ...] = ()
     """Why the files could not be checked."""
 
 
@@ -88,7 +88,7 @@ def generate(cluster: Description, allow: Iterable[str] = ()) -> Generated:
         _codes_expected_on_nodes(accepted),
     )
     final_check = check_files(_encode_files(final_texts), cluster.targets)
-    return Generated(_encode_files(final_texts), accepted, final_check.findings, final_check.broken)
+    return Generated(_encode_files(final_texts), accepted, final_check.findings, final_check.errors)
 
 
 def _codes_expected_on_nodes(accepted: tuple[Reported, ...]) -> list[str]:
@@ -110,9 +110,9 @@ def _encode_files(texts: dict[str, str]) -> dict[str, bytes]:
 def _generate_texts(cluster: Description) -> dict[str, str]:
     conf = corosync_conf(cluster)
     # Parses the generated corosync.conf, from which the firewall rules take their ports and addresses.
-    corosync = subject(Source("corosync.conf", conf.encode()), cluster.targets.corosync).facts.get(
-        Corosync
-    )
+    corosync = corosync_subject(
+        Source("corosync.conf", conf.encode()), cluster.targets.corosync
+    ).facts.get(Corosync)
     assert isinstance(corosync, Corosync), "our own braces match"
     texts = {
         "corosync.conf": conf,
@@ -121,7 +121,7 @@ def _generate_texts(cluster: Description) -> dict[str, str]:
         "hosts": hosts_file(cluster),
         **firewall_files(cluster, corosync),
     }
-    if cluster.time == "chrony" and cluster.time_servers:
+    if cluster.time_service == "chrony" and cluster.time_servers:
         texts["chrony.conf"] = chrony_conf(cluster)
     if cluster.corosync_2:
         texts["hadoctor.toml"] = _hadoctor_toml(cluster)
@@ -133,7 +133,7 @@ def _generate_texts(cluster: Description) -> dict[str, str]:
 def _hadoctor_toml(cluster: Description) -> str:
     """Returns a hadoctor.toml with the corosync release. Without it, `hadoctor check` would also report
     what corosync 3 rejects."""
-    return toml({"target": {"corosync": cluster.targets.corosync.name}}, SETTINGS)
+    return to_toml({"target": {"corosync": cluster.targets.corosync.name}}, SETTINGS)
 
 
 def _add_suppressions(
@@ -149,7 +149,7 @@ def _add_suppressions(
         # --allow. Its comment does not name that option, as the crm shell crashes on two dashes in a
         # comment.
         setting_by_code = {
-            code: choice.words for choice in reversed(deliberate_choices) for code in choice.codes
+            code: choice.setting for choice in reversed(deliberate_choices) for code in choice.codes
         }
         reasons: dict[str, list[str]] = {}
         # Groups the codes by reason, for one comment each.
@@ -167,14 +167,14 @@ class FileCheck(NamedTuple):
     """The findings in the generated files, and the errors that prevented a check."""
 
     findings: tuple[Reported, ...]
-    broken: tuple[str, ...] = ()
+    errors: tuple[str, ...] = ()
     """Why files could not be read, or rules failed to run."""
 
 
 def check_files(files: Mapping[str, bytes], targets: Targets) -> FileCheck:
     """Returns what `hadoctor check` reports for the files. Only comments in the files can suppress
     findings; any hadoctor.toml is ignored."""
-    from hadoctor.collect.inputs.files import subjects
+    from hadoctor.collect.inputs.files import subjects_at_paths
     from hadoctor.engine.pipeline import run
     from hadoctor.engine.registry import select_rules
 
@@ -182,7 +182,7 @@ def check_files(files: Mapping[str, bytes], targets: Targets) -> FileCheck:
         for name, data in files.items():
             with open(os.path.join(folder, name), "wb") as stream:
                 stream.write(data)
-        report = run(subjects([folder], targets), select_rules((), ()), targets)
+        report = run(subjects_at_paths([folder], targets), select_rules((), ()), targets)
     unread = tuple(f"{unreadable.path}: {unreadable.error}" for unreadable in report.unreadable)
     broken = tuple(f"{failure.code}: {failure.error}" for failure in report.broken)
     return FileCheck(report.findings, (*unread, *broken))
@@ -204,7 +204,7 @@ def install_script(cluster: Description, node: NodeSpec) -> str:
     """Returns the install script of a node."""
     programs = (
         *_FIREWALL_PROGRAMS[cluster.firewall],
-        *(("corosync-qdevice",) if cluster.device else ()),
+        *(("corosync-qdevice",) if cluster.quorum_device else ()),
     )
     boot_files = [
         boot_file
@@ -219,7 +219,7 @@ def install_script(cluster: Description, node: NodeSpec) -> str:
         "PROGRAMS": " ".join(programs),
         "COROSYNC": "2" if cluster.corosync_2 else "3",
         "ENCRYPTED": "yes" if cluster.encrypted else "",
-        "CHRONY": "yes" if cluster.time == "chrony" else "",
+        "CHRONY": "yes" if cluster.time_service == "chrony" else "",
         "FIREWALL": cluster.firewall,
         "BOOT_FILES": " ".join(
             f"{file.tool}:{file.unit}:{file.path}:{file.plugin}" for file in boot_files
@@ -232,9 +232,9 @@ def install_script(cluster: Description, node: NodeSpec) -> str:
         "OWN_UNITS": " ".join(
             dict.fromkeys([cluster.firewall, *(file.unit for file in boot_files)])
         ),
-        "OPEN": " ".join(cluster.open),
+        "OPEN": " ".join(cluster.open_ports),
         "UNITS": " ".join(units),
-        "DEVICE": cluster.device.host if cluster.device else "",
+        "DEVICE": cluster.quorum_device.host if cluster.quorum_device else "",
     }
     head = [
         "#!/bin/sh",
@@ -265,7 +265,7 @@ _MANIFEST_LINE = re.compile(r"([0-9a-f]{64})  (\.gitignore|[A-Za-z0-9][A-Za-z0-9
 def manifest(files: Mapping[str, bytes]) -> bytes:
     """Returns the content of SHA256SUMS, in the format that sha256sum can verify."""
     lines = (f"{digest(files[name])}  {name}\n" for name in sorted(files))
-    return (FOLDER.comment + "".join(lines)).encode()
+    return (GENERATED_FOLDER.mark_comment + "".join(lines)).encode()
 
 
 def parse_manifest(data: bytes) -> dict[str, str]:
@@ -444,7 +444,11 @@ def readme(
         _check_step(cluster),
         _stop_step(),
         _install_step(cluster),
-        *([_quorum_device_step(cluster, cluster.device.host)] if cluster.device else []),
+        *(
+            [_quorum_device_step(cluster, cluster.quorum_device.host)]
+            if cluster.quorum_device
+            else []
+        ),
         _resources_step(cluster),
         _test_step(cluster, expected_codes),
     ]
@@ -511,7 +515,7 @@ def _agents(cluster: Description) -> list[str]:
         for primitive in primitives(cluster)
         if not primitive.agent.startswith("stonith:")
     ]
-    if cluster.fenced:
+    if cluster.has_fencing:
         agents.append(cluster.fencing.agent)
     return list(dict.fromkeys(agents)) or ["none yet"]
 
@@ -572,18 +576,22 @@ def _install_step(cluster: Description) -> Iterator[str]:
     yield "what it replaces, and can be run again."
     if cluster.firewall != NONE:
         yield f"The firewall ({cluster.firewall}) accepts cluster traffic only from the nodes."
-        yield f"Open to everyone: {', '.join(cluster.open) or 'nothing'}."
+        yield f"Open to everyone: {', '.join(cluster.open_ports) or 'nothing'}."
         if cluster.workload:
             ports = dict.fromkeys(f"tcp/{flow.ports('-')}" for flow in replication_traffic(cluster))
             yield f"Open between the nodes' addresses in cluster.toml: {', '.join(ports)}."
-        if cluster.all_addresses:
+        if cluster.all_floating_ips:
             yield "If clients need other ports, add them to host.open in cluster.toml."
         if not cluster.pcsd:
             yield "To manage the cluster with pcs, set host.pcsd = true: it needs tcp/2224 between the nodes."
     yield from _run_scripts(cluster)
     yield "Wait until all nodes are online, which takes about half a minute."
     noun = "ring" if cluster.corosync_2 else "link"
-    links = f"{cluster.links} {noun}s" if cluster.links > 1 else f"{cluster.links} {noun}"
+    links = (
+        f"{cluster.link_count} {noun}s"
+        if cluster.link_count > 1
+        else f"{cluster.link_count} {noun}"
+    )
     yield from _commands(
         f"On {cluster.nodes[0].name}",
         _wait_for_nodes(len(cluster.nodes)),
@@ -631,9 +639,9 @@ def _resources_step(cluster: Description) -> Iterator[str]:
         _WAIT_UNTIL_IDLE,
         "crm_mon --one-shot --inactive",
     )
-    healthy = cluster.workload.healthy if cluster.workload else "everything `Started`"
+    healthy = cluster.workload.healthy_status if cluster.workload else "everything `Started`"
     yield from _wrap(f"Check: crm_mon shows {healthy}, and no failed actions.")
-    for floating in cluster.all_addresses:
+    for floating in cluster.all_floating_ips:
         show = sh("ip address show to {}", str(floating.address))
         yield f"`{show}` prints a line on the node that has {floating.name}."
 
@@ -644,17 +652,17 @@ def _test_step(cluster: Description, expected_codes: Sequence[str]) -> Iterator[
     first, last = cluster.nodes[0].name, cluster.nodes[-1].name
     tests = ["hadoctor diagnose"]
     if cluster.workload:
-        yield from _wrap(cluster.workload.takeover)
+        yield from _wrap(cluster.workload.takeover_advice)
         yield f"`{NATIVE_TOOLS.standby('NODE')}` moves everything off a node,"
         yield f"`{NATIVE_TOOLS.online('NODE')}` brings it back online."
-    elif cluster.addresses:
+    elif cluster.floating_ips:
         yield "The drill puts a node on standby, measures the outage, and brings it back online."
         ignored = f" --ignore {','.join(expected_codes)}" if expected_codes else ""
         # With several addresses, which may be on different nodes, `hadoctor drill` has to be told the node.
-        node_argument = f" {first}" if len(cluster.addresses) > 1 else ""
+        node_argument = f" {first}" if len(cluster.floating_ips) > 1 else ""
         tests.append(f"hadoctor drill{node_argument}{ignored}")
     yield from _commands(f"On {first}", *tests)
-    if cluster.fenced:
+    if cluster.has_fencing:
         yield f"Test the fencing. **This reboots {last}.**"
         yield from _commands(
             f"On {first}",
@@ -677,7 +685,7 @@ def _choices_section(
     yield "## Deliberate choices and their consequences"
     yield ""
     for choice in deliberate_choices:
-        yield f"* {choice.words}: {choice.meaning} ({', '.join(sorted(choice.codes))})."
+        yield f"* {choice.setting}: {choice.consequences} ({', '.join(sorted(choice.codes))})."
     for reported in allowed:
         why = f": {reported.finding.why}" if reported.finding.why else ""
         yield f"* --allow {reported.code}: {reported.finding.message}{why}."

@@ -6,14 +6,19 @@ import shlex
 import string
 from collections.abc import Iterator
 
-from hadoctor.generate.configuration import defaults, elements, operation_defaults, properties
+from hadoctor.generate.configuration import (
+    elements,
+    operation_defaults,
+    properties,
+    resource_defaults,
+)
 from hadoctor.generate.description import (
     INFINITY,
     BanSpec,
     CloneSpec,
     ColocationSpec,
     Description,
-    Element,
+    ElementSpec,
     GroupSpec,
     NodeSpec,
     OrderSpec,
@@ -72,9 +77,9 @@ def _rings(cluster: Description) -> Iterator[str]:
     multicast address from the cluster name."""
     if cluster.nodes[0].addresses[0].family == 6:
         yield "    ip_version: ipv6"
-    if cluster.links > 1:
+    if cluster.link_count > 1:
         yield "    rrp_mode: passive"
-    for ring in range(cluster.links):
+    for ring in range(cluster.link_count):
         yield "    interface {"
         yield f"        ringnumber: {ring}"
         # With multicast, a ring also uses the port below its own, so the ports of the rings are two apart.
@@ -103,15 +108,15 @@ def _quorum(cluster: Description) -> Iterator[str]:
     yield "quorum {"
     yield "    provider: corosync_votequorum"
     count = len(cluster.nodes)
-    if cluster.device:
+    if cluster.quorum_device:
         # ffsplit needs exactly one vote. With lms, the device and a single node together must have quorum.
-        votes = 1 if cluster.device.algorithm == "ffsplit" else count - 1
+        votes = 1 if cluster.quorum_device.algorithm == "ffsplit" else count - 1
         yield "    device {"
         yield "        model: net"
         yield f"        votes: {votes}"
         yield "        net {"
-        yield f"            host: {cluster.device.host}"
-        yield f"            algorithm: {cluster.device.algorithm}"
+        yield f"            host: {cluster.quorum_device.host}"
+        yield f"            algorithm: {cluster.quorum_device.algorithm}"
         yield "        }"
         yield "    }"
     elif count == 2:
@@ -225,7 +230,7 @@ def _accept_rules(
 
 def _public_ports(cluster: Description) -> Iterator[tuple[str, str]]:
     """Yields the protocol and number of each port that is open to everybody."""
-    for text in cluster.open:
+    for text in cluster.open_ports:
         protocol, _, port = text.partition("/")
         yield protocol, port
 
@@ -347,7 +352,7 @@ def crm_script(cluster: Description) -> str:
     lines += map(_statement, elements(cluster))
     for head, settings in (
         ("property cib-bootstrap-options:", properties(cluster)),
-        ("rsc_defaults rsc-options:", defaults(cluster)),
+        ("rsc_defaults rsc-options:", resource_defaults(cluster)),
         ("op_defaults op-options:", operation_defaults(cluster)),
     ):
         if settings:
@@ -355,7 +360,7 @@ def crm_script(cluster: Description) -> str:
     return "\n".join([*lines, ""])
 
 
-def _statement(element: Element) -> str:
+def _statement(element: ElementSpec) -> str:
     match element:
         case PrimitiveSpec():
             return _primitive(element)
@@ -473,10 +478,10 @@ def pcs_commands(cluster: Description) -> str:
         "set -eu",
         *(_ATOMIC_UPDATE if cluster.workload else ()),
     ]
-    return "\n".join([*head, *map(_shell_line, commands(cluster)), ""])
+    return "\n".join([*head, *map(_shell_line, pcs_steps(cluster)), ""])
 
 
-def commands(cluster: Description) -> list[Step]:
+def pcs_steps(cluster: Description) -> list[Step]:
     """Returns the steps of the pcs script, which are derived from the crm script so that both give the same
     configuration."""
     loaded = load(

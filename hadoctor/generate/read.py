@@ -24,7 +24,7 @@ from hadoctor.generate.description import (
 )
 from hadoctor.generate.read_nodes import (
     HOST,
-    ID,
+    IDENTIFIER,
     AddressReader,
     platform_of,
     read_addresses,
@@ -34,19 +34,19 @@ from hadoctor.generate.read_nodes import (
 from hadoctor.generate.values import (
     DescriptionError,
     DescriptionProblem,
-    Form,
+    TextFormat,
     TomlPositions,
-    Values,
+    Validator,
 )
 from hadoctor.generate.workloads import WorkloadTable
 from hadoctor.generate.workloads.databases import drbd_postgresql, sqlserver
 from hadoctor.generate.workloads.sap import hana, s4hana
 from hadoctor.model.distributions import PLATFORMS
-from hadoctor.target import DEFAULTS, PROGRAMS, Target, Targets
+from hadoctor.target import DEFAULT_TARGETS, PROGRAMS, Target, Targets
 from hadoctor.util.compat import TomlError, parse_toml
 from hadoctor.util.formats import DESCRIPTION
 
-OPEN_PORT = Form(
+OPEN_PORT = TextFormat(
     re.compile(
         r"(?:tcp|udp)/(?:[1-9]\d{0,3}|[1-5]\d{4}|6[0-4]\d{3}|65[0-4]\d\d|655[0-2]\d|6553[0-5])"
     ).fullmatch,
@@ -56,13 +56,13 @@ OPEN_PORT = Form(
 MAX_CONFIG_VERSION = 2**31 - 1
 MAX_CLUSTER_NAME_LENGTH = 15
 """The maximum length of a cluster name, because of dlm and the file systems that use it."""
-CLUSTER_NAME = Form(
-    lambda text: ID.fits(text) and len(text) <= MAX_CLUSTER_NAME_LENGTH,
-    f"{ID.expected}, at most {MAX_CLUSTER_NAME_LENGTH} characters",
+CLUSTER_NAME = TextFormat(
+    lambda text: IDENTIFIER.fits(text) and len(text) <= MAX_CLUSTER_NAME_LENGTH,
+    f"{IDENTIFIER.expected}, at most {MAX_CLUSTER_NAME_LENGTH} characters",
 )
 
 
-def read(text: str) -> Description:
+def read_description(text: str) -> Description:
     """Returns the description in a TOML text. Raises DescriptionError if it is invalid."""
     # Rejects a text whose `# format:` comment shows that a newer release of hadoctor wrote it.
     if why := DESCRIPTION.refusal_of_text(text):
@@ -73,26 +73,26 @@ def read(text: str) -> Description:
         raise DescriptionError(
             [DescriptionProblem(error.line, error.column, error.problem)]
         ) from error
-    validator = Values(TomlPositions(text))
+    validator = Validator(TomlPositions(text))
     description = _read_description(validator, data)
     if validator.problems:
         raise DescriptionError(validator.problems)
     return description
 
 
-def _read_description(validator: Values, data: dict[str, Any]) -> Description:
+def _read_description(validator: Validator, data: dict[str, Any]) -> Description:
     """Builds the description from TOML data. Invalid values are replaced by defaults, which are never used
     because an error is recorded too."""
-    validator.keys(
+    validator.check_keys(
         data,
         (),
         ("cluster", "nodes", "quorum", "addresses", "fencing", "host", "versions", *WORKLOADS),
     )
     host = validator.table(data.get("host", {}), ("host",))
-    validator.keys(
+    validator.check_keys(
         host, ("host",), ("firewall", "open", "pcsd", "time", "time_servers", "distribution")
     )
-    distribution, targets = read_system(validator, host, data.get("versions", {}))
+    distribution, targets = read_distribution_and_targets(validator, host, data.get("versions", {}))
     table = validator.table(data.get("cluster", {}), ("cluster",))
     name, transport, encrypted = _read_cluster(validator, table, targets.corosync)
     version = validator.number(table, ("cluster", "config_version"), 1, MAX_CONFIG_VERSION, 1)
@@ -105,13 +105,13 @@ def _read_description(validator: Values, data: dict[str, Any]) -> Description:
         nodes=nodes,
         transport=transport.name,
         encrypted=encrypted,
-        device=_read_quorum_device(validator, data.get("quorum", {}), nodes),
-        addresses=read_addresses(validator, data.get("addresses", []), nodes, address_reader),
+        quorum_device=_read_quorum_device(validator, data.get("quorum", {}), nodes),
+        floating_ips=read_addresses(validator, data.get("addresses", []), nodes, address_reader),
         fencing=fencing,
-        firewall=validator.word(host, ("host", "firewall"), FIREWALLS, NONE),
-        open=validator.texts(host, ("host", "open"), OPEN_PORT, ("tcp/22",)),
-        pcsd=validator.switch(host, ("host", "pcsd"), default=False),
-        time=validator.word(host, ("host", "time"), TIME_SERVICES, "chrony"),
+        firewall=validator.choice(host, ("host", "firewall"), FIREWALLS, NONE),
+        open_ports=validator.texts(host, ("host", "open"), OPEN_PORT, ("tcp/22",)),
+        pcsd=validator.boolean(host, ("host", "pcsd"), default=False),
+        time_service=validator.choice(host, ("host", "time"), TIME_SERVICES, "chrony"),
         time_servers=validator.texts(host, ("host", "time_servers"), HOST, ()),
         targets=targets,
         config_version=version or 1,
@@ -125,14 +125,17 @@ def _read_description(validator: Values, data: dict[str, Any]) -> Description:
         _check_unique_ids(validator, cluster)
     # The firewall must let the health probes of a cloud's load balancer in.
     probes = (
-        f"tcp/{floating.probe_port}" for floating in cluster.all_addresses if floating.probe_port
+        f"tcp/{floating.probe_port}" for floating in cluster.all_floating_ips if floating.probe_port
     )
     return cluster._replace(
-        open=(*cluster.open, *(probe for probe in probes if probe not in cluster.open))
+        open_ports=(
+            *cluster.open_ports,
+            *(probe for probe in probes if probe not in cluster.open_ports),
+        )
     )
 
 
-def _read_platform(validator: Values, data: dict[str, Any], fencing: Fencing) -> str:
+def _read_platform(validator: Validator, data: dict[str, Any], fencing: Fencing) -> str:
     """Returns the cloud platform.
 
     Only with a workload does it default to the platform of the fence agent. Other descriptions may have
@@ -142,7 +145,7 @@ def _read_platform(validator: Values, data: dict[str, Any], fencing: Fencing) ->
     fencing_platform = platform_of(fencing)
     default = fencing_platform if WORKLOADS.keys() & data.keys() else NONE
     table = validator.table(data.get("cluster", {}), ("cluster",))
-    platform = validator.word(table, path, (*PLATFORMS, NONE), default)
+    platform = validator.choice(table, path, (*PLATFORMS, NONE), default)
     if NONE not in (platform, fencing_platform) and platform != fencing_platform:
         validator.report_value(
             path, f"{fencing.agent} fences on {fencing_platform}, not on {platform}"
@@ -150,7 +153,7 @@ def _read_platform(validator: Values, data: dict[str, Any], fencing: Fencing) ->
     return platform
 
 
-def _check_rings(validator: Values, cluster: Description) -> None:
+def _check_rings(validator: Validator, cluster: Description) -> None:
     if cluster.corosync_2 and len({address.family for address in cluster.nodes[0].addresses}) > 1:
         validator.report_value(
             ("nodes", 0, "addresses"), "corosync 2 needs the same IP version on both rings"
@@ -162,7 +165,7 @@ def _check_rings(validator: Values, cluster: Description) -> None:
         )
 
 
-def _check_instance_ids(validator: Values, cluster: Description) -> None:
+def _check_instance_ids(validator: Validator, cluster: Description) -> None:
     """Checks that each node has an instance id for fencing on AWS, which does not know the node names."""
     if cluster.platform != "aws" or platform_of(cluster.fencing) != "aws":
         return
@@ -176,14 +179,14 @@ def _check_instance_ids(validator: Values, cluster: Description) -> None:
             )
 
 
-def _check_unique_ids(validator: Values, cluster: Description) -> None:
+def _check_unique_ids(validator: Validator, cluster: Description) -> None:
     """Checks that the names in the description differ from the generated ids."""
     # `op-options` is the id of the operation defaults, which only a workload has.
     ids = Counter(["op-options"] if cluster.workload else [])
     ids.update(element.id for element in elements(cluster))
     ids.update(node.name for node in cluster.nodes)
     names = [(("nodes", number), node.name) for number, node in enumerate(cluster.nodes)]
-    for number, floating in enumerate(cluster.addresses):
+    for number, floating in enumerate(cluster.floating_ips):
         resource_names = (
             floating.name,
             floating.group,
@@ -196,31 +199,31 @@ def _check_unique_ids(validator: Values, cluster: Description) -> None:
 
 
 def _read_cluster(
-    validator: Values, table: dict[str, Any], corosync: Target
+    validator: Validator, table: dict[str, Any], corosync: Target
 ) -> tuple[str, Transport, bool]:
     """Returns the cluster's name, its transport, and whether it is encrypted."""
-    validator.keys(
+    validator.check_keys(
         table, ("cluster",), ("name", "transport", "encryption", "config_version", "platform")
     )
     if "name" not in table:
         validator.report_key(("cluster",), "the cluster needs a name")
-    name = validator.text(table, ("cluster", "name"), ID, "cluster")
+    name = validator.text(table, ("cluster", "name"), IDENTIFIER, "cluster")
     if len(name) > MAX_CLUSTER_NAME_LENGTH:
         validator.report_value(
             ("cluster", "name"), f"'{name}' is longer than {MAX_CLUSTER_NAME_LENGTH} characters"
         )
     transport = _read_transport(validator, table, corosync)
     path = ("cluster", "encryption")
-    encryption = validator.switch(table, path, default=transport.encrypts)
+    encryption = validator.boolean(table, path, default=transport.encrypts)
     if encryption and not transport.encrypts:
         validator.report_value(path, f"{transport.name} cannot encrypt; knet can")
     return name, transport, encryption
 
 
-def _read_transport(validator: Values, table: dict[str, Any], corosync: Target) -> Transport:
+def _read_transport(validator: Validator, table: dict[str, Any], corosync: Target) -> Transport:
     path, usable = ("cluster", "transport"), transports(corosync)
     default = next(iter(usable))
-    name = validator.word(table, path, TRANSPORTS, default)
+    name = validator.choice(table, path, TRANSPORTS, default)
     if name not in usable:
         validator.report_value(
             path, f"for corosync {corosync.name}, use {' or '.join(usable)}, not {name}"
@@ -229,12 +232,12 @@ def _read_transport(validator: Values, table: dict[str, Any], corosync: Target) 
 
 
 def _read_quorum_device(
-    validator: Values, value: object, nodes: Sequence[NodeSpec]
+    validator: Validator, value: object, nodes: Sequence[NodeSpec]
 ) -> QuorumDeviceSpec | None:
     table = validator.table(value, ("quorum",))
-    validator.keys(table, ("quorum",), ("device", "algorithm"))
+    validator.check_keys(table, ("quorum",), ("device", "algorithm"))
     algorithm = "ffsplit" if len(nodes) % 2 == 0 else "lms"
-    algorithm = validator.word(table, ("quorum", "algorithm"), ("ffsplit", "lms"), algorithm)
+    algorithm = validator.choice(table, ("quorum", "algorithm"), ("ffsplit", "lms"), algorithm)
     if "device" not in table:
         if "algorithm" in table:
             validator.report_key(("quorum", "algorithm"), "an algorithm without a device")
@@ -273,11 +276,13 @@ RELEASES = {
 }
 
 
-def read_system(validator: Values, host: dict[str, Any], versions: object) -> tuple[str, Targets]:
+def read_distribution_and_targets(
+    validator: Validator, host: dict[str, Any], versions: object
+) -> tuple[str, Targets]:
     """Returns the family of the distribution, which may be empty, and the target releases."""
     name = ""
     if "distribution" in host:
-        name = validator.word(host, ("host", "distribution"), (*DISTRIBUTIONS, *RELEASES), "suse")
+        name = validator.choice(host, ("host", "distribution"), (*DISTRIBUTIONS, *RELEASES), "suse")
     # A family without a release (such as debian), or no distribution at all, allows every release series.
     release = RELEASES.get(name, DistributionSeries(name, name, {}))
     if name in RELEASES and (firewall := host.get("firewall")) in ("ufw", "iptables"):
@@ -288,16 +293,16 @@ def read_system(validator: Values, host: dict[str, Any], versions: object) -> tu
     return release.distribution, _read_targets(validator, versions, release)
 
 
-def _read_targets(validator: Values, value: object, release: DistributionSeries) -> Targets:
-    targets = DEFAULTS
+def _read_targets(validator: Validator, value: object, release: DistributionSeries) -> Targets:
+    targets = DEFAULT_TARGETS
     table = validator.table(value, ("versions",))
-    validator.keys(table, ("versions",), tuple(PROGRAMS))
+    validator.check_keys(table, ("versions",), tuple(PROGRAMS))
     for program, known_series in PROGRAMS.items():
         path, shipped = ("versions", program), release.series.get(program, ())
         if program not in table and not shipped:
             continue
-        default = shipped[0] if shipped else getattr(DEFAULTS, program).name
-        series = validator.word(table, path, tuple(known_series), default)
+        default = shipped[0] if shipped else getattr(DEFAULT_TARGETS, program).name
+        series = validator.choice(table, path, tuple(known_series), default)
         if shipped and series not in shipped:
             validator.report_value(
                 path, f"{release.title} has {program} {' or '.join(shipped)}, not {series}"
@@ -319,7 +324,7 @@ WORKLOADS = {
 
 
 def read_workload(
-    validator: Values, data: dict[str, Any], cluster: Description, address_reader: AddressReader
+    validator: Validator, data: dict[str, Any], cluster: Description, address_reader: AddressReader
 ) -> Workload | None:
     names = [name for name in data if name in WORKLOADS]
     if not names:
@@ -332,6 +337,6 @@ def read_workload(
         )
     table = validator.table(data[name], (name,))
     if table is not data[name]:
-        # `Values.table` has reported that the value is not a table, and returned an empty one instead.
+        # `Validator.table` has reported that the value is not a table, and returned an empty one instead.
         return None
     return WORKLOADS[name](WorkloadTable(validator, table, (name,), address_reader), cluster)

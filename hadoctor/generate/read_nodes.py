@@ -14,38 +14,38 @@ from hadoctor.generate.description import (
     ServiceSpec,
     Transport,
 )
-from hadoctor.generate.values import Form, Path, Values, is_address
-from hadoctor.model.address import Literal, Name, parse
-from hadoctor.model.addresses import BITS
+from hadoctor.generate.values import TextFormat, TomlPath, Validator, is_address
+from hadoctor.model.address import HostName, IpLiteral, parse
+from hadoctor.model.addresses import ADDRESS_BITS
 from hadoctor.model.distributions import PLATFORMS
 from hadoctor.model.pacemaker.agents import agent
 
-NODE_NAME = Form(
+NODE_NAME = TextFormat(
     re.compile(r"[A-Za-z0-9](?:[A-Za-z0-9.-]{0,61}[A-Za-z0-9])?").fullmatch,
     "a host name of letters, digits, '-' and '.'",
 )
-HOST = Form(
-    lambda text: is_address(text) or (NODE_NAME.fits(text) and isinstance(parse(text), Name)),
+HOST = TextFormat(
+    lambda text: is_address(text) or (NODE_NAME.fits(text) and isinstance(parse(text), HostName)),
     "a host name or an IP address",
 )
 MAX_NODES = 32
 MAX_NODE_ID = 2**31 - 1
 
 
-def read_nodes(validator: Values, value: object, transport: Transport) -> tuple[NodeSpec, ...]:
+def read_nodes(validator: Validator, value: object, transport: Transport) -> tuple[NodeSpec, ...]:
     tables = validator.tables(value, ("nodes",))
     if not 2 <= len(tables) <= MAX_NODES:
         validator.report_key(("nodes",), f"a cluster has 2 to {MAX_NODES} nodes, not {len(tables)}")
     nodes: list[NodeSpec] = []
     for number, table in enumerate(tables):
-        path: Path = ("nodes", number)
-        validator.keys(table, path, ("name", "id", "addresses"))
+        path: TomlPath = ("nodes", number)
+        validator.check_keys(table, path, ("name", "id", "addresses"))
         default = f"node{number + 1}"
         if "name" not in table:
             validator.report_key(path, "the node needs a name")
         name = validator.text(table, (*path, "name"), NODE_NAME, default)
         if name.lower() in ("localhost", "localhost.localdomain") or isinstance(
-            parse(name), Literal
+            parse(name), IpLiteral
         ):
             validator.report_value((*path, "name"), f"'{name}' is not the name of a single host")
         node_id = validator.number(table, (*path, "id"), 1, MAX_NODE_ID, number + 1)
@@ -60,7 +60,7 @@ def read_nodes(validator: Values, value: object, transport: Transport) -> tuple[
             validator.address(text, (*addresses_path, link))
             for link, text in enumerate(address_texts)
         ]
-        max_links = transport.links
+        max_links = transport.max_links
         if len(literals) > max_links:
             noun = "links" if max_links > 1 else "link"
             limit_text = f"{transport.name} has at most {max_links} {noun}"
@@ -78,13 +78,13 @@ def read_nodes(validator: Values, value: object, transport: Transport) -> tuple[
     return tuple(nodes)
 
 
-def _check_unique(validator: Values, nodes: Sequence[NodeSpec]) -> None:
+def _check_unique(validator: Validator, nodes: Sequence[NodeSpec]) -> None:
     """Checks that names, ids and addresses are unique."""
     names: set[str] = set()
     ids: set[int] = set()
-    addresses: dict[Literal, str] = {}
+    addresses: dict[IpLiteral, str] = {}
     for number, node in enumerate(nodes):
-        path: Path = ("nodes", number)
+        path: TomlPath = ("nodes", number)
         if node.name.lower() in names:
             validator.report_value((*path, "name"), f"there are two nodes '{node.name}'")
         if node.id in ids:
@@ -100,13 +100,13 @@ def _check_unique(validator: Values, nodes: Sequence[NodeSpec]) -> None:
             addresses[literal] = node.name
 
 
-def _check_links_match(validator: Values, nodes: Sequence[NodeSpec]) -> None:
+def _check_links_match(validator: Validator, nodes: Sequence[NodeSpec]) -> None:
     """Checks that all nodes have the same number of links, and one address family per link."""
     first = next((node for node in nodes if node.addresses), None)
     for number, node in enumerate(nodes):
         if first is None or not node.addresses:
             continue
-        at: Path = ("nodes", number, "addresses")
+        at: TomlPath = ("nodes", number, "addresses")
         link_count, expected_count = len(node.addresses), len(first.addresses)
         if link_count != expected_count:
             validator.report_value(
@@ -124,20 +124,20 @@ def _check_links_match(validator: Values, nodes: Sequence[NodeSpec]) -> None:
                 )
 
 
-ID = Form(
+IDENTIFIER = TextFormat(
     re.compile(r"[A-Za-z_][A-Za-z0-9_.-]{0,63}").fullmatch,
     "a letter, then letters, digits, '_', '-' and '.'",
 )
-SERVICE_AGENT = Form(
+SERVICE_AGENT = TextFormat(
     re.compile(
         r"(?:systemd|lsb|service):[A-Za-z0-9_.@-]+|ocf:[A-Za-z0-9_.-]+:[A-Za-z0-9_.-]+"
     ).fullmatch,
     "an agent with its class, such as systemd:haproxy or ocf:heartbeat:nginx",
 )
-_NIC = Form(
+_NIC = TextFormat(
     re.compile(r"[A-Za-z0-9_.-]{1,15}").fullmatch, "an interface such as eth0, not an alias"
 )
-_ROUTING_TABLES = Form(
+_ROUTING_TABLES = TextFormat(
     re.compile(r"rtb-[0-9a-f]{8,17}(?:,rtb-[0-9a-f]{8,17}){0,49}").fullmatch,
     "ids such as rtb-0a1b2c3d, separated by commas",
 )
@@ -153,7 +153,7 @@ _PLATFORM_KEYS = {
 class AddressReader:
     """Reads the ADDRESS_KEYS of tables. No address or probe port may occur twice."""
 
-    def __init__(self, validator: Values, nodes: Sequence[NodeSpec], platform: str) -> None:
+    def __init__(self, validator: Validator, nodes: Sequence[NodeSpec], platform: str) -> None:
         self._validator = validator
         self._platform = platform
         # The addresses in use, each with a phrase for the error about a duplicate, as in "10.0.0.1 is the
@@ -164,7 +164,7 @@ class AddressReader:
         # The name of the floating IP that has each probe port.
         self._ports: dict[int, str] = {}
 
-    def read(self, table: dict[str, Any], path: Path, name: str) -> FloatingIp | None:
+    def read(self, table: dict[str, Any], path: TomlPath, name: str) -> FloatingIp | None:
         """Returns the floating IP that a table describes; None if its `ip` is missing or invalid."""
         validator, platform = self._validator, self._platform
         _check_platform_keys(validator, table, path, platform)
@@ -177,7 +177,7 @@ class AddressReader:
         if literal in self._used:
             validator.report_value((*path, "ip"), f"{literal} is {self._used[literal]}")
         self._used[literal] = f"'{name}' already"
-        prefix = validator.number(table, (*path, "prefix"), 1, BITS[literal.family], None)
+        prefix = validator.number(table, (*path, "prefix"), 1, ADDRESS_BITS[literal.family], None)
         port = validator.number(table, (*path, "probe_port"), 1, 65535, None)
         if port and self._ports.setdefault(port, name) != name:
             validator.report_value(
@@ -197,7 +197,7 @@ class AddressReader:
 
 
 def _check_platform_keys(
-    validator: Values, table: dict[str, Any], path: Path, platform: str
+    validator: Validator, table: dict[str, Any], path: TomlPath, platform: str
 ) -> None:
     needed = _PLATFORM_KEYS.get(platform, ())
     for key in needed:
@@ -210,7 +210,7 @@ def _check_platform_keys(
 
 
 def read_addresses(
-    validator: Values, value: object, nodes: Sequence[NodeSpec], reader: AddressReader
+    validator: Validator, value: object, nodes: Sequence[NodeSpec], reader: AddressReader
 ) -> tuple[FloatingIp, ...]:
     addresses: list[FloatingIp] = []
     tables = validator.tables(value, ("addresses",))
@@ -220,9 +220,9 @@ def read_addresses(
     ]
     names = _UniqueNames(validator, nodes)
     for number, table in enumerate(tables):
-        path: Path = ("addresses", number)
-        validator.keys(table, path, ("name", *ADDRESS_KEYS, "group", "services"))
-        name = validator.text(table, (*path, "name"), ID, f"vip{number + 1}")
+        path: TomlPath = ("addresses", number)
+        validator.check_keys(table, path, ("name", *ADDRESS_KEYS, "group", "services"))
+        name = validator.text(table, (*path, "name"), IDENTIFIER, f"vip{number + 1}")
         if "services" not in table and table.get("group") not in groups_with_services:
             validator.report_key(
                 path,
@@ -230,7 +230,7 @@ def read_addresses(
                 " or services = [] (the address then stays when the service behind it fails)",
             )
         services = _read_services(validator, table.get("services", []), (*path, "services"))
-        group = validator.text(table, (*path, "group"), ID, f"{name}-group")
+        group = validator.text(table, (*path, "group"), IDENTIFIER, f"{name}-group")
         names.register(path, name, group, services)
         if address := reader.read(table, path, name):
             addresses.append(address._replace(services=services, group=group))
@@ -244,7 +244,7 @@ _CRM_KEYWORDS = frozenset(("params", "meta"))
 class _UniqueNames:
     """Names that must be unique: nodes, resources and groups, and the units that resources start."""
 
-    def __init__(self, validator: Values, nodes: Sequence[NodeSpec]) -> None:
+    def __init__(self, validator: Validator, nodes: Sequence[NodeSpec]) -> None:
         self._validator = validator
         # The ids that the generated configuration uses itself: for the sets of properties and resource
         # defaults, for each node's fence device, and for the constraint that keeps the device off that node.
@@ -254,7 +254,9 @@ class _UniqueNames:
         self._groups: set[str] = set()
         self._units: set[str] = set()
 
-    def register(self, path: Path, name: str, group: str, services: Sequence[ServiceSpec]) -> None:
+    def register(
+        self, path: TomlPath, name: str, group: str, services: Sequence[ServiceSpec]
+    ) -> None:
         """Registers the names of an address, its group and its services, and reports any conflict."""
         resource_names = (name, *(service.name for service in services))
         # Several addresses may share a group, so its name only counts the first time.
@@ -276,11 +278,11 @@ class _UniqueNames:
             self._units.add(unit)
 
 
-def _read_services(validator: Values, value: object, path: Path) -> tuple[ServiceSpec, ...]:
+def _read_services(validator: Validator, value: object, path: TomlPath) -> tuple[ServiceSpec, ...]:
     services = []
     for number, table in enumerate(validator.tables(value, path)):
-        service_path: Path = (*path, number)
-        validator.keys(table, service_path, ("name", "agent", "parameters"))
+        service_path: TomlPath = (*path, number)
+        validator.check_keys(table, service_path, ("name", "agent", "parameters"))
         if "agent" not in table:
             validator.report_key(
                 service_path, "the service needs an agent, such as systemd:haproxy"
@@ -288,7 +290,7 @@ def _read_services(validator: Values, value: object, path: Path) -> tuple[Servic
         # The default only stands in after an error, so that reading can continue.
         agent_name = validator.text(table, (*service_path, "agent"), SERVICE_AGENT, "systemd:none")
         default = re.sub(r"[^\w.-]", "-", agent_name.rpartition(":")[2])
-        name = validator.text(table, (*service_path, "name"), ID, default)
+        name = validator.text(table, (*service_path, "name"), IDENTIFIER, default)
         parameters = validator.parameters(
             table.get("parameters", {}), (*service_path, "parameters")
         )
@@ -296,7 +298,7 @@ def _read_services(validator: Values, value: object, path: Path) -> tuple[Servic
     return tuple(services)
 
 
-FENCE_AGENT = Form(
+FENCE_AGENT = TextFormat(
     re.compile(r"fence_[A-Za-z0-9_]{1,40}").fullmatch,
     "a fence agent such as fence_ipmilan, or none",
 )
@@ -306,7 +308,7 @@ _PASSED_BY_PACEMAKER = frozenset(("plug", "port", "action"))
 agent."""
 
 
-def read_fencing(validator: Values, value: object, nodes: Sequence[NodeSpec]) -> Fencing:
+def read_fencing(validator: Validator, value: object, nodes: Sequence[NodeSpec]) -> Fencing:
     if value is None:
         validator.report_key(
             _FENCING_PATH,
@@ -316,7 +318,7 @@ def read_fencing(validator: Values, value: object, nodes: Sequence[NodeSpec]) ->
         return Fencing(NONE)
     earlier_problems = len(validator.problems)
     table = validator.table(value, _FENCING_PATH)
-    validator.keys(table, _FENCING_PATH, ("agent", "parameters", "nodes"))
+    validator.check_keys(table, _FENCING_PATH, ("agent", "parameters", "nodes"))
     if "agent" not in table:
         validator.report_key(
             _FENCING_PATH, 'the fencing needs an agent such as "fence_ipmilan", or "none"'
@@ -324,7 +326,7 @@ def read_fencing(validator: Values, value: object, nodes: Sequence[NodeSpec]) ->
     agent_name = validator.text(table, (*_FENCING_PATH, "agent"), FENCE_AGENT, NONE)
     common = validator.parameters(table.get("parameters", {}), (*_FENCING_PATH, "parameters"))
     node_tables = validator.table(table.get("nodes", {}), (*_FENCING_PATH, "nodes"))
-    validator.keys(node_tables, (*_FENCING_PATH, "nodes"), tuple(node.name for node in nodes))
+    validator.check_keys(node_tables, (*_FENCING_PATH, "nodes"), tuple(node.name for node in nodes))
     by_node = tuple(
         (name, validator.parameters(node_table, (*_FENCING_PATH, "nodes", name)))
         for name, node_table in node_tables.items()
@@ -348,7 +350,7 @@ def platform_of(fencing: Fencing) -> str:
     )
 
 
-def _check_fence_device(validator: Values, fencing: Fencing, name: str) -> None:
+def _check_fence_device(validator: Validator, fencing: Fencing, name: str) -> None:
     keys = {key for key, _ in fencing.parameters_for(name)}
     at = (*_FENCING_PATH, "nodes", name)
     if any(key.startswith("pcmk_host") for key in keys):

@@ -11,15 +11,15 @@ from hadoctor.facts.interfaces import Hosts
 from hadoctor.facts.subject import Input, Subject, Template, with_parts
 from hadoctor.generate.description import transports
 from hadoctor.generate.read import CLUSTER_NAME, MAX_CONFIG_VERSION
-from hadoctor.generate.read_nodes import ID
-from hadoctor.model.address import Literal, parse
-from hadoctor.model.addresses import BITS
+from hadoctor.generate.read_nodes import IDENTIFIER
+from hadoctor.model.address import IpLiteral, parse
+from hadoctor.model.addresses import ADDRESS_BITS
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import NodelistNode
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.source import decode_for_display
-from hadoctor.target import DEFAULT, Target
+from hadoctor.target import DEFAULT_COROSYNC, Target
 
 _GENERATED_SETTINGS = frozenset(
     "totem.version totem.cluster_name totem.config_version totem.transport totem.secauth"
@@ -41,8 +41,8 @@ class ImportedCluster(NamedTuple):
     """The parts of the existing cluster that the description cannot keep."""
 
 
-def start_from(
-    subjects: Iterable[Subject | Input], target: Target = DEFAULT
+def describe_existing_cluster(
+    subjects: Iterable[Subject | Input], target: Target = DEFAULT_COROSYNC
 ) -> ImportedCluster | str:
     """Returns the description of an existing cluster for a release of corosync, or an error message.
 
@@ -106,7 +106,7 @@ def _cluster_name(corosync: Corosync, dropped: list[str]) -> str:
     if CLUSTER_NAME.fits(name):
         return name
     if name:
-        dropped.append(f"cluster name '{name}': expected {ID.expected}")
+        dropped.append(f"cluster name '{name}': expected {IDENTIFIER.expected}")
     return "cluster"
 
 
@@ -142,19 +142,19 @@ def _node(number: int, node: NodelistNode, facts: Facts, dropped: list[str]) -> 
     addresses = []
     for entry in node.addresses.values():
         literal = parse(entry.text)
-        if not isinstance(literal, Literal) and not isinstance(hosts, Unknown):
+        if not isinstance(literal, IpLiteral) and not isinstance(hosts, Unknown):
             literals = [
                 mapping.literal
                 for mapping in hosts.mappings(entry.text)
                 if not mapping.literal.loopback
             ]
             literal = literals[0] if literals else None
-        if isinstance(literal, Literal):
+        if isinstance(literal, IpLiteral):
             addresses.append(str(literal))
         else:
             dropped.append(f"the address of '{entry.text}': cannot be resolved here")
     name = node.name.text if node.name else node.label
-    if isinstance(parse(name), Literal):
+    if isinstance(parse(name), IpLiteral):
         name = f"node{number + 1}"
         dropped.append(f"node name '{node.label}': replaced by {name}")
     return {"name": name, "id": node.nodeid or number + 1, "addresses": addresses}
@@ -193,7 +193,9 @@ def _resource_tables(pacemaker: Pacemaker, dropped: list[str]) -> TomlTable:
         if constraint.element.get("rsc") not in fence_ids
     ]
     ignored_names = {
-        name for property_name in _IGNORED_PROPERTIES for name in pacemaker.spellings(property_name)
+        name
+        for property_name in _IGNORED_PROPERTIES
+        for name in pacemaker.property_names(property_name)
     }
     dropped += [
         f"property {setting.name} {setting.value}"
@@ -251,7 +253,7 @@ def _address(resource: Resource, dropped: list[str]) -> TomlTable:
     if prefix.isascii() and prefix.isdecimal():
         # A prefix of 32 (128 in IPv6) leaves the agent no network by which to find the interface, so it is
         # only kept together with `nic`. `[:4]` protects int() from a huge number.
-        is_host_prefix = int(prefix[:4]) == BITS[6 if ":" in address["ip"] else 4]
+        is_host_prefix = int(prefix[:4]) == ADDRESS_BITS[6 if ":" in address["ip"] else 4]
         if is_host_prefix and not parameters.get("nic"):
             dropped.append(f"prefix {prefix} of '{resource.id}': replaced by that of its network")
         else:

@@ -10,7 +10,7 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.phrase import did_you_mean
 from hadoctor.source import suggest
 from hadoctor.util.formats import DESCRIPTION, Format
@@ -39,7 +39,7 @@ MAX_PROBLEMS = 100
 Parameters = tuple[tuple[str, str], ...]
 
 
-class Form(NamedTuple):
+class TextFormat(NamedTuple):
     """The valid form of a text."""
 
     fits: Callable[[str], object]
@@ -64,7 +64,7 @@ class DescriptionError(ValueError):
         self.problems = sorted(problems)
 
 
-class Values:
+class Validator:
     """Validates the values of a description and collects the errors in `problems`.
 
     The reading methods return a default for an invalid value, so that reading can continue. `path` is the
@@ -74,12 +74,12 @@ class Values:
         self._positions = positions
         self.problems: list[DescriptionProblem] = []
 
-    def report_value(self, path: Path, message: str) -> None:
+    def report_value(self, path: TomlPath, message: str) -> None:
         """Reports an invalid value."""
         if not self.has_too_many_errors:
             self._note(DescriptionProblem(*self._positions.value(path), message))
 
-    def report_key(self, path: Path, message: str) -> None:
+    def report_key(self, path: TomlPath, message: str) -> None:
         """Reports an invalid key, or something missing in its table."""
         self._note(DescriptionProblem(*self._positions.key(path), message))
 
@@ -92,7 +92,7 @@ class Values:
         if problem not in self.problems and not self.has_too_many_errors:
             self.problems.append(problem)
 
-    def keys(self, table: dict[str, Any], path: Path, known: tuple[str, ...]) -> None:
+    def check_keys(self, table: dict[str, Any], path: TomlPath, known: tuple[str, ...]) -> None:
         """Reports each key of a table that is not in `known`."""
         for key in table:
             if self.has_too_many_errors:
@@ -103,20 +103,20 @@ class Values:
                 hint = did_you_mean(suggestion) or f"; known keys: {', '.join(known)}"
                 self.report_key((*path, key), f"unknown key '{_truncate(key)}'{hint}")
 
-    def table(self, value: object, path: Path) -> dict[str, Any]:
+    def table(self, value: object, path: TomlPath) -> dict[str, Any]:
         if isinstance(value, dict):
             return value
         self.report_value(path, f"{dotted_path(path)} must be a table")
         return {}
 
-    def tables(self, value: object, path: Path) -> list[dict[str, Any]]:
+    def tables(self, value: object, path: TomlPath) -> list[dict[str, Any]]:
         if isinstance(value, list) and all(isinstance(item, dict) for item in value):
             return value
         form = f"[[{dotted_path(path)}]]" if len(path) == 1 else "[{ key = value }]"
         self.report_value(path, f"{dotted_path(path)} must be a list of tables: {form}")
         return []
 
-    def text(self, table: dict[str, Any], path: Path, form: Form, default: str) -> str:
+    def text(self, table: dict[str, Any], path: TomlPath, form: TextFormat, default: str) -> str:
         """Returns a string that must have the given form. `default` is accepted even if it does not."""
         value = table.get(str(path[-1]), default)
         if isinstance(value, str) and (form.fits(value) or value == default):
@@ -126,7 +126,9 @@ class Values:
         )
         return default
 
-    def word(self, table: dict[str, Any], path: Path, words: tuple[str, ...], default: str) -> str:
+    def choice(
+        self, table: dict[str, Any], path: TomlPath, words: tuple[str, ...], default: str
+    ) -> str:
         """Returns a value that must be one of `words`."""
         value = table.get(str(path[-1]), default)
         if isinstance(value, str) and value in words:
@@ -141,7 +143,7 @@ class Values:
         )
         return default
 
-    def switch(self, table: dict[str, Any], path: Path, *, default: bool) -> bool:
+    def boolean(self, table: dict[str, Any], path: TomlPath, *, default: bool) -> bool:
         """Returns a value that must be a boolean."""
         value = table.get(str(path[-1]), default)
         if isinstance(value, bool):
@@ -152,7 +154,7 @@ class Values:
         return default
 
     def texts(
-        self, table: dict[str, Any], path: Path, form: Form, default: tuple[str, ...]
+        self, table: dict[str, Any], path: TomlPath, form: TextFormat, default: tuple[str, ...]
     ) -> tuple[str, ...]:
         """Returns a list of strings, each of which must have the given form."""
         value = table.get(str(path[-1]), list(default))
@@ -168,7 +170,7 @@ class Values:
         return tuple(str(item) for item in value)
 
     def number(
-        self, table: dict[str, Any], path: Path, low: int, high: int, default: int | None
+        self, table: dict[str, Any], path: TomlPath, low: int, high: int, default: int | None
     ) -> int | None:
         value = table.get(str(path[-1]), default)
         is_integer = isinstance(value, int) and not isinstance(value, bool)
@@ -180,9 +182,9 @@ class Values:
         )
         return default
 
-    def address(self, value: object, path: Path) -> Literal | None:
+    def address(self, value: object, path: TomlPath) -> IpLiteral | None:
         """Returns an IP address that other hosts can reach; None after an error."""
-        address = literal(value) if isinstance(value, str) else None
+        address = parse_usual_address(value) if isinstance(value, str) else None
         if address is None:
             has_prefix = isinstance(value, str) and is_address(value.partition("/")[0])
             hint = (
@@ -205,7 +207,7 @@ class Values:
             return address
         return None
 
-    def parameters(self, value: object, path: Path) -> Parameters:
+    def parameters(self, value: object, path: TomlPath) -> Parameters:
         """Returns the valid pairs of name and value in a table of agent parameters."""
         parameters = []
         for key, raw_value in self.table(value, path).items():
@@ -235,19 +237,19 @@ def is_secret(name: str) -> bool:
     return is_secret_name(name.encode())
 
 
-def literal(text: str) -> Literal | None:
+def parse_usual_address(text: str) -> IpLiteral | None:
     """Returns the address in a text, but only in its usual notation: programs read 10.0.1 as 10.0.0.1,
     which is not what people mean."""
     address = parse(text)
-    usual = isinstance(address, Literal) and (address.family == 6 or str(address) == text)
-    return address if isinstance(address, Literal) and usual else None
+    usual = isinstance(address, IpLiteral) and (address.family == 6 or str(address) == text)
+    return address if isinstance(address, IpLiteral) and usual else None
 
 
 def is_address(text: str) -> bool:
-    return literal(text) is not None
+    return parse_usual_address(text) is not None
 
 
-def dotted_path(path: Path) -> str:
+def dotted_path(path: TomlPath) -> str:
     return ".".join(str(part) for part in path if isinstance(part, str))
 
 
@@ -265,7 +267,7 @@ def _truncate(text: str) -> str:
     return text if len(text) <= 60 else text[:59] + "…"
 
 
-Path = tuple[str | int, ...]
+TomlPath = tuple[str | int, ...]
 """The keys and list indexes that lead to a value, e.g. `("nodes", 0, "name")`."""
 _SPACE = re.compile(r"(?:[ \t\r\n]|#[^\n]*)*")
 _BLANK = re.compile(r"[ \t]*")
@@ -292,22 +294,22 @@ class TomlPositions:
     def __init__(self, text: str) -> None:
         self._text = text
         self._offset = 0
-        self._key_offsets: dict[Path, int] = {}
-        self._value_offsets: dict[Path, int] = {}
+        self._key_offsets: dict[TomlPath, int] = {}
+        self._value_offsets: dict[TomlPath, int] = {}
         # The number of tables seen so far in each array of tables.
-        self._table_counts: dict[Path, int] = {}
+        self._table_counts: dict[TomlPath, int] = {}
         self._document()
 
-    def key(self, path: Path) -> TomlPosition:
+    def key(self, path: TomlPath) -> TomlPosition:
         """Returns the position of a key or table header. Falls back to the enclosing table, then to the
         beginning of the file."""
         return self._first((self._key_offsets, self._value_offsets), path)
 
-    def value(self, path: Path) -> TomlPosition:
+    def value(self, path: TomlPath) -> TomlPosition:
         """Returns the position of a key's value."""
         return self._first((self._value_offsets, self._key_offsets), path)
 
-    def _first(self, maps: tuple[dict[Path, int], ...], path: Path) -> TomlPosition:
+    def _first(self, maps: tuple[dict[TomlPath, int], ...], path: TomlPath) -> TomlPosition:
         """Returns the position of the path, or of its nearest parent, in the first map that has it."""
         while path:
             for offsets in maps:
@@ -322,7 +324,7 @@ class TomlPositions:
 
     def _document(self) -> None:
         """Scans the whole text. Each step either advances or ends the document."""
-        table: Path = ()
+        table: TomlPath = ()
         self._skip(_SPACE)
         while self._offset < len(self._text):
             start = self._offset
@@ -343,17 +345,17 @@ class TomlPositions:
             if self._offset == start:
                 return
 
-    def _resolve_arrays(self, path: Path) -> Path:
+    def _resolve_arrays(self, path: TomlPath) -> TomlPath:
         """Inserts array indexes into a table's path: a table below an array of tables belongs to the last
         table in that array."""
-        resolved: Path = ()
+        resolved: TomlPath = ()
         for part in path:
             if resolved in self._table_counts:
                 resolved = (*resolved, self._table_counts[resolved] - 1)
             resolved = (*resolved, part)
         return resolved
 
-    def _pair(self, table: Path, depth: int = 0) -> None:
+    def _pair(self, table: TomlPath, depth: int = 0) -> None:
         start = self._offset
         path = (*table, *self._dotted_key())
         self._key_offsets.setdefault(path, start)
@@ -362,7 +364,7 @@ class TomlPositions:
         self._skip(_BLANK)
         self._value(path, depth)
 
-    def _dotted_key(self) -> Path:
+    def _dotted_key(self) -> TomlPath:
         parts: list[str] = []
         while True:
             self._skip(_BLANK)
@@ -377,7 +379,7 @@ class TomlPositions:
             if not self._take("."):
                 return tuple(parts)
 
-    def _value(self, path: Path, depth: int) -> None:
+    def _value(self, path: TomlPath, depth: int) -> None:
         self._value_offsets.setdefault(path, self._offset)
         if depth > 50:
             # No description is nested this deeply. The scan ends here, to stay below Python's recursion
@@ -393,7 +395,7 @@ class TomlPositions:
             )
             self._offset = match.end() if match else self._offset
 
-    def _array(self, path: Path, depth: int) -> None:
+    def _array(self, path: TomlPath, depth: int) -> None:
         number = 0
         while True:
             self._skip(_SPACE)
@@ -407,7 +409,7 @@ class TomlPositions:
             if self._offset == start:
                 return
 
-    def _inline_table(self, path: Path, depth: int) -> None:
+    def _inline_table(self, path: TomlPath, depth: int) -> None:
         while True:
             self._skip(_SPACE)
             start = self._offset
@@ -441,18 +443,18 @@ def _unquote(text: str) -> str:
         return text[1:-1]
 
 
-def toml(data: Mapping[str, Any], kind: Format = DESCRIPTION) -> str:
+def to_toml(data: Mapping[str, Any], kind: Format = DESCRIPTION) -> str:
     """Returns the data as TOML: plain values first, then nested tables and arrays of tables. The text
     begins with the comment that marks the file format `kind`."""
-    return kind.comment + "\n".join(_table(data, ())).strip("\n") + "\n"
+    return kind.mark_comment + "\n".join(_table(data, ())).strip("\n") + "\n"
 
 
 def without_secrets(text: str) -> str:
-    """Returns the description with its secrets emptied. `Values.parameters` rejects empty values, so the
+    """Returns the description with its secrets emptied. `Validator.parameters` rejects empty values, so the
     result cannot be used until they are filled in."""
     from hadoctor.util.compat import tomllib
 
-    return toml(_empty_secrets(tomllib.loads(text)))
+    return to_toml(_empty_secrets(tomllib.loads(text)))
 
 
 def _empty_secrets(value: Any, key: str = "") -> Any:

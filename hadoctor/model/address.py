@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from netaddr import IPAddress
 
 
-class Literal(NamedTuple):
+class IpLiteral(NamedTuple):
     """A literal address. `family` is 4 or 6, `value` the address as a number."""
 
     family: int
@@ -51,7 +51,7 @@ class Literal(NamedTuple):
         return self.value == 0
 
 
-class Name(NamedTuple):
+class HostName(NamedTuple):
     """A host name, or an address with a scope. Only the node can resolve it."""
 
     text: str
@@ -63,22 +63,22 @@ _NUMBER = r"0[xX][0-9A-Fa-f]*|[0-9]+"
 
 
 @lru_cache(maxsize=4096)
-def parse(text: str) -> Literal | Name | None:
+def parse(text: str) -> IpLiteral | HostName | None:
     """Returns the address or host name in `text`, or None if it is neither an address nor a name that could
     ever resolve."""
     value = _parse_dotted_decimal(text)
     if value is not None:
-        return Literal(4, value)
+        return IpLiteral(4, value)
     if ":" in text:
         return _parse_ipv6(text)
     legacy_value = _inet_aton(text)
     if legacy_value is not None:
-        return Literal(4, legacy_value)
+        return IpLiteral(4, legacy_value)
     # A numeric last label is not a top-level domain, so such a text can only be an invalid address.
     last_label = text.rstrip(".").rpartition(".")[2]
     if not re.fullmatch(_HOST_NAME, text) or re.fullmatch(_NUMBER, last_label):
         return None
-    return Name(text)
+    return HostName(text)
 
 
 def _parse_dotted_decimal(text: str) -> int | None:
@@ -100,7 +100,7 @@ def _parse_dotted_decimal(text: str) -> int | None:
     return value
 
 
-def _parse_ipv6(text: str) -> Literal | Name | None:
+def _parse_ipv6(text: str) -> IpLiteral | HostName | None:
     from netaddr import AddrFormatError, IPAddress
 
     address, percent, scope = text.partition("%")
@@ -110,8 +110,8 @@ def _parse_ipv6(text: str) -> Literal | Name | None:
         return None
     if percent:
         # The scope is the name of an interface; only the node knows whether it exists.
-        return Name(text) if scope else None
-    return Literal(6, int(ip))
+        return HostName(text) if scope else None
+    return IpLiteral(6, int(ip))
 
 
 def _inet_aton(text: str) -> int | None:

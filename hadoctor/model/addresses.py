@@ -6,12 +6,12 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.finding import Blocks
-from hadoctor.model.address import Literal
+from hadoctor.model.address import IpLiteral
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import LINKS_MAX, Link, NodelistNode
 
-BITS = {4: 32, 6: 128}
+ADDRESS_BITS = {4: 32, 6: 128}
 """The length of an address in bits, by family."""
 
 
@@ -29,28 +29,28 @@ class Network(NamedTuple):
     def holds(self, literal: object) -> bool:
         """Returns whether `literal` is an address in this network."""
         return (
-            isinstance(literal, Literal)
+            isinstance(literal, IpLiteral)
             and literal.family == self.family
             and network(literal, self.length) == self
         )
 
     @property
-    def first(self) -> Literal:
+    def first(self) -> IpLiteral:
         """Returns the address of the network itself."""
-        return Literal(self.family, self.value)
+        return IpLiteral(self.family, self.value)
 
     @property
-    def broadcast(self) -> Literal | None:
+    def broadcast(self) -> IpLiteral | None:
         """Returns the broadcast address. IPv6 networks and networks with one or two addresses have none."""
         if self.family == 6:
             return None
         from netaddr import IPNetwork
 
         broadcast = IPNetwork((self.value, self.length), version=4).broadcast
-        return None if broadcast is None else Literal(4, int(broadcast))
+        return None if broadcast is None else IpLiteral(4, int(broadcast))
 
 
-def network(literal: Literal, length: int) -> Network:
+def network(literal: IpLiteral, length: int) -> Network:
     """Returns the network with this prefix length that contains the address."""
     from netaddr import AddrFormatError, IPNetwork
 
@@ -61,7 +61,7 @@ def network(literal: Literal, length: int) -> Network:
     return Network(literal.family, cidr.first, length)
 
 
-def smallest_common_network(literals: Sequence[Literal]) -> Network | None:
+def smallest_common_network(literals: Sequence[IpLiteral]) -> Network | None:
     """Returns the smallest network that contains all the addresses; None if there are none, or if their
     families differ."""
     if len({literal.family for literal in literals}) != 1:
@@ -132,7 +132,7 @@ def _effect_of_bad_node_address(
     corosync: Corosync, node: NodelistNode, number: int
 ) -> Blocks | None:
     """Returns the effect if corosync cannot use the address of `node` on link `number`."""
-    is_local = node is corosync.local
+    is_local = node is corosync.assumed_local_node
     if corosync.target.since("3.0"):
         return Blocks.LOAD if corosync.reads_nodelist or is_local else None
     if is_local:

@@ -22,7 +22,7 @@ from hadoctor.syntax.tree import Section
 if TYPE_CHECKING:
     from netaddr import IPNetwork
 
-BROADCAST = address.Literal(4, 0xFFFFFFFF)
+BROADCAST = address.IpLiteral(4, 0xFFFFFFFF)
 """The address that udp sends to with `broadcast: yes`."""
 EXAMPLE_CLUSTER_NAMES = ("debian", "hacluster", "cluster", "mycluster", "my_cluster", "ha_cluster")
 """The cluster names of Debian's package, of the crm shell and of the usual guides."""
@@ -144,7 +144,7 @@ def _grouping_keys(file: Corosync, examined_together: bool) -> Iterator[Hashable
     for node in file.nodes:
         for entry in node.addresses.values():
             parsed = address.parse(entry.text)
-            if isinstance(parsed, address.Literal):
+            if isinstance(parsed, address.IpLiteral):
                 if not (parsed.loopback or parsed.unspecified):
                     yield name, parsed
             elif name:
@@ -167,13 +167,13 @@ def _label_and_addresses(node: NodelistNode) -> tuple[str, tuple[str, ...]]:
     return node.label, tuple(entry.text for entry in node.addresses.values())
 
 
-class Claim(NamedTuple):
+class AddressClaim(NamedTuple):
     """An address (`address`) and ports that only one cluster in a network can use."""
 
-    address: address.Literal
+    address: address.IpLiteral
     ports: tuple[int, ...]
     at: Span
-    derived: bool = False
+    is_derived_from_name: bool = False
     """Whether the address is derived from cluster_name."""
 
     @property
@@ -182,16 +182,16 @@ class Claim(NamedTuple):
         return self.ports[0]
 
 
-class Clash(NamedTuple):
+class AddressClash(NamedTuple):
     """Two clusters that claim the same address: each with its claim."""
 
-    claim: Claim
+    claim: AddressClaim
     cluster: Cluster
-    owner_claim: Claim
-    owner: Cluster
+    earlier_claim: AddressClaim
+    earlier_cluster: Cluster
 
 
-def multicast_groups(file: Corosync) -> Iterator[Claim]:
+def multicast_groups(file: Corosync) -> Iterator[AddressClaim]:
     """Yields the multicast addresses that the udp transport sends to. A ring uses its port and the port
     below."""
     # By default, the releases after 3.1.10 are built without the udp transport.
@@ -204,18 +204,18 @@ def multicast_groups(file: Corosync) -> Iterator[Claim]:
         if link.port <= 0:
             continue
         if broadcast:
-            yield Claim(BROADCAST, ports, broadcast.span)
+            yield AddressClaim(BROADCAST, ports, broadcast.span)
         elif link.mcastaddr:
             parsed = address.parse(link.mcastaddr.text)
-            if isinstance(parsed, address.Literal) and parsed.multicast:
-                yield Claim(parsed, ports, link.mcastaddr.span)
+            if isinstance(parsed, address.IpLiteral) and parsed.multicast:
+                yield AddressClaim(parsed, ports, link.mcastaddr.span)
         elif name and "mcastaddr" not in link.keys:
             group = derived_mcastaddr(name.text, link.number, _local_family(file))
             if group:
-                yield Claim(group, ports, name.span, derived=True)
+                yield AddressClaim(group, ports, name.span, is_derived_from_name=True)
 
 
-def derived_mcastaddr(name: str, link: int, family: int) -> address.Literal | None:
+def derived_mcastaddr(name: str, link: int, family: int) -> address.IpLiteral | None:
     """Returns the multicast address that corosync derives from cluster_name.
 
     Returns None for a name that is not ASCII, because the result then depends on whether `char` is signed
@@ -229,28 +229,30 @@ def derived_mcastaddr(name: str, link: int, family: int) -> address.Literal | No
     cluster_id = cluster_id + link & 0xFFFF
     if family == 6:
         # The address is ff15::ID.
-        return address.Literal(6, 0xFF15 << 112 | cluster_id)
+        return address.IpLiteral(6, 0xFF15 << 112 | cluster_id)
     # The address is 239.192.x.y, where x is the high byte of the id. For y, the daemon takes the id modulo
     # 255, not its low byte.
-    return address.Literal(4, 239 << 24 | 192 << 16 | cluster_id >> 8 << 8 | cluster_id % 255)
+    return address.IpLiteral(4, 239 << 24 | 192 << 16 | cluster_id >> 8 << 8 | cluster_id % 255)
 
 
 def _local_family(file: Corosync) -> int:
     """Returns the family of the local address; if that is unknown, the family that ip_version prefers."""
     link0 = next((link for link in file.links if link.number == 0), None)
-    local_entry = link0 and (link0.local or link0.keys.get("bindnetaddr"))
+    local_entry = link0 and (link0.local_address or link0.keys.get("bindnetaddr"))
     parsed = address.parse(local_entry.text) if local_entry and file.target.since("3.0") else None
-    return parsed.family if isinstance(parsed, address.Literal) else file.families[0]
+    return parsed.family if isinstance(parsed, address.IpLiteral) else file.families[0]
 
 
-def node_addresses(file: Corosync) -> Iterator[Claim]:
+def node_addresses(file: Corosync) -> Iterator[AddressClaim]:
     """Yields the addresses of the nodes, with the ports that corosync uses on them."""
     ports = {link.number: _link_ports(link, file) for link in file.links}
     for node in file.nodes:
         for number, entry in node.addresses.items():
             parsed = address.parse(entry.text)
-            if isinstance(parsed, address.Literal) and not (parsed.loopback or parsed.unspecified):
-                yield Claim(parsed, ports.get(number, ()), entry.span)
+            if isinstance(parsed, address.IpLiteral) and not (
+                parsed.loopback or parsed.unspecified
+            ):
+                yield AddressClaim(parsed, ports.get(number, ()), entry.span)
 
 
 def _link_ports(link: Link, file: Corosync) -> tuple[int, ...]:
@@ -258,10 +260,12 @@ def _link_ports(link: Link, file: Corosync) -> tuple[int, ...]:
     return (port, port - 1) if file.transport == "udp" else (port,)
 
 
-def find_clashes(claims: Iterable[tuple[Cluster, Claim]], *, by_port: bool) -> Iterator[Clash]:
+def find_clashes(
+    claims: Iterable[tuple[Cluster, AddressClaim]], *, by_port: bool
+) -> Iterator[AddressClash]:
     """Yields the claims that an earlier cluster has already made. With `by_port`, a port must be the same
     too."""
-    first_claims: dict[Hashable, tuple[Cluster, Claim]] = {}
+    first_claims: dict[Hashable, tuple[Cluster, AddressClaim]] = {}
     for cluster, claim in claims:
         keys = [(claim.address, port) for port in claim.ports] if by_port else [claim.address]
         owners = [first_claims.setdefault(key, (cluster, claim)) for key in keys]
@@ -270,7 +274,7 @@ def find_clashes(claims: Iterable[tuple[Cluster, Claim]], *, by_port: bool) -> I
             None,
         )
         if conflict:
-            yield Clash(claim, cluster, conflict[1], conflict[0])
+            yield AddressClash(claim, cluster, conflict[1], conflict[0])
 
 
 _NOT_UNIQUE = (
@@ -303,7 +307,7 @@ def _non_unique_networks() -> tuple[IPNetwork, ...]:
     return tuple(map(IPNetwork, _NOT_UNIQUE))
 
 
-def is_globally_unique(literal: address.Literal) -> bool:
+def is_globally_unique(literal: address.IpLiteral) -> bool:
     """Returns whether the address is globally unique: not private, not link-local, not reserved for
     documentation or tests."""
     ip = literal.to_netaddr()
@@ -326,7 +330,7 @@ _CRYPTO_KEYS = ("totem.secauth", "totem.crypto_cipher", "totem.crypto_hash")
 """The keys that are compared by the cipher or hash that results from them, not by their text. The last one
 stands for the hash, the others for the cipher."""
 
-Key = tuple[str, str]
+SettingKey = tuple[str, str]
 """The path of an option, and the label of the node that it belongs to, if any. With an empty path, the key
 refers to the presence of the node."""
 
@@ -354,7 +358,7 @@ class SettingDifference(NamedTuple):
     """The most frequent value; the first one if several are equally frequent."""
     at: Span
     """The place of `value`."""
-    other_at: Span
+    majority_at: Span
     """The place of `majority_value`."""
 
 
@@ -397,7 +401,7 @@ class _PlaceFinder:
         self.section_places: dict[tuple[Corosync, str], Span] = {}
         """The place of each section, by file and section name."""
 
-    def __call__(self, key: Key, setting: EffectiveValue) -> Span:
+    def __call__(self, key: SettingKey, setting: EffectiveValue) -> Span:
         if setting.entry and key[0]:
             return setting.entry.span
         if setting.section:
@@ -437,9 +441,9 @@ class _NodeLabels:
         )
 
 
-def _shared_values(file: Corosync, labels: _NodeLabels) -> dict[Key, EffectiveValue]:
+def _shared_values(file: Corosync, labels: _NodeLabels) -> dict[SettingKey, EffectiveValue]:
     """Returns the values of a file that must be equal on all nodes."""
-    values: dict[Key, EffectiveValue] = {}
+    values: dict[SettingKey, EffectiveValue] = {}
     for path, entry in file.cmap.entries.items():
         option = entry.option
         if option is None or option.why_ignored or path.startswith("nodelist."):
@@ -469,15 +473,17 @@ def _comparable_value(entry: Entry) -> object:
     option = entry.option
     if option and option.kind is Kind.ADDRESS:
         parsed = address.parse(entry.text)
-        if isinstance(parsed, address.Literal):
+        if isinstance(parsed, address.IpLiteral):
             return parsed
-    if option and option.kind is Kind.WORD and not option.refused_at and option.words:
+    if option and option.kind is Kind.WORD and not option.rejection_stage and option.words:
         # corosync does not reject an unknown word of this option, but uses the default instead.
         return entry.value if entry.value in option.words else option.default or None
     return entry.value
 
 
-def _default_setting(file: Corosync, key: Key, sample: EffectiveValue) -> EffectiveValue | None:
+def _default_setting(
+    file: Corosync, key: SettingKey, sample: EffectiveValue
+) -> EffectiveValue | None:
     """Returns the effective value of a key that the file does not have. `sample` is the value of that key
     in another file.
 

@@ -131,7 +131,7 @@ class Corosync(CorosyncFile):
         return read_nodes(self.cmap)
 
     @cached_property
-    def local(self) -> NodelistNode | None:
+    def assumed_local_node(self) -> NodelistNode | None:
         """Returns the node that is assumed to be the local one: the first node that a host can recognize as
         itself by a literal IP address.
 
@@ -149,8 +149,8 @@ class Corosync(CorosyncFile):
     @cached_property
     def possible_local_nodes(self) -> tuple[NodelistNode, ...]:
         """Returns the nodes that can be the local node; only the assumed one, if there is one."""
-        if self.local:
-            return (self.local,)
+        if self.assumed_local_node:
+            return (self.assumed_local_node,)
         if self.target.since("3.0"):
             return tuple(node for node in self.nodes if node.is_identifiable)
         return tuple(
@@ -186,7 +186,7 @@ class Corosync(CorosyncFile):
         parsed = address.parse(text)
         if parsed is None:
             return False
-        return parsed.family in self.families if isinstance(parsed, address.Literal) else None
+        return parsed.family in self.families if isinstance(parsed, address.IpLiteral) else None
 
     @cached_property
     def links(self) -> tuple[Link, ...]:
@@ -242,7 +242,7 @@ class Crypto(NamedTuple):
     """Whether corosync knows the words in crypto_cipher and crypto_hash; it rejects others."""
 
     @property
-    def on(self) -> bool:
+    def is_enabled(self) -> bool:
         """Returns whether the traffic is encrypted or authenticated; corosync then needs its key."""
         return self.cipher != "none" or self.hash != "none"
 
@@ -426,7 +426,7 @@ def is_qdevice_switch_off(text: str) -> bool:
     return text.lower() in _OFF_WORDS
 
 
-UNKNOWN_ID = 0
+UNKNOWN_NODE_ID = 0
 """The value of `VoteCount.tie_breaker` if there is a tie but the nodelist has no node ids."""
 
 
@@ -463,9 +463,9 @@ def count_votes(
     conf: Corosync,
     node_votes: int = 0,
     *,
-    device: bool = False,
+    has_device_vote: bool = False,
     members: int = 0,
-    started: Corosync | None = None,
+    started_with: Corosync | None = None,
 ) -> VoteCount:
     """Returns the vote count of a partition whose nodes have `node_votes` together.
 
@@ -473,8 +473,8 @@ def count_votes(
     daemons had before they reloaded `conf`. A reload does not change the tie breaker. With
     expected_votes_tracking, it does not lower the expected votes either.
     """
-    votes, initial = conf.votes, (started or conf).votes
-    expected, device_votes = votes.expected, 0
+    votes, initial = conf.votes, (started_with or conf).votes
+    expected, device_votes = votes.expected_at_startup, 0
     if votes.device and votes.device_votes is None:
         # Without configured votes, the device gets one vote less than all nodes together.
         device_votes = votes.node_votes - 1
@@ -482,15 +482,16 @@ def count_votes(
         device_votes = votes.device_votes
         # A configured `expected_votes` includes the votes of the device already.
         expected += 0 if votes.expected_votes else device_votes
-    if started:
+    if started_with:
         expected = max(
-            votes.expected_votes or expected, initial.expected if initial.tracking else 0
+            votes.expected_votes or expected,
+            initial.expected_at_startup if initial.tracks_expected_votes else 0,
         )
-    present = node_votes + (device_votes if device else 0)
+    present = node_votes + (device_votes if has_device_vote else 0)
     two_node = votes.two_node and not initial.auto_tie_breaker and members <= 2
     needed = 1 if two_node else max(expected, present) // 2 + 1
     tied = initial.tie_breaking and present == expected // 2
-    tie_breaker = _tie_breaker_id(conf, started or conf) if tied else None
+    tie_breaker = _tie_breaker_id(conf, started_with or conf) if tied else None
     return VoteCount(present, expected, needed, tie_breaker)
 
 
@@ -500,7 +501,7 @@ def _tie_breaker_id(conf: Corosync, started: Corosync) -> int:
     choice = started.text("quorum.auto_tie_breaker_node") or "lowest"
     ids = [node.nodeid for node in conf.nodes if node.nodeid is not None]
     if not ids:
-        return UNKNOWN_ID
+        return UNKNOWN_NODE_ID
     if listed := tie_breaker_ids(choice):
         known = {*ids, *(node.nodeid for node in started.nodes)}
         return next((id_ for id_ in listed if id_ in known), listed[0])

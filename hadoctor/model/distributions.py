@@ -59,9 +59,9 @@ class Distribution(NamedTuple):
     """Values of ID or ID_LIKE in os-release(5)."""
     shell: str
     """The usual tool for managing Pacemaker: crm or pcs."""
-    settings: str
+    settings_folder: str
     """The folder with the environment files of corosync, pacemaker and sbd."""
-    logs: str
+    log_folder: str
     """The folder for corosync's log."""
     install: Command
     """The command that installs packages, without their names."""
@@ -70,7 +70,7 @@ class Distribution(NamedTuple):
     chrony: Chrony
     boot_files: tuple[BootFile, ...]
     updaters: tuple[Updater, ...]
-    maintains: tuple[tuple[str, str], ...] = ()
+    still_maintained: tuple[tuple[str, str], ...] = ()
     """Pairs of a major release and a program that the vendor still fixes in it after upstream support has
     ended."""
 
@@ -100,9 +100,9 @@ DEBIAN = Distribution(
     # Debian packages both crmsh and pcs; preferring crm is hadoctor's own choice.
     shell="crm",
     # EnvironmentFile in corosync.service, pacemaker.service and sbd.service
-    settings="/etc/default",
+    settings_folder="/etc/default",
     # the packaged corosync.conf
-    logs="/var/log/corosync",
+    log_folder="/var/log/corosync",
     # apt-get(8)
     install=sh("apt-get install"),
     # The postinst of pacemaker-common. dpkg cannot reinstall it: its statoverride file names the user.
@@ -140,8 +140,8 @@ RHEL = Distribution(
     # the system role ha_cluster: vars/RedHat.yml
     shell="pcs",
     # corosync.spec, pacemaker.spec: %files
-    settings="/etc/sysconfig",
-    logs="/var/log/cluster",
+    settings_folder="/etc/sysconfig",
+    log_folder="/var/log/cluster",
     # dnf(8)
     install=sh("dnf install"),
     # pacemaker.spec: %pre
@@ -162,9 +162,9 @@ SUSE = Distribution(
     # SLE High Availability 15 SP6, Administration Guide
     shell="crm",
     # corosync.spec, pacemaker.spec; the same guide for sbd
-    settings="/etc/sysconfig",
+    settings_folder="/etc/sysconfig",
     # crmsh: the template in corosync.py
-    logs="/var/log/cluster",
+    log_folder="/var/log/cluster",
     # zypper(8)
     install=sh("zypper install"),
     # pacemaker.spec: %pre
@@ -175,7 +175,7 @@ SUSE = Distribution(
     boot_files=(BootFile("nft", "nftables", "/etc/nftables/rules/main.nft", "nftables"),),
     updaters=(OS_UPDATE, YAST_UPDATE),
     # the security update corosync-2.4.6-150300.12.13.1
-    maintains=(("15", "corosync"),),
+    still_maintained=(("15", "corosync"),),
 )
 DISTRIBUTIONS = (DEBIAN, UBUNTU, RHEL, SUSE)
 """The known distributions. Proxmox VE counts as Debian; `facts/node/files.py` handles its differences."""
@@ -195,7 +195,7 @@ def from_all_distributions(select: Callable[[Distribution], Iterable[T]]) -> tup
 def settings_files(*services: str) -> tuple[str, ...]:
     """Returns the possible paths of the environment files of these services."""
     return from_all_distributions(
-        lambda distro: (f"{distro.settings}/{service}" for service in services)
+        lambda distro: (f"{distro.settings_folder}/{service}" for service in services)
     )
 
 
@@ -204,8 +204,8 @@ FIREWALL_UNITS = ("ufw", "firewalld", *dict.fromkeys(boot_file.unit for boot_fil
 """The services that set firewall rules at boot."""
 CHRONY_UNITS = from_all_distributions(lambda distro: [distro.chrony.unit])
 CHRONY_FILES = from_all_distributions(lambda distro: [distro.chrony.conf])
-LOG_FOLDERS = from_all_distributions(lambda distro: [distro.logs])
-IFCFG_FOLDERS = (f"{RHEL.settings}/network-scripts", f"{SUSE.settings}/network")
+LOG_FOLDERS = from_all_distributions(lambda distro: [distro.log_folder])
+IFCFG_FOLDERS = (f"{RHEL.settings_folder}/network-scripts", f"{SUSE.settings_folder}/network")
 """The folders with an ifcfg file for each network interface."""
 GUEST_AGENT_FILE = "/etc/default/instance_configs.cfg"
 """The settings of Google's guest agent, which are in this folder on all distributions."""
@@ -234,7 +234,7 @@ class Platform(NamedTuple):
     """The fencing timeout for a reboot in seconds; several values if the guides differ."""
     fence_delay: int = 0
     """The shortest fencing delay for two nodes in any guide, in seconds."""
-    host_netmask: bool = False
+    needs_prefix_32: bool = False
     """Whether floating addresses need the prefix length 32."""
 
     @property
@@ -257,7 +257,7 @@ PLATFORMS = {
             20_000,
             (300,),
             30,
-            host_netmask=True,
+            needs_prefix_32=True,
         ),
         Platform("powervs", "IBM PowerVS", ("fence_ibm_powervs",), 30_000, (600,)),
     )

@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator
 from typing import NamedTuple
 
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 
 FSTAB = "/etc/fstab"
 _OCTAL_ESCAPE = re.compile(r"\\([0-7]{3})")
@@ -223,10 +223,10 @@ class Bind(NamedTuple):
     path: str
     line: str
     """The line of the configuration, without options."""
-    literal: Literal
+    literal: IpLiteral
     """The address; the unspecified one means all addresses."""
     port: str
-    single: bool = True
+    is_bound_separately: bool = True
     """Whether the address is bound separately even if all addresses are bound too."""
 
 
@@ -243,7 +243,7 @@ def read_binds(program: str, files: Iterable[tuple[str, str]]) -> tuple[Bind, ..
         bind
         for bind in all_binds
         if not bind.literal.unspecified
-        and (bind.single or (bind.literal.family, bind.port) not in wildcards)
+        and (bind.is_bound_separately or (bind.literal.family, bind.port) not in wildcards)
     )
 
 
@@ -269,7 +269,7 @@ def _nginx_binds(path: str, text: str) -> Iterator[Bind]:
         if address.isdecimal():
             address = f"*:{address}"
         for bind in _parse_bind(path, f"listen {words[0]};" if words else "", address, "80"):
-            yield bind._replace(single=is_separate)
+            yield bind._replace(is_bound_separately=is_separate)
 
 
 def _apache_binds(path: str, text: str) -> Iterator[Bind]:
@@ -290,8 +290,8 @@ def _parse_bind(path: str, line: str, text: str, default_port: str) -> Iterator[
     if not port_text or not port_text.partition("-")[0].isdecimal():
         return
     host = host.removeprefix("[").removesuffix("]")
-    literal = Literal(4, 0) if host in ("", "*") else parse(host)
-    if isinstance(literal, Literal):
+    literal = IpLiteral(4, 0) if host in ("", "*") else parse(host)
+    if isinstance(literal, IpLiteral):
         yield Bind(path, line[:200], literal, port_text)
 
 

@@ -159,11 +159,11 @@ def clean_value(value: str) -> str:
 class BadName(NamedTuple):
     """A path that corosync cannot store.
 
-    `part` is the invalid part of the path: `key`, `section`, `value` (of subsys or name, which become a
+    `invalid_part` is the invalid part of the path: `key`, `section`, `value` (of subsys or name, which become a
     part of the path), or `short` if the whole path has fewer than three characters."""
 
     fault: CmapFault
-    part: str
+    invalid_part: str
     at: Span
     text: str
     """The invalid part as written."""
@@ -210,7 +210,7 @@ def option_of_dotted_key(schema: Schema, path: str) -> Option | None:
 def _invalid_part(
     pair: Pair, parent: Section, parents: dict[int, tuple[Section, str]]
 ) -> tuple[str, Span]:
-    """Returns the invalid part of a key's path, as in `BadName.part`, and its place. `parents` has the
+    """Returns the invalid part of a key's path, as in `BadName.invalid_part`, and its place. `parents` has the
     parent and the path of each section, by its `id()`."""
     if illegal_characters(pair.key) or not pair.key.strip(":"):
         return "key", pair.key_span if pair.key else pair.span
@@ -266,7 +266,7 @@ class InvalidWord(NamedTuple):
         return intended != self.entry.text and accepts_value(self.option, intended)
 
     @property
-    def switch(self) -> bool:
+    def is_switch(self) -> bool:
         """Returns whether the option is an on/off switch outside the `system` section. A few switches have
         a third word, such as `debug: trace`."""
         return _SWITCH_WORDS.issuperset(self.option.words) and not self.option.path.startswith(
@@ -286,7 +286,7 @@ def invalid_words(corosync: Corosync) -> Iterator[InvalidWord]:
             option = corosync.schema.options.get(_option_path(corosync, path))
             if option is not None and _is_invalid_word(option, entry, corosync):
                 effects = {"load": Blocks.LOAD, "start": Blocks.START}
-                yield InvalidWord(entry, option, effects.get(option.refused_at))
+                yield InvalidWord(entry, option, effects.get(option.rejection_stage))
 
 
 def _is_checked_by_parser(option: Option) -> bool:
@@ -294,7 +294,7 @@ def _is_checked_by_parser(option: Option) -> bool:
     # The parser checks the compression model only since 3.1.3. The table of options marks these releases
     # with `refused_at="load"`.
     return option.path in CHECKED_BY_PARSER or (
-        option.path == "totem.knet_compression_model" and option.refused_at == "load"
+        option.path == "totem.knet_compression_model" and option.rejection_stage == "load"
     )
 
 

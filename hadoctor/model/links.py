@@ -89,7 +89,7 @@ class NodelistNode:
         """Returns whether a host can recognize itself as this node by a literal IP address."""
         for key in ("name", "ring0_addr"):
             entry = self.keys.get(key)
-            if entry and isinstance(address.parse(entry.text), address.Literal):
+            if entry and isinstance(address.parse(entry.text), address.IpLiteral):
                 return True
         return False
 
@@ -123,7 +123,7 @@ class LinkMember(NamedTuple):
     entry: Entry
 
     @property
-    def address(self) -> address.Literal | address.Name | None:
+    def address(self) -> address.IpLiteral | address.HostName | None:
         return address.parse(self.entry.text)
 
 
@@ -134,7 +134,7 @@ class Link(NamedTuple):
     keys: dict[str, Entry]
     """The keys of the link's interface section; empty without one."""
     members: tuple[LinkMember, ...]
-    local: Entry | None
+    local_address: Entry | None
     """The address of the local node on this link."""
     port: int
     """The effective UDP port; 0 if there is none."""

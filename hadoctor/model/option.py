@@ -55,7 +55,7 @@ class Option(NamedTuple):
     """The default as a person would write it; empty if there is none."""
     words: tuple[str, ...] = ()
     """The valid words, if the kind is WORD."""
-    refused_at: str = ""
+    rejection_stage: str = ""
     """When corosync rejects a word that is not in `words`: `load` or `start`. Empty if it uses the default
     instead."""
     low: int | None = None

@@ -88,7 +88,7 @@ def without_arguments(source: Source) -> bytes:
         from hadoctor.syntax.shell import Parser
 
         # The pattern `(?!)` matches nothing.
-        steps = Parser(source.text, (0, len(data)), re.compile(r"(?!)")).steps()
+        steps = Parser(source.text, (0, len(data)), re.compile(r"(?!)")).parse_steps()
         functions = re.findall(rb"(?m)^[ \t]*(?:function +([\w-]+)|([\w-]+) ?\(\))", data)
         places += _argument_places(data, steps, {b"".join(names) for names in functions})
     return starred(data, places)
@@ -115,7 +115,9 @@ def _argument_places(
             program = data[slice(*words[0])]
             if program in (b"echo", b"printf"):
                 readers = [
-                    step.node for step in steps[number + 1 : number + 2] if step.after == "|"
+                    step.node
+                    for step in steps[number + 1 : number + 2]
+                    if step.operator_before == "|"
                 ]
                 is_shown = all(_TEXT_READER.search(data, node.start, node.end) for node in readers)
             else:

@@ -128,7 +128,7 @@ def _comparable_value(entry: Entry | None) -> object:
     if entry is None:
         return None
     parsed = address.parse(entry.text) if entry.path.endswith("addr") else None
-    return parsed if isinstance(parsed, address.Literal) else entry.value
+    return parsed if isinstance(parsed, address.IpLiteral) else entry.value
 
 
 class _Comparison:
@@ -260,7 +260,9 @@ class _Comparison:
         old, new = self.old.crypto, self.new.crypto
         if key in CIPHER_OPTIONS:
             return "cipher and hash stay the same" if old == new else ""
-        return "" if old.on or new.on else "no key is used without a cipher or a hash"
+        return (
+            "" if old.is_enabled or new.is_enabled else "no key is used without a cipher or a hash"
+        )
 
     def _is_default(self, key: str, entry: Entry, old: Entry | None, new: Entry | None) -> bool:
         """Returns whether a key is added or removed with the value that it has anyway."""
@@ -297,7 +299,7 @@ class _Comparison:
             return "nodes with another cipher, hash or key drop each other's packets"
         if key == "totem.ip_version":
             all_literal = all(
-                isinstance(member.address, address.Literal) for member in self.new.members
+                isinstance(member.address, address.IpLiteral) for member in self.new.members
             )
             return "" if all_literal else "the names of the nodes may resolve to other addresses"
         if key == "totem.cluster_name":

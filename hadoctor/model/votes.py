@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from hadoctor.model.cmap import Cmap, Entry
 from hadoctor.model.links import NodelistNode
-from hadoctor.target import DEFAULT, Target
+from hadoctor.target import DEFAULT_COROSYNC, Target
 
 PROVIDERS = ("corosync_votequorum", "corosync_ykd")
 _UINT32_MAX = 0xFFFFFFFF
@@ -19,7 +19,7 @@ class Votes(NamedTuple):
 
     provider: str | None
     """The quorum provider; None means no quorum service."""
-    nodes: int
+    node_count: int
     """The number of nodes in the nodelist."""
     node_votes: int
     """The sum of quorum_votes over the nodelist."""
@@ -34,7 +34,7 @@ class Votes(NamedTuple):
     last_man_standing: bool
     auto_tie_breaker: bool
     allow_downscale: bool
-    tracking: bool
+    tracks_expected_votes: bool
     """Whether corosync stores the highest number of expected votes on disk and uses it instead of the
     configured one. allow_downscale turns this on."""
 
@@ -71,10 +71,10 @@ class Votes(NamedTuple):
         return self.two_node and not self.auto_tie_breaker
 
     @property
-    def expected(self) -> int:
+    def expected_at_startup(self) -> int:
         """Returns the expected votes at startup. They include the votes of a quorum device only if corosync
         calculates those. Votes from `quorum.device.votes` are added later, when the device connects."""
-        if self.expected_votes and not self.tracking:
+        if self.expected_votes and not self.tracks_expected_votes:
             return self.expected_votes
         if self.device and self.device_votes is None:
             # The device then gets one vote less than all nodes together.
@@ -85,10 +85,16 @@ class Votes(NamedTuple):
     def quorum(self) -> int:
         """Returns the number of votes needed for quorum at startup."""
         # A majority is half of the votes plus one, in 32 bits.
-        return 1 if self.two_node_in_force else max(1, ((self.expected + 2) & _UINT32_MAX) // 2)
+        return (
+            1
+            if self.two_node_in_force
+            else max(1, ((self.expected_at_startup + 2) & _UINT32_MAX) // 2)
+        )
 
 
-def read_votes(cmap: Cmap, nodes: tuple[NodelistNode, ...], target: Target = DEFAULT) -> Votes:
+def read_votes(
+    cmap: Cmap, nodes: tuple[NodelistNode, ...], target: Target = DEFAULT_COROSYNC
+) -> Votes:
     def is_on(key: str) -> bool:
         return bool(cmap.number(f"quorum.{key}"))
 
@@ -100,7 +106,7 @@ def read_votes(cmap: Cmap, nodes: tuple[NodelistNode, ...], target: Target = DEF
     wait_for_all = cmap.number("quorum.wait_for_all")
     return Votes(
         provider=cmap.text("quorum.provider"),
-        nodes=len(nodes),
+        node_count=len(nodes),
         node_votes=sum(node.votes for node in nodes) & _UINT32_MAX,
         expected_votes=cmap.number("quorum.expected_votes") or 0,
         device=model or None,
@@ -111,7 +117,7 @@ def read_votes(cmap: Cmap, nodes: tuple[NodelistNode, ...], target: Target = DEF
         auto_tie_breaker=is_on("auto_tie_breaker")
         and is_tie_breaker_node_valid(cmap.entries.get("quorum.auto_tie_breaker_node")),
         allow_downscale=is_on("allow_downscale"),
-        tracking=is_on("allow_downscale") or is_on("expected_votes_tracking"),
+        tracks_expected_votes=is_on("allow_downscale") or is_on("expected_votes_tracking"),
     )
 
 

@@ -48,7 +48,7 @@ _SERVICE = ("systemd-run", "--quiet", "--property=RuntimeMaxSec=1d")
 _STATUS = {EntryState.KEPT: Status.KEPT, EntryState.UNDONE: Status.UNDONE}
 
 
-class Node:
+class RepairRunner:
     """Applies and undoes repairs. A repair runs in its own thread, as it spans several remote calls."""
 
     def __init__(self, journal: Journal) -> None:
@@ -183,7 +183,7 @@ def _masked(text: str) -> str:
     return Masks(()).line(text)  # finds secrets by their names; `()`: no known passwords
 
 
-_runner = Node(Journal())
+_runner = RepairRunner(Journal())
 _store = Store()
 _writing = threading.Lock()
 

@@ -57,7 +57,7 @@ def apply(
     with DeferSignals() as signals:
         try:
             try:
-                if repair.cuts_off:
+                if repair.may_disconnect:
                     rollback_timer.start(timer_seconds)
                 entry = _run_steps(journal, repair, entry, signals)
                 why = verify()

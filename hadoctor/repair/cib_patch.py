@@ -331,7 +331,7 @@ def predict_cib(before: bytes, after: bytes, world: World | None = None) -> CibP
     """Returns the actions after a change, or why they are unknown. The scheduler runs on `world`'s node."""
     try:
         with Scheduler(SCHEDULER_TIMEOUT, world.route if world else None) as scheduler:
-            _, transition = preview(scheduler, before, after, steps=1)
+            _, transition = preview(scheduler, before, after, max_transitions=1)
     except SchedulerError as error:
         return str(error)
     return CibPrediction(
@@ -380,5 +380,5 @@ def standby_repair(node: str) -> Repair:
         (),
         (step,),
         disruption=Disruption.FAILOVER,
-        cuts_off=True,  # starts the rollback timer, which ends the standby if hadoctor is gone
+        may_disconnect=True,  # starts the rollback timer, which ends the standby if hadoctor is gone
     )

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
-from hadoctor.collect.inputs.corosync import subject
+from hadoctor.collect.inputs.corosync import corosync_subject
 from hadoctor.command import Command, sh
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
@@ -15,12 +15,12 @@ from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node import running
 from hadoctor.facts.node.files import AUTHKEY, Authkey, FileState, Proxmox
-from hadoctor.facts.node.files import CONF as PROXMOX_CONF
+from hadoctor.facts.node.files import PROXMOX_CONF as PROXMOX_CONF
 from hadoctor.facts.node.network import Sockets
 from hadoctor.facts.node.running import QuorumState, RunningMap
 from hadoctor.facts.node.services import Stack
 from hadoctor.facts.peers import Peer
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.clusters import SHARED_SECTIONS, Cluster, differences
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.links import NodelistNode
@@ -31,11 +31,11 @@ from hadoctor.repair.planners.script import fail_fast, fetch
 from hadoctor.repair.rollout.actions import CONF
 from hadoctor.repair.step import FILE_ARG, Disruption, check_command
 from hadoctor.source import Source
-from hadoctor.target import DEFAULTS, Target
+from hadoctor.target import DEFAULT_TARGETS, Target
 from hadoctor.util.secrets import KEY_MIN, Masks
 
 
-class Version(NamedTuple):
+class FileVersion(NamedTuple):
     """Equivalent copies of a file. `number` is their config_version; `defect` says why none may be copied."""
 
     nodes: tuple[str, ...]
@@ -49,8 +49,8 @@ class Version(NamedTuple):
         return ", ".join(self.nodes)
 
 
-class Winner(NamedTuple):
-    version: Version
+class ChosenVersion(NamedTuple):
+    version: FileVersion
     why: str
 
 
@@ -59,8 +59,8 @@ class NoChoice(NamedTuple):
 
 
 def choose_version(
-    versions: Sequence[Version], unknown_count: int, *, proven: bool
-) -> Winner | NoChoice:
+    versions: Sequence[FileVersion], unknown_count: int, *, proven: bool
+) -> ChosenVersion | NoChoice:
     """Chooses the correct version, by the majority and by what is running.
 
     A wrong choice spreads a mistake to the whole cluster, so any uncertainty leaves it to a human.
@@ -97,7 +97,7 @@ def choose_version(
         reasons = []
     if proven and best.running:
         reasons.append(f"corosync runs with it and has quorum on {', '.join(best.running)}")
-    return Winner(best, ", and ".join(reasons))
+    return ChosenVersion(best, ", and ".join(reasons))
 
 
 class LiveHost(NamedTuple):
@@ -140,7 +140,7 @@ class LiveHost(NamedTuple):
         return diffs is not None and not any(diff.key.startswith(SHARED_SECTIONS) for diff in diffs)
 
 
-def conf_versions(hosts: Sequence[LiveHost]) -> tuple[Version, ...]:
+def conf_versions(hosts: Sequence[LiveHost]) -> tuple[FileVersion, ...]:
     """Returns the versions of corosync.conf. Comments, order and logging do not make a new version."""
     nodes_by_conf: dict[CorosyncFile, list[str]] = {}
     for host in hosts:
@@ -148,7 +148,7 @@ def conf_versions(hosts: Sequence[LiveHost]) -> tuple[Version, ...]:
             first = next((other for other in nodes_by_conf if _is_equivalent(conf, other)), conf)
             nodes_by_conf.setdefault(first, []).append(host.name)
     return tuple(
-        Version(
+        FileVersion(
             tuple(names),
             tuple(host.name for host in hosts if host.quorate and host.runs_with(conf)),
             _config_version(conf),
@@ -158,7 +158,7 @@ def conf_versions(hosts: Sequence[LiveHost]) -> tuple[Version, ...]:
     )
 
 
-def check_addresses(version: Version, hosts: Sequence[LiveHost]) -> Version:
+def check_addresses(version: FileVersion, hosts: Sequence[LiveHost]) -> FileVersion:
     """Marks a version as defective if no cluster runs with it and a host lacks its address in it."""
     conf = next(host.conf for host in hosts if host.name in version.nodes)
     if version.defect or version.running or not isinstance(conf, Corosync):
@@ -172,7 +172,7 @@ def check_addresses(version: Version, hosts: Sequence[LiveHost]) -> Version:
             ip = parse(entry.text)
             # The file is wrong only if the host has another address in that network, not if it has none.
             if (
-                isinstance(ip, Literal)
+                isinstance(ip, IpLiteral)
                 and interfaces.in_network_of(ip)
                 and not interfaces.find_address(ip)
             ):
@@ -180,14 +180,14 @@ def check_addresses(version: Version, hosts: Sequence[LiveHost]) -> Version:
     return version
 
 
-def key_versions(hosts: Sequence[LiveHost]) -> tuple[Version, ...]:
+def key_versions(hosts: Sequence[LiveHost]) -> tuple[FileVersion, ...]:
     """Returns the versions of the authkey. Skips keys that have no digest and cannot be compared."""
     groups: dict[tuple[int, str | None], list[LiveHost]] = {}
     for host in hosts:
         if (key := host.key) is not None and (key.digest or key.size < KEY_MIN):
             groups.setdefault((key.size, key.digest), []).append(host)
     return tuple(
-        Version(
+        FileVersion(
             tuple(host.name for host in group),
             tuple(host.name for host in group if host.quorate and encrypts(host.conf)),
             defect=f"corosync rejects a key of {size} bytes" if size < KEY_MIN else "",
@@ -197,15 +197,15 @@ def key_versions(hosts: Sequence[LiveHost]) -> tuple[Version, ...]:
 
 
 def encrypts(conf: CorosyncFile | None) -> bool:
-    return isinstance(conf, Corosync) and conf.crypto.on
+    return isinstance(conf, Corosync) and conf.crypto.is_enabled
 
 
 @lru_cache(maxsize=32)
 def why_rejected(text: bytes, release: Target) -> str:
     """Returns why corosync rejects a file on any host, if it does. Ignores settings and suppressions."""
     # Without its `remarks`, no comment in the file can suppress a finding.
-    file = subject(Source(CONF, text), release)._replace(remarks=())
-    report = run([file], select_rules(), DEFAULTS._replace(corosync=release))
+    file = corosync_subject(Source(CONF, text), release)._replace(suppression_comments=())
+    report = run([file], select_rules(), DEFAULT_TARGETS._replace(corosync=release))
     return next((str(reported) for reported in report.findings if reported.finding.blocks), "")
 
 
@@ -247,7 +247,7 @@ class Transfer(NamedTuple):
 
     node: str
     order: InstallOrder
-    doubt: str
+    why_confirm: str
     """Why a human should confirm the transfer; empty if it is certainly right."""
     old: bytes | None = None
     new: bytes | None = None
@@ -259,7 +259,7 @@ class Transfer(NamedTuple):
     @property
     def disruption(self) -> Disruption:
         """Returns RESTART for a doubtful transfer, so that the user must confirm it; otherwise NONE."""
-        return Disruption.RESTART if self.doubt else Disruption.NONE
+        return Disruption.RESTART if self.why_confirm else Disruption.NONE
 
 
 class Excluded(NamedTuple):
@@ -368,7 +368,7 @@ class _SharedFile(NamedTuple):
     fact: type
     code: str
     """The rule that reports a difference. If the user ignores that rule, the file is not copied."""
-    versions: Callable[[Sequence[LiveHost]], tuple[Version, ...]]
+    versions: Callable[[Sequence[LiveHost]], tuple[FileVersion, ...]]
     transfer: Callable[[LiveHost, LiveHost], Transfer | Excluded]
 
 
@@ -386,9 +386,9 @@ class Proposal(NamedTuple):
 
     file: str
     code: str
-    versions: tuple[Version, ...]
+    versions: tuple[FileVersion, ...]
     missing: tuple[str, ...]  # the nodes that lack the file
-    choice: Winner | NoChoice
+    choice: ChosenVersion | NoChoice
     transfers: tuple[Transfer, ...] = ()
     manual: tuple[ManualTransfer, ...] = ()
     excluded: tuple[Excluded, ...] = ()  # the nodes that must not get the file
@@ -396,9 +396,9 @@ class Proposal(NamedTuple):
     """If no version could be chosen, the transfers for each version that may be correct."""
 
     @property
-    def doubtful(self) -> frozenset[str]:
+    def suspect_nodes(self) -> frozenset[str]:
         """Returns the nodes that may not have the correct file."""
-        correct = self.choice.version if isinstance(self.choice, Winner) else None
+        correct = self.choice.version if isinstance(self.choice, ChosenVersion) else None
         return frozenset(self.missing).union(
             *(version.nodes for version in self.versions if version != correct)
         )
@@ -443,7 +443,9 @@ def _proposal(file: _SharedFile, hosts: Sequence[LiveHost], everywhere: bool) ->
     choice = choose_version(versions, unknown_count, proven=file is _CONF_FILE)
     if isinstance(choice, NoChoice) and file is _CONF_FILE and everywhere:
         checked = tuple(check_addresses(version, hosts) for version in versions)
-        if isinstance(by_addresses := choose_version(checked, unknown_count, proven=True), Winner):
+        if isinstance(
+            by_addresses := choose_version(checked, unknown_count, proven=True), ChosenVersion
+        ):
             versions, choice = checked, by_addresses
     proposal = Proposal(file.name, file.code, versions, missing, choice)
     known = {host.name: host for host in hosts if host.name in compared}
@@ -465,7 +467,7 @@ def _proposal(file: _SharedFile, hosts: Sequence[LiveHost], everywhere: bool) ->
 
 
 def _transfers(
-    file: _SharedFile, best: Version, hosts: dict[str, LiveHost]
+    file: _SharedFile, best: FileVersion, hosts: dict[str, LiveHost]
 ) -> Iterator[Transfer | Excluded]:
     source = max((hosts[name] for name in best.nodes), key=_source_rank)
     return (file.transfer(source, host) for name, host in hosts.items() if name not in best.nodes)

@@ -9,7 +9,7 @@ from functools import partial
 from typing import NamedTuple
 
 from hadoctor.collect.probe.log import with_failure_logs
-from hadoctor.collect.probe.outage import Gap, OutageMeter, ProbedAddress
+from hadoctor.collect.probe.outage import DrillOutage, OutageMeter, ProbedAddress
 from hadoctor.collect.probe.pacemaker import live_cib, reasons_not_ready
 from hadoctor.collect.probe.query import run_checked
 from hadoctor.collect.probe.world import World
@@ -63,7 +63,7 @@ class DrillPreview(NamedTuple):
     """Whether the cluster already has pending actions. The other fields then hold no prediction."""
     settles: bool = True  # whether the cluster comes to rest after the standby
 
-    def same(self, other: DrillPreview) -> bool:
+    def predicts_the_same(self, other: DrillPreview) -> bool:
         return self[2:] == other[2:]  # all but `program` and `before`
 
 
@@ -104,7 +104,7 @@ def state_objections(polled: PacemakerStatus, node: str) -> Iterator[str]:
         return
     if cluster.maintenance:
         yield "the cluster is in maintenance mode"
-    if cluster.stopped:
+    if cluster.stop_all_resources:
         yield "stop-all-resources is on"
     others = []
     for member in cluster.nodes:
@@ -175,7 +175,7 @@ class DrillOutcome(NamedTuple):
     away: DrillPhase | None = None
     """The standby phase, and in `back` the return from it. Each is None if the drill did not get that far."""
     back: DrillPhase | None = None
-    gaps: tuple[Gap, ...] = ()  # the measured outages of each probed address or port
+    gaps: tuple[DrillOutage, ...] = ()  # the measured outages of each probed address or port
     elsewhere: tuple[Move, ...] = ()
     """Resources that ended up on another node than before."""
     aborted: str = ""
@@ -370,7 +370,7 @@ def _start_state(world: World, plan: DrillPlan) -> _InitialState | str:
         return str(error)
     for why in replica_risks(plan)[0]:
         return why
-    if not current.same(plan.expected):
+    if not current.predicts_the_same(plan.expected):
         return "the prediction has changed since the preview"
     return _InitialState(polled.cluster._replace(resources=current.before.resources), cib)
 
@@ -482,7 +482,7 @@ class _Drill:
         )
         return DrillPhase(settled.seconds, move_times, missing, failures)
 
-    def _gaps(self) -> Iterator[Gap]:
+    def _gaps(self) -> Iterator[DrillOutage]:
         completed = bool(self.outcome.away and not self.outcome.aborted)
         during = self._away.cluster if self._away else None
         return self.meter.gaps(

@@ -8,7 +8,7 @@ from typing import NamedTuple, Protocol, TypeVar
 from hadoctor.collect.probe.outage import address_holders, floating_ips, service_ports
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import World
-from hadoctor.collect.remote.connection import LostError
+from hadoctor.collect.remote.connection import ConnectionLostError
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
@@ -95,7 +95,7 @@ def start_drill(
         return Objections(("not confirmed",))
     try:
         session = NodeSession(SshRoute())
-    except (RefusedError, LostError) as error:
+    except (RefusedError, ConnectionLostError) as error:
         raise NotReadyError(f"nothing was changed: {error}") from error
     with session:
         for entry in session.recovered:

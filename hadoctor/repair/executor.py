@@ -89,16 +89,16 @@ class Executor:
         return FolderRecord(step.path, *_numeric_access(step.access))
 
     def _prepare_run(self, step: Run, number: int) -> Record:
-        if step.done and self._succeeds(step.done):
+        if step.done_query and self._succeeds(step.done_query):
             raise RefusedError(f"{sh('{}', step.do)}: already in effect")
         files = [
             FileRecord(path, self._back_up(path, f"{number}.{n}"), None)
-            for n, path in enumerate(step.touches)
+            for n, path in enumerate(step.written_files)
         ]
         return RunRecord(
             step.do,
             step.undo,
-            step.done,
+            step.done_query,
             step.limit,
             tuple(files),
             step.link_folders,

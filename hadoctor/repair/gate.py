@@ -215,7 +215,7 @@ class Gate:
 
     def _has_fencing(self) -> bool:
         answer = self.status.pacemaker()
-        return answer is not None and answer[1].cluster.fencing
+        return answer is not None and answer[1].cluster.fencing_enabled
 
     def _simulate(
         self, steps: Callable[[Simulation], None], refused: Collection[LossKind], undoing: str = ""
@@ -411,9 +411,9 @@ def watchdog_objections(
         return
     yield from _proxmox_objections(access, status)
     for name, node in status.nodes.items():
-        if has_two_node(node.quorum) and node.disks and name not in action.nodes:
+        if has_two_node(node.quorum) and node.sbd_disks and name not in action.nodes:
             dumps = [
-                run_checked(access.world(name), "sbd", "-d", dev, "dump") for dev in node.disks
+                run_checked(access.world(name), "sbd", "-d", dev, "dump") for dev in node.sbd_disks
             ]
             if 2 * sum(isinstance(dump, Unknown) for dump in dumps) >= len(dumps):  # no majority
                 yield f"the watchdog would reset {name} when it is alone: it cannot read its SBD disks"

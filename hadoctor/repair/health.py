@@ -96,14 +96,14 @@ class ResourceHealth(NamedTuple):
     """Why a replica must not be promoted, by resource and node."""
 
 
-class Health(NamedTuple):
+class ClusterHealth(NamedTuple):
     nodes: Mapping[str, NodeHealth]
     resources: ResourceHealth | Unknown | None
     """None if Pacemaker answers nowhere."""
 
 
-def read_health(access: NodeAccess, polled: ClusterStatus) -> Health:
-    return Health(node_health(access, polled), resource_health(access, polled))
+def read_health(access: NodeAccess, polled: ClusterStatus) -> ClusterHealth:
+    return ClusterHealth(node_health(access, polled), resource_health(access, polled))
 
 
 def node_health(access: NodeAccess, polled: ClusterStatus) -> dict[str, NodeHealth]:
@@ -134,7 +134,7 @@ def resource_health(access: NodeAccess, polled: ClusterStatus) -> ResourceHealth
     return ResourceHealth(cluster, cib, pacemaker, model.objections())
 
 
-def losses(before: Health, after: Health) -> Iterator[LiveLoss]:
+def losses(before: ClusterHealth, after: ClusterHealth) -> Iterator[LiveLoss]:
     """Yields every way in which the cluster is worse afterwards. What cannot be read counts as lost."""
     yield from node_losses(before.nodes, after.nodes)
     if isinstance(before.resources, ResourceHealth) and isinstance(after.resources, ResourceHealth):
@@ -238,7 +238,7 @@ def _fenceable_nodes(state: ResourceHealth) -> set[str]:
     return {
         name
         for name in names
-        if fencing.on and fencing.has_fencing_method and not fencing.why_not(name)
+        if fencing.is_enabled and fencing.has_fencing_method and not fencing.why_not_fenceable(name)
     }
 
 

@@ -93,7 +93,9 @@ class JobRun:
                 why = self._objection() if result.status is Status.WAITING else result.why
                 failed = bool(why)
                 may_cut_connection = (
-                    isinstance(work, Repair) and work.cuts_off and result.status is Status.WAITING
+                    isinstance(work, Repair)
+                    and work.may_disconnect
+                    and result.status is Status.WAITING
                 )
                 if (
                     not why
@@ -125,7 +127,7 @@ class JobRun:
         if isinstance(work, Transfer):
             self._planner.diagnose_again()
             return why_unverified(work, self._planner.hosts())
-        limit = work.settle if isinstance(work, Repair) else SETTLE_SECONDS
+        limit = work.settle_seconds if isinstance(work, Repair) else SETTLE_SECONDS
         try:
             why = why_unresolved(
                 self._job.cures,
@@ -139,7 +141,7 @@ class JobRun:
             return str(error)
         # If a repair could cut the connection, a timer on the node rolls it back unless it is confirmed
         # soon. There is then no time to measure the losses, as that waits until the cluster has settled.
-        if why or (isinstance(work, Repair) and work.cuts_off):
+        if why or (isinstance(work, Repair) and work.may_disconnect):
             return why
         return "; ".join(
             describe_losses(

@@ -10,10 +10,10 @@ from enum import Enum, auto
 from typing import NamedTuple
 
 from hadoctor.collect.probe.world import is_absent
-from hadoctor.collect.remote.connection import LostError, connect
+from hadoctor.collect.remote.connection import ConnectionLostError, connect
 from hadoctor.collect.remote.route import PROBE_AGENT
 from hadoctor.collect.remote.survey import NodeResult
-from hadoctor.collect.remote.world import Remote
+from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.collect.snapshots import local_snapshots
 from hadoctor.diagnosis.graph import when_of
 from hadoctor.diagnosis.run import diagnose
@@ -326,7 +326,7 @@ def plan_remote_node(
     report = with_upgrade(alone.report, upgrade_to, rules, settings) if upgrade_to else alone.report
     try:
         planned = _plan_remotely(result, report, alone.facts, targets, codes)
-    except LostError:
+    except ConnectionLostError:
         return None
     if ClusterContext.derived(alone.facts).local not in ("", result.name):
         # The node takes itself for another one, so its rollouts would address the wrong host.
@@ -340,11 +340,11 @@ def _plan_remotely(
 ) -> Plan:
     """Plans through a connection. Raises LostError if an answer was missing because it ended."""
     with connect(result.route, PROBE_AGENT) as connection:
-        world = Remote(connection)
+        world = RemoteWorld(connection)
         planned = plan_node(report, facts, world, targets, lambda finding: finding.code in codes)
         if planned.repairs and not is_absent(world, Journal().folder):
             # As on the node itself, a journal that cannot be read prevents no plan.
-            with suppress(LostError), connect(result.route, sessions.AGENT) as agent:
+            with suppress(ConnectionLostError), connect(result.route, sessions.AGENT) as agent:
                 planned = defer_failed(planned, sessions.read_journal(agent), world)
         if connection.lost is not None:
             raise connection.lost

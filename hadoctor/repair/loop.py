@@ -64,7 +64,7 @@ class RepairLoop:
         why_no_changes = self._consent.why_no_changes(
             self._operator, is_root=is_root or scope is not Scope.NODE
         )
-        to_lock = self._planner.diagnosis.snapshots.node_results
+        to_lock = self._planner.diagnosis.snapshots.ssh_results
         # --fix-cluster plans in `_run_jobs`, after it has locked the nodes and finished interrupted runs.
         # If it may change nothing, it plans here instead, unless there is an interrupted run to show.
         if scope is not Scope.CLUSTER or (why_no_changes and not self._show_unfinished(access)):
@@ -187,7 +187,7 @@ class RepairLoop:
         unfinished = [run for run in runs if run.is_unfinished]
         for run in unfinished:
             job = self._show_interrupted(run, sessions.access)
-            if refusal := run.doubt or self._consent_refusal(job):
+            if refusal := run.why_blocked or self._consent_refusal(job):
                 self._operator.tell(events.InterruptedRunRefused(job, run, refusal))
                 self._failed = True
             else:
@@ -198,7 +198,7 @@ class RepairLoop:
 
     def _show_unfinished(self, access: NodeAccess) -> bool:
         """Shows the interrupted rollouts without continuing them. Returns whether there are any."""
-        history = self._operations.read_history(self._planner.diagnosis.snapshots.node_results)
+        history = self._operations.read_history(self._planner.diagnosis.snapshots.ssh_results)
         for name, why in history.failures.items():
             self._operator.tell(events.HistoryUnread(name, why))
         unfinished = [run for run in history.runs if run.is_unfinished]
@@ -211,7 +211,7 @@ class RepairLoop:
         """Shows the job that finishes an interrupted run, and returns it."""
         verb = "undo" if run.state is RunState.UNDOING else "finish"
         job = Job(f"{verb} what was interrupted: {run.title}", run.rollout)
-        if not run.doubt:
+        if not run.why_blocked:
             gate = self._operations.gate(access, run.rollout.nodes)
             job = job._replace(prediction=gate.predict_remainder(run))
         self._shown.append(job)

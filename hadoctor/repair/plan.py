@@ -29,7 +29,7 @@ from hadoctor.repair.executor import EntryInfo, list_entries
 from hadoctor.repair.journal import Journal, JournalEntry, Unreadable
 from hadoctor.repair.procedure import (
     Context,
-    PlanRule,
+    Planner,
     Procedure,
     Urgency,
     manual_edit,
@@ -54,10 +54,10 @@ class Plan(NamedTuple):
     """By a finding's code and subjects: who caused it and when; empty unless it may be on purpose."""
 
 
-def all_planners() -> Iterator[PlanRule]:
+def all_planners() -> Iterator[Planner]:
     for name in MODULES:
         module = import_module(f"hadoctor.repair.planners.{name}")
-        yield from (value for value in vars(module).values() if isinstance(value, PlanRule))
+        yield from (value for value in vars(module).values() if isinstance(value, Planner))
 
 
 def plan_node(
@@ -122,7 +122,7 @@ def _merge_duplicates(procedures: list[Procedure]) -> tuple[Procedure, ...]:
     return tuple(merged.values())
 
 
-def _arguments(planner: PlanRule, facts: Facts) -> dict[str, Any] | None:
+def _arguments(planner: Planner, facts: Facts) -> dict[str, Any] | None:
     arguments = {name: facts.get(kind) for name, kind in planner.needs.items()}
     missing = {name for name, fact in arguments.items() if isinstance(fact, Unknown)}
     return None if missing - planner.optional else arguments
@@ -161,7 +161,12 @@ def intent_of_stop(facts: Facts) -> str:
     for name, stop in STOP_INTENTS.items():
         if isinstance(changes, Unknown):
             unit = None if isinstance(services, Unknown) else services.get(name)
-            if timed_out(changes) and unit and unit.active == "inactive" and not unit.gave_up:
+            if (
+                timed_out(changes)
+                and unit
+                and unit.active_state == "inactive"
+                and not unit.exited_fatally
+            ):
                 return f"it is not known whether {stop.state} was stopped on purpose"
         elif (origin := changes.origin(stop)) and not changes.is_forgotten(stop):
             return f"{stop.state} was stopped in an orderly way {ago(changes.now - origin.time)}"
@@ -171,7 +176,7 @@ def intent_of_stop(facts: Facts) -> str:
 def _who_set(intent: Intent, changes: Changes | Unknown) -> str:
     if isinstance(changes, Unknown) or not (origin := changes.origin(intent)):
         return "it is not known who set it or when"
-    when = ago(changes.now - origin.time) + ("" if origin.exact else " or earlier")
+    when = ago(changes.now - origin.time) + ("" if origin.is_exact else " or earlier")
     where = f" on {origin.node}" if origin.node else ""
     return f"{origin.user or 'somebody'} set it{where} {when}"
 

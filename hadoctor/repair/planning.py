@@ -97,7 +97,7 @@ class RepairPlanner:
         snapshots = self.diagnosis.snapshots
         # If the first node has no nodelist, its running corosync may still know the other nodes.
         if self.scope is Scope.CLUSTER and (
-            running := running_nodes(snapshots.node_results, snapshots.unreachable)
+            running := running_nodes(snapshots.ssh_results, snapshots.unreachable)
         ):
             self._diagnoser.on = running
             self.diagnose_again()
@@ -120,13 +120,13 @@ class RepairPlanner:
             (node,) = self.diagnosis.snapshots.members
             yield local_access(node.name, node.targets)
         else:
-            with read_only_access(self.diagnosis.snapshots.node_results) as access:
+            with read_only_access(self.diagnosis.snapshots.ssh_results) as access:
                 yield access
 
     def hosts(self) -> list[LiveHost]:
         """Returns the nodes that were reached over ssh, in the form that the distribution of files
         needs."""
-        pythons = {result.name: result.python for result in self.diagnosis.snapshots.node_results}
+        pythons = {result.name: result.python for result in self.diagnosis.snapshots.ssh_results}
         members = (node for node in self.diagnosis.snapshots.members if node.name in pythons)
         return [
             LiveHost(member.name, member.facts, member.targets.corosync, pythons[member.name])
@@ -140,7 +140,7 @@ class RepairPlanner:
         if not node or self.scope is Scope.NODE:
             return self.full_diagnosis.report
         snapshots, diagnoser = self.diagnosis.snapshots, self._full_diagnoser
-        for member, result in zip(snapshots.members, snapshots.node_results, strict=True):
+        for member, result in zip(snapshots.members, snapshots.ssh_results, strict=True):
             if result.name == node:
                 node_diagnosis = diagnose(
                     local_snapshots(result.node, member.targets),
@@ -229,7 +229,7 @@ class RepairPlanner:
         codes: dict[str, set[str]] = {}
         for cause in filter(self._is_selected, shown):
             for name in cause.on or [
-                result.name for result in self.diagnosis.snapshots.node_results
+                result.name for result in self.diagnosis.snapshots.ssh_results
             ]:
                 codes.setdefault(name, set()).add(cause.code)
         return codes
@@ -263,7 +263,7 @@ class RepairPlanner:
         contradict the plan for the cluster. So a node with a suspect corosync.conf gets no plan, and one
         with a suspect authkey gets only repairs that disrupt nothing."""
         diagnoser, snapshots, causes = self._full_diagnoser, self.diagnosis.snapshots, self.causes()
-        suspect_files = {name: file.file for file in files for name in file.doubtful}
+        suspect_files = {name: file.file for file in files for name in file.suspect_nodes}
         # The rules are loaded before the threads start, as loading them is not thread-safe. The rules that
         # compare nodes (`peers`) are not needed.
         diagnoser.rules.load(peers=False)
@@ -280,7 +280,7 @@ class RepairPlanner:
                 node.name: pool.submit(
                     for_node, result, node.targets, codes, diagnoser.rules, diagnoser.settings
                 )
-                for node, result in zip(snapshots.members, snapshots.node_results, strict=True)
+                for node, result in zip(snapshots.members, snapshots.ssh_results, strict=True)
                 if (codes := causes.get(node.name, set()) | preparations)
                 and suspect_files.get(node.name, "authkey") == "authkey"
             }

@@ -27,7 +27,7 @@ from hadoctor.phrase import listed
 from hadoctor.repair.distribute import why_rejected
 from hadoctor.repair.health import (
     VETO,
-    Health,
+    ClusterHealth,
     LiveLoss,
     LossKind,
     ResourceHealth,
@@ -211,7 +211,7 @@ class QuorumModel:
             yield (
                 f"without {leaving}, {name} would lose quorum: {remaining} of {votes.needed} required votes"
             )
-        elif SBD in node.running and not node.disks and has_two_node(node.quorum):
+        elif SBD in node.running and not node.sbd_disks and has_two_node(node.quorum):
             yield f"without {leaving}, the watchdog would reset {name}: its SBD has no disk"
 
     def _total(self, partition: Collection[str]) -> int:
@@ -277,7 +277,7 @@ class QuorumModel:
             if affects_either or (needs_stop and not edit.involves_host_name):
                 return False
         key = new.text("totem.keyfile") or AUTHKEY
-        if new.crypto.on and self._file(name, key) != self._file(other, key):
+        if new.crypto.is_enabled and self._file(name, key) != self._file(other, key):
             return False
         links, peer = self.before[name].links, self._status.nodes[other].nodeid
         known = [links[peer, link] for link in intact_links(old, new) if (peer, link) in links]
@@ -384,7 +384,10 @@ class Simulation:
         old, nodes = self.membership.before, self.membership.nodes
         # `_state` sets `_baseline` together with `_latest`; both are missing if no resource was simulated.
         lasting = list(
-            losses(Health(old, self._latest and self._baseline), Health(nodes, self._latest))
+            losses(
+                ClusterHealth(old, self._latest and self._baseline),
+                ClusterHealth(nodes, self._latest),
+            )
         )
         unshown = describe_losses(loss for loss in lasting if loss not in self._losses)
         return Prediction(
@@ -593,8 +596,8 @@ class Simulation:
                 continue
             if not self._resources_stay or agent.type.startswith(_SCORES_IN_PROBE):
                 yield score_attribute(resource.id)
-            if agent.original in _ATTRIBUTE_AGENTS:
-                parameter, default = _ATTRIBUTE_AGENTS[agent.original]
+            if agent.original_name in _ATTRIBUTE_AGENTS:
+                parameter, default = _ATTRIBUTE_AGENTS[agent.original_name]
                 interface = setting_text(resource.param("interface"))
                 yield setting_text(resource.param(parameter)) or default.format(
                     id=resource.id, interface=interface

@@ -133,7 +133,7 @@ def manual_edit(repair: Repair, files: frozenset[str]) -> Procedure | None:
 
 def _written_paths(step: Step) -> tuple[str, ...]:
     if isinstance(step, Run):
-        return step.touches
+        return step.written_files
     return (os.path.normpath(step.path),) if isinstance(step, WriteFile) else ()
 
 
@@ -179,11 +179,13 @@ class Context(NamedTuple):
         disruption: Disruption = Disruption.NONE,
         risk: str = "",
         preview: tuple[str, ...] = (),
-        cuts_off: bool = False,  # whether a mistake could cut the operator's connection
-        settle: float = 8.0,  # seconds within which the findings must be gone
+        may_disconnect: bool = False,  # whether a mistake could cut the operator's connection
+        settle_seconds: float = 8.0,  # seconds within which the findings must be gone
     ) -> Repair:
         symptoms = symptoms_of(self.findings if cures is None else cures)
-        return Repair(title, symptoms, steps, disruption, risk, preview, cuts_off, settle)
+        return Repair(
+            title, symptoms, steps, disruption, risk, preview, may_disconnect, settle_seconds
+        )
 
     def procedure(
         self, title: str, why: str, *parts: Part, cures: tuple[Reported, ...] | None = None
@@ -229,7 +231,7 @@ def symptoms_of(findings: tuple[Reported, ...]) -> tuple[CuredSymptom, ...]:
     return tuple(CuredSymptom(item.code, item.finding.message, item.finding.about) for item in once)
 
 
-class PlanRule(NamedTuple):
+class Planner(NamedTuple):
     """A function that plans repairs, and the facts that it needs."""
 
     codes: tuple[str, ...]  # prefixes of the codes of rules or their groups
@@ -241,12 +243,12 @@ class PlanRule(NamedTuple):
     yield procedures, which `--fix` does not carry out."""
 
 
-def repairs(*codes: str, upgrade: bool = False) -> Callable[[Callable[..., Repairs]], PlanRule]:
+def repairs(*codes: str, upgrade: bool = False) -> Callable[[Callable[..., Repairs]], Planner]:
     """Registers a planner for some codes. Like a rule, it asks for facts by its parameters' types."""
 
-    def register(make: Callable[..., Repairs]) -> PlanRule:
+    def register(make: Callable[..., Repairs]) -> Planner:
         hints = {name: kind for name, kind in get_type_hints(make).items() if name != "context"}
         needs, optional = fact_kinds(hints)
-        return PlanRule(codes, make, needs, optional, upgrade)
+        return Planner(codes, make, needs, optional, upgrade)
 
     return register

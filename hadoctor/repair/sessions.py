@@ -10,14 +10,14 @@ from hadoctor.collect.inputs.snapshot import installed_targets
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.collect.remote.connection import (
     Connection,
-    LostError,
+    ConnectionLostError,
     RemoteCallError,
     connect,
     invalid_data_error,
-    last_line,
+    printable_last_line,
 )
 from hadoctor.collect.remote.route import PROBE_AGENT, SshRoute, standalone_script
-from hadoctor.collect.remote.world import EXTRA_TIMEOUT, Remote
+from hadoctor.collect.remote.world import EXTRA_TIMEOUT, RemoteWorld
 from hadoctor.facts.kinds import ConnectionFailure
 from hadoctor.facts.serialize import LoadError, load
 from hadoctor.repair.apply import CONFIRM_TIMEOUT
@@ -69,7 +69,7 @@ class NodeSession:
         # Each command may run once, and its undo twice.
         limits = (step.limit if isinstance(step, Run) else 0 for step in work.steps)
         self._limit = STEP_LIMIT + sum(3 * (STEP_LIMIT + limit) for limit in limits)
-        timer = standalone_script(TIMER_MODULE) if work.cuts_off else b""
+        timer = standalone_script(TIMER_MODULE) if work.may_disconnect else b""
         return self._result("begin", work, timer, within, limit=self._limit)
 
     def decide(self, objection: str | None) -> Result:
@@ -88,7 +88,7 @@ class NodeSession:
     def _result(self, call: str, *arguments: Any, limit: float) -> Result:
         try:
             result: Result = _call(self.connection, Result, call, *arguments, limit=limit)
-        except LostError as error:
+        except ConnectionLostError as error:
             return Result(Status.LOST, error.why)
         return result
 
@@ -101,12 +101,12 @@ class Sessions(Mapping[str, NodeSession]):
         self.access = here or _access(results, self._world)
         self._failed: dict[str, str] = {}
         self._nodes: dict[str, NodeSession] = {}
-        self._worlds: dict[str, Remote] = {}
+        self._worlds: dict[str, RemoteWorld] = {}
         with ExitStack() as stack:
             for name, route in sorted(self.access.routes.items()):
                 try:
                     self._nodes[name] = stack.enter_context(NodeSession(route or SshRoute()))
-                except LostError as error:
+                except ConnectionLostError as error:
                     self._failed[name] = str(error)
                 except RefusedError as error:
                     raise RefusedError(str(error) if here else f"{name}: {error}") from error
@@ -141,12 +141,12 @@ class Sessions(Mapping[str, NodeSession]):
         try:
             answer = connection.ask(f"rollout {call}", *arguments, limit=limit + EXTRA_TIMEOUT)
             why, result = load(tuple[str, Any], answer, "the answer")
-        except LostError as error:
+        except ConnectionLostError as error:
             raise RefusedError(f"{name} cannot be reached: {error}") from error
         except (RemoteCallError, LoadError) as error:
             raise RefusedError(f"{name}: {error}") from error
         if why:
-            raise RefusedError(f"{name}: {last_line(why)}")
+            raise RefusedError(f"{name}: {printable_last_line(why)}")
         return result
 
     def ask_all(self, names: Iterable[str], call: str, *arguments: Any) -> None:
@@ -160,11 +160,11 @@ class Sessions(Mapping[str, NodeSession]):
             raise RefusedError(f"{name} cannot be reached")
         return self[name].connection
 
-    def _world(self, name: str) -> Remote:
+    def _world(self, name: str) -> RemoteWorld:
         try:
             if name not in self._worlds:
-                self._worlds[name] = Remote(self._connection(name), one_poll=False)
-        except LostError as error:
+                self._worlds[name] = RemoteWorld(self._connection(name), prefetch=False)
+        except ConnectionLostError as error:
             raise RefusedError(f"{name} cannot be reached: {error}") from error
         return self._worlds[name]
 
@@ -178,21 +178,23 @@ def local_access(name: str, targets: Targets) -> NodeAccess:
 def read_only_access(results: Sequence[NodeResult]) -> Iterator[NodeAccess]:
     """Gives access for reading the state once, through agents that cannot write and connect on demand."""
     routes = {result.name: result.route for result in results}
-    worlds: dict[str, Remote] = {}
+    worlds: dict[str, RemoteWorld] = {}
     with ExitStack() as stack:
 
-        def world(name: str) -> Remote:
+        def world(name: str) -> RemoteWorld:
             try:
                 if name not in worlds:
-                    worlds[name] = Remote(stack.enter_context(connect(routes[name], PROBE_AGENT)))
-            except (LostError, KeyError) as error:
+                    worlds[name] = RemoteWorld(
+                        stack.enter_context(connect(routes[name], PROBE_AGENT))
+                    )
+            except (ConnectionLostError, KeyError) as error:
                 raise RefusedError(f"{name} cannot be reached") from error
             return worlds[name]
 
         yield _access(results, world)
 
 
-def _access(results: Sequence[NodeResult], world: Callable[[str], Remote]) -> NodeAccess:
+def _access(results: Sequence[NodeResult], world: Callable[[str], RemoteWorld]) -> NodeAccess:
     routes = {result.name: result.route for result in results}
     return NodeAccess(
         world, routes, {result.name: installed_targets(result.node) for result in results}
@@ -219,7 +221,7 @@ def read_history(results: Sequence[NodeResult]) -> RepairHistory:
                 journals[name] = read_journal(connection)
                 answer = connection.ask("rollout records")
             why, copies = load(tuple[str, dict[str, bytes] | None], answer, "the answer")
-        except (LostError, RemoteCallError, LoadError) as error:
+        except (ConnectionLostError, RemoteCallError, LoadError) as error:
             return str(error)
         if copies is not None:
             records[name] = copies
@@ -242,6 +244,6 @@ def _call(connection: Connection, kind: Any, call: str, *arguments: Any, limit: 
     except LoadError:
         error = invalid_data_error("an invalid answer")
     except RemoteCallError as failure:
-        error = LostError(ConnectionFailure.LOST, str(failure))
+        error = ConnectionLostError(ConnectionFailure.LOST, str(failure))
     connection.end(error)
     raise error

@@ -16,7 +16,7 @@ from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.running import QuorumState, RunningMap
-from hadoctor.facts.node.services import DAEMONS, Stack
+from hadoctor.facts.node.services import PACEMAKER_DAEMONS, Stack
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.rollout.actions import COROSYNC, DEVICE, PACEMAKER
 from hadoctor.repair.step import Disruption, Repair
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from hadoctor.collect.remote.route import SshRoute
 
 SBD, DLM = "sbd", "dlm_controld"
-_UNITS = {"corosync-qdevic": DEVICE, **dict.fromkeys(("pacemakerd", *DAEMONS), PACEMAKER)}
+_UNITS = {"corosync-qdevic": DEVICE, **dict.fromkeys(("pacemakerd", *PACEMAKER_DAEMONS), PACEMAKER)}
 """The unit of each process, by its name, which the kernel cuts to 15 characters."""
 _NOT_RUNNING = Unknown("it is not running")
 T = TypeVar("T")
@@ -56,7 +56,7 @@ class NodeStatus(NamedTuple):
     """The systemd units whose daemons run, plus the process names `SBD` and `DLM` if those run."""
     quorum: QuorumState | Unknown = _NOT_RUNNING
     pacemaker: PacemakerStatus | Unknown = _NOT_RUNNING
-    disks: tuple[str, ...] = ()  # the SBD disks that sbd watches, from its process titles
+    sbd_disks: tuple[str, ...] = ()  # the SBD disks that sbd watches, from its process titles
 
     @property
     def nodeid(self) -> int:
@@ -235,7 +235,7 @@ def why_busy(world: World, cluster: ClusterState) -> str:
 
 
 def is_reacting(repair: Repair, facts: Facts, world: World) -> bool:
-    if repair.cuts_off and _is_disconnected(facts):
+    if repair.may_disconnect and _is_disconnected(facts):
         return True
     return repair.disruption >= Disruption.RESTART and _is_pacemaker_busy(facts, world)
 

@@ -74,13 +74,13 @@ class MakeFolder(NamedTuple):
 class Run(NamedTuple):
     """A command (`do`), and the command that undoes it, if there is anything to undo.
 
-    The undo may run after `do` has failed or never started. `done` is a command that succeeds only while
+    The undo may run after `do` has failed or never started. `done_query` is a command that succeeds only while
     `do` is in effect. Without it, the undo command always runs, and its failure is ignored."""
 
     do: Argv
     undo: Argv = ()
-    done: Argv = ()
-    touches: tuple[str, ...] = ()
+    done_query: Argv = ()
+    written_files: tuple[str, ...] = ()
     """The files that `do` writes. Their exact contents are saved and restored."""
     link_folders: tuple[str, ...] = ()
     """The folders in which `do` creates or removes symbolic links, like `systemctl enable`. The links are
@@ -89,7 +89,7 @@ class Run(NamedTuple):
     """The timeout in seconds."""
     undo_is_harmless: bool = False
     """Whether the undo command also succeeds if `do` is not in effect. Then it always runs and must
-    succeed, and `done` only runs before `do`, to see whether that is already in effect."""
+    succeed, and `done_query` only runs before `do`, to see whether that is already in effect."""
 
 
 class NftRule(NamedTuple):
@@ -135,9 +135,9 @@ class Repair(NamedTuple):
     """One line that the operator should know before confirming."""
     preview: tuple[str, ...] = ()
     """The prediction of Pacemaker's scheduler, one line for each action."""
-    cuts_off: bool = False
+    may_disconnect: bool = False
     """Whether a mistake could cut the operator's connection; a timer then rolls back unless confirmed."""
-    settle: float = 8.0
+    settle_seconds: float = 8.0
     """Seconds within which the findings must be gone."""
 
 
@@ -249,7 +249,7 @@ def planned_reversibility(repair: Repair) -> Reversibility:
     lasting = [
         sh("{}", step.do)
         for step in steps
-        if isinstance(step, Run) and _is_final(step.do, step.undo) and not step.touches
+        if isinstance(step, Run) and _is_final(step.do, step.undo) and not step.written_files
     ]
     return Reversibility(tuple(lasting), not lasting or len(lasting) < len(steps))
 

@@ -7,7 +7,7 @@ from contextlib import suppress
 from enum import Enum, auto
 from typing import NamedTuple, Protocol
 
-from hadoctor.collect.remote.connection import LostError
+from hadoctor.collect.remote.connection import ConnectionLostError
 from hadoctor.phrase import listed
 from hadoctor.repair.consent import StopConsent
 from hadoctor.repair.disk import RefusedError
@@ -113,7 +113,7 @@ class UndoRun:
             for entry in session.recovered:
                 operator.tell_recovered(name, entry)
             # A node whose connection is lost counts as unreachable.
-            with suppress(LostError):
+            with suppress(ConnectionLostError):
                 journal = self._operations.read_journal(session.connection)
                 # For this node alone, the key is empty, so that the IDs are shown without a node.
                 journals[name if self._all_nodes else ""] = journal
@@ -166,7 +166,7 @@ class UndoRun:
         access, node = self._sessions.access, item.node or next(iter(self._sessions))
         try:
             commands = self._sessions[node].undo_commands(item.identity)
-        except LostError as error:
+        except ConnectionLostError as error:
             raise RefusedError(f"{node}: {error}") from error
 
         def predict() -> Prediction:

@@ -60,7 +60,7 @@ def undo_items(
     ]
     for run in changes:
         state = "unfinished" if run.is_unfinished else run.state.value
-        notes, in_effect = run.doubt or run.why, run.state is not RunState.UNDONE
+        notes, in_effect = run.why_blocked or run.why, run.state is not RunState.UNDONE
         items.append(UndoItem(run.identity, run.title, state, notes=notes, in_effect=in_effect))
     return sorted(items, key=lambda item: item.identity[:_TIMESTAMP_LENGTH])
 

@@ -255,7 +255,7 @@ def _separates(finding: Reported) -> bool:
 
 def _needed_action(host: LiveHost, conf: Corosync) -> Requires | None:
     drift = host.drift(conf)
-    needs = (setting.needs for setting in drift or ())
+    needs = (setting.required_action for setting in drift or ())
     return None if drift is None else max(needs, default=Requires.NOTHING)
 
 
@@ -325,16 +325,16 @@ def _plan_netmasks(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterato
             route = cause.finding.data
             if cause.code != "NET027" or not isinstance(route, Route) or route.forbidden:
                 continue
-            local = _local_address(host, route.own)
+            local = _local_address(host, route.source)
             peer = next(filter(None, (_local_address(other, route.peer) for other in hosts)), None)
             if local and peer and _lacks_the_netmask(local, peer):
                 yield _netmask_procedure(
-                    cause, local, peer.length, ClusterContext.derived(host.facts)
+                    cause, local, peer.prefix_length, ClusterContext.derived(host.facts)
                 )
 
 
 def _lacks_the_netmask(local: HostAddress, peer: HostAddress) -> bool:
-    if local.literal.family != 4 or not peer.length < local.length == 32:
+    if local.literal.family != 4 or not peer.prefix_length < local.prefix_length == 32:
         return False
     return peer.network.holds(local.literal)
 
@@ -352,7 +352,11 @@ def _netmask_procedure(
         [finding],
         cluster,
         Execute((cluster.local,), command("replace", length), command("del", length)),
-        Execute((cluster.local,), command("del", local.length), command("replace", local.length)),
+        Execute(
+            (cluster.local,),
+            command("del", local.prefix_length),
+            command("replace", local.prefix_length),
+        ),
     )
 
 

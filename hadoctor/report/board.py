@@ -88,16 +88,20 @@ SCREEN_DETAILS = (
     Detail(evidence=3, consequences=4, causes=12, less_urgent_causes=3, short=True),
     Detail(evidence=3, consequences=2, causes=6, less_urgent_causes=0, short=True),
     Detail(evidence=2, consequences=1, causes=4, less_urgent_causes=0, short=True),
-    Detail(evidence=2, consequences=2, causes=4, less_urgent_causes=0, short=True, terse=True),
-    Detail(evidence=2, consequences=1, causes=3, less_urgent_causes=0, short=True, terse=True),
+    Detail(
+        evidence=2, consequences=2, causes=4, less_urgent_causes=0, short=True, one_line_causes=True
+    ),
+    Detail(
+        evidence=2, consequences=1, causes=3, less_urgent_causes=0, short=True, one_line_causes=True
+    ),
     Detail(
         evidence=1,
         consequences=1,
         causes=3,
         less_urgent_causes=0,
         short=True,
-        terse=True,
-        bare=True,
+        one_line_causes=True,
+        minimal_hints=True,
     ),
 )
 """The levels of detail without -v, in the order in which they are tried."""
@@ -116,7 +120,7 @@ class BoardInfo(NamedTuple):
     """A summary of the cluster's state, for the last line of a healthy node."""
     unused_layers: tuple[str, ...] = ()
     """The layers that the node does not have: a cluster can do without Pacemaker."""
-    selected: bool = False
+    only_some_rules: bool = False
     """Whether only some rules were run."""
     plan: Plan | None = None
     """What `diagnose --fix` could do about the findings."""
@@ -142,7 +146,7 @@ def document(report: Report, board_info: BoardInfo, verbose: bool, columns: int 
         yield [HANG, ("path", printable(board_info.title))]
         yield from layers
         yield []
-        yield from body(report, causes, board_info, detail, columns)
+        yield from body_lines(report, causes, board_info, detail, columns)
 
     return fit_screen(report, causes, render, columns, verbose=verbose)
 
@@ -205,7 +209,7 @@ def last_cause_lines(report: Report, causes: Sequence[FoldedCause], columns: int
     yield from ([], *lines)
 
 
-def body(
+def body_lines(
     report: Report,
     causes: Sequence[FoldedCause],
     board_info: BoardInfo,
@@ -364,7 +368,7 @@ def _notable_infos(report: Report, board_info: BoardInfo) -> Iterator[Reported]:
         name, rule = layer_of(reported), rule_of(reported.code)
         if (
             rule
-            and rule.noted
+            and rule.always_in_overview
             and name not in (*done_layers, *board_info.unused_layers)
             and not (why_unverified(report, name) or why_broken(report, name))
         ):
@@ -482,7 +486,12 @@ def _closing_lines(
     hidden += [plural(len(report.skipped), "skipped check")] if report.skipped else []
     if hidden and not verbose:
         more.append(f"-v ({', '.join(hidden)})")
-    if board_info.is_local_only and not board_info.selected and not report.unseen and not errors:
+    if (
+        board_info.is_local_only
+        and not board_info.only_some_rules
+        and not report.unseen
+        and not errors
+    ):
         more.append("--all (the nodes were not compared)")
     if more:
         yield [HANG, ("dim", f"more: {', '.join(more)}")]
@@ -507,7 +516,7 @@ def _closing_lines(
         yield [("warning", "no findings yet, but a node was lost a moment ago")]
     elif report.broken or report.unreadable or board_info.incomplete:
         yield [("warning", "no problems found, but not everything could be checked")]
-    elif board_info.selected:
+    elif board_info.only_some_rules:
         yield [("good", "the selected rules found no problems")]
     elif not unseen and report.health and report.health.problems:
         first = report.health.problems[0]

@@ -52,9 +52,9 @@ class Detail(NamedTuple):
     """While the cluster has a current problem, the maximum number of less urgent causes that are listed."""
     short: bool = False
     """Whether only the first cause is shown in full."""
-    terse: bool = False
+    one_line_causes: bool = False
     """Whether the causes after the first are cut down further, to one line each without their fixes."""
-    bare: bool = False
+    minimal_hints: bool = False
     """Whether each kind of hint gets one sentence without details, and consequences get no reason."""
     cause_last: bool = False
     """Whether the first cause follows everything else, because the start of the report scrolls away."""
@@ -66,9 +66,9 @@ class FoldedCause(NamedTuple):
 
     shown: ShownFinding
     """The cause itself, with the findings that it makes redundant."""
-    follows: tuple[Reported, ...]
+    consequences: tuple[Reported, ...]
     """The consequences that are listed below it."""
-    leads: tuple[Hint, ...] = ()
+    hints: tuple[Hint, ...] = ()
     """The hints at what is behind it."""
     similar: tuple[Reported, ...] = ()
     """The same finding for other peers or directions."""
@@ -77,7 +77,7 @@ class FoldedCause(NamedTuple):
 
     @property
     def findings(self) -> tuple[Reported, ...]:
-        return self.shown.reported, *self.follows
+        return self.shown.reported, *self.consequences
 
 
 def fold_causes(causes: Sequence[Cause]) -> list[FoldedCause]:
@@ -130,9 +130,9 @@ def select_causes(
     merged = []
     for group in _same_defects(causes):
         first, *others = (causes[number] for number in group)
-        follows = tuple(reported for cause in (first, *others) for reported in cause.follows)
+        follows = tuple(reported for cause in (first, *others) for reported in cause.consequences)
         similar = tuple(cause.shown.reported for cause in others)
-        merged.append(first._replace(follows=follows, similar=similar))
+        merged.append(first._replace(consequences=follows, similar=similar))
     limit = detail.causes
     if detail.less_urgent_causes is not None and (
         count := count_urgent([entry.findings for entry in merged])
@@ -187,7 +187,7 @@ def _restates(reported: Reported, cause: FoldedCause) -> bool:
 
 
 def cause_in_one_line(cause: FoldedCause, columns: int) -> list[Piece]:
-    reported, more = cause.shown.reported, _count_more(len(cause.follows) + len(cause.similar))
+    reported, more = cause.shown.reported, _count_more(len(cause.consequences) + len(cause.similar))
     return single_line(severity_and_code(reported), reported.finding.message, more, columns)
 
 
@@ -199,19 +199,21 @@ def full_cause_lines(causes: Sequence[FoldedCause], columns: int, detail: Detail
             continue
         # The first cause gets a title, and all others share one.
         if number < 2:
-            first = "probable cause" if cause.follows or cause.has_incident else "found"
+            first = "probable cause" if cause.consequences or cause.has_incident else "found"
             others = "found besides the cause below" if detail.cause_last else "also found"
             yield [("plain", f"{others if number else first}:")]
         if not number or not detail.short:
             yield from (*cause_lines(cause, detail, columns), [])
             continue
-        if detail.terse:
+        if detail.one_line_causes:
             # The message of a current problem is never cut.
             yield cause_in_one_line(cause, 0)
         else:
             yield from short_lines(cause.shown)
             yield from _related_line("likewise", cause.similar, columns)
-            yield from _related_line("consequence", sorted(cause.follows, key=_impact_key), columns)
+            yield from _related_line(
+                "consequence", sorted(cause.consequences, key=_impact_key), columns
+            )
         if number == len(causes) - 1:
             yield []
 
@@ -226,7 +228,7 @@ def cause_lines(
     else:
         yield from short_lines(cause.shown)
     yield from _related_line("likewise", cause.similar, 0)
-    yield from hint_lines(reported, cause.leads, detail)
+    yield from hint_lines(reported, cause.hints, detail)
     yield from _consequences(cause, detail, columns)
 
 
@@ -244,7 +246,7 @@ def _count_more(number: int) -> str:
 def _consequences(cause: FoldedCause, detail: Detail, columns: int) -> Lines:
     """Yields the consequences of a cause. If there is a limit, one that is repeated for each peer or
     direction is listed once, and those that users notice most are chosen."""
-    findings = cause.follows
+    findings = cause.consequences
     groups = [[number] for number in range(len(findings))]
     if detail.consequences is not None:
         ranked = sorted(group_by_defect(findings), key=lambda same: _impact_key(findings[same[0]]))
@@ -262,7 +264,7 @@ def _consequences(cause: FoldedCause, detail: Detail, columns: int) -> Lines:
             f" (+{len(others)} alike)" if others else "",
             columns if detail.short else 0,
         )
-        if not detail.bare:
+        if not detail.minimal_hints:
             yield from scheduler_reason(reported, " " * 7)
 
 
@@ -340,7 +342,7 @@ def hint_lines(reported: Reported, hints: Sequence[Hint], detail: Detail) -> Lin
     kind of hint gets a title and more lines. Otherwise a hint follows a label such as `= changed:`."""
     for kind in dict.fromkeys(hint.kind for hint in hints):
         prominent = is_unexplained(reported) and kind is not HintKind.ORIGIN and not detail.short
-        shows_many = prominent or (kind is HintKind.ORIGIN and not detail.bare)
+        shows_many = prominent or (kind is HintKind.ORIGIN and not detail.minimal_hints)
         max_hints, max_lines = (
             (None, None) if detail.verbose else PROMINENT_LIMITS if shows_many else COMPACT_LIMITS
         )
@@ -352,10 +354,10 @@ def hint_lines(reported: Reported, hints: Sequence[Hint], detail: Detail) -> Lin
         for number, hint in enumerate(visible := redacted[:max_hints], 1):
             omitted = len(redacted) - number if number == len(visible) else 0
             more = f" (+{omitted} more with -v)" if omitted else ""
-            if detail.bare and hint.details:
+            if detail.minimal_hints and hint.details:
                 more = " (more with -v)"
             yield [*label, HANG, ("plain", format_hint(hint)), ("dim", more)]
-            yield from _detail_lines(() if detail.bare else hint.details, max_lines)
+            yield from _detail_lines(() if detail.minimal_hints else hint.details, max_lines)
 
 
 def _detail_lines(details: Sequence[str], limit: int | None) -> Iterator[list[Piece]]:

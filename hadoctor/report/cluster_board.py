@@ -28,7 +28,7 @@ from hadoctor.report.board import (
     LAYER_WIDTH,
     UNKNOWN_SIGN,
     BoardInfo,
-    body,
+    body_lines,
     broken_sign,
     fit_screen,
     status_line,
@@ -50,7 +50,7 @@ if TYPE_CHECKING:
     from hadoctor.engine import Report
 
 MAX_SUMMARY_CAUSES = 8
-"""The maximum number of causes that `summary` lists."""
+"""The maximum number of causes that `short_diagnosis_lines` lists."""
 UNREACHABLE = ("error", "?")
 LEGEND = {
     BOARD_SIGNS[Severity.ERROR]: "error",
@@ -66,10 +66,10 @@ def document(
     columns: int,
     *,
     verbose: bool = False,
-    selected: bool = False,
+    only_some_rules: bool = False,
     repairing: bool = False,
 ) -> Lines:
-    """Yields the lines of the whole report. `selected` says whether only some rules were run, and
+    """Yields the lines of the whole report. `only_some_rules` says whether only some rules were run, and
     `repairing` whether the user has asked for repairs already."""
     report, snapshots = diagnosis.report, diagnosis.snapshots
     members, unreachable = snapshots.members, snapshots.unreachable
@@ -77,7 +77,7 @@ def document(
     count = (f"{len(members)} of " if unreachable else "") + plural(len(names), "node")
     gaps = [*_unchecked_lines(diagnosis, names), *_unreachable_lines(diagnosis)]
     when = f"checked in {snapshots.seconds:.1f} s"
-    if snapshots.origins:
+    if snapshots.bundle_origins:
         when = describe_collection_time(diagnosis)
         gaps += [[HANG, ("warning", printable(caveat))] for caveat in caveats(diagnosis)]
     rows = _signs_by_layer(diagnosis)
@@ -94,7 +94,7 @@ def document(
     board_info = BoardInfo(
         f"{count}: {describe_targets(report)} ({when})",
         describe_state(diagnosis.facts),
-        selected=selected,
+        only_some_rules=only_some_rules,
         next_step="" if repairing else _repair_command(diagnosis),
         incomplete=bool(gaps),
     )
@@ -103,10 +103,10 @@ def document(
         yield [HANG, ("path", board_info.title)]
         yield from layers
         yield []
-        background = bundle_lines(diagnosis, detail) if snapshots.origins else ()
+        background = bundle_lines(diagnosis, detail) if snapshots.bundle_origins else ()
         # Many nodes can have many gaps, which would push the cause off the screen.
         before, after = (gaps, []) if detail.cause_last else ([], gaps)
-        yield from body(shown, causes, board_info, detail, columns, (*background, *before))
+        yield from body_lines(shown, causes, board_info, detail, columns, (*background, *before))
         yield from after
 
     return fit_screen(report, causes, render, columns, verbose=verbose)
@@ -115,19 +115,19 @@ def document(
 def _repair_command(diagnosis: Diagnosis) -> str:
     """Returns a phrase with the command that plans repairs, if live nodes have a current problem."""
     snapshots = diagnosis.snapshots
-    if not snapshots.node_results or not any(
+    if not snapshots.ssh_results or not any(
         is_current_problem(cause.findings) for cause in diagnosis.report.causes
     ):
         return ""
     nodes = (
         ["--all"]
-        if snapshots.local_member
-        else ["--on", snapshots.node_results[0].route.destination]
+        if snapshots.local_member_name
+        else ["--on", snapshots.ssh_results[0].route.destination]
     )
     return printable(sh("look for repairs: hadoctor diagnose {} --fix-cluster --dry-run", nodes))
 
 
-def summary(diagnosis: Diagnosis) -> Lines:
+def short_diagnosis_lines(diagnosis: Diagnosis) -> Lines:
     """Yields a line for each of the first causes, as an introduction to a repair plan."""
     snapshots = diagnosis.snapshots
     names = [member.name for member in snapshots.members]
@@ -410,7 +410,7 @@ FIREWALL_SYMPTOMS = Condition.NODE_ABSENT | Condition.LINK_DOWN
 
 
 def used_origins(diagnosis: Diagnosis) -> list[BundleOrigin]:
-    return [origin for origin in diagnosis.snapshots.origins if origin.used]
+    return [origin for origin in diagnosis.snapshots.bundle_origins if origin.used]
 
 
 def describe_collection_time(diagnosis: Diagnosis) -> str:
@@ -423,14 +423,14 @@ def describe_collection_time(diagnosis: Diagnosis) -> str:
 def bundle_lines(diagnosis: Diagnosis, detail: Detail) -> Lines:
     """Yields the incident in the logs of the bundles, and where the facts come from."""
     if diagnosis.history:
-        from hadoctor.report.history import lines
+        from hadoctor.report.history import excerpt_lines
 
-        yield from lines(
+        yield from excerpt_lines(
             diagnosis.history, diagnosis, verbose=detail.verbose, brief=not detail.verbose
         )
     zone = used_origins(diagnosis)[0].zone
     bundles: dict[str, list[BundleOrigin]] = {}
-    for origin in diagnosis.snapshots.origins:
+    for origin in diagnosis.snapshots.bundle_origins:
         label = "from" if origin.used else "not used:"
         tool = f"cleaned {origin.tool}" if origin.is_obfuscated else origin.tool
         if not (origin.used and detail.short):
@@ -463,7 +463,7 @@ def caveats(diagnosis: Diagnosis) -> Iterator[str]:
     times = [origin.collected_at for origin in used_origins(diagnosis)]
     if times and max(times) - min(times) > SAME_STATE_SECONDS:
         yield "the nodes were collected at different times, so they may show different states"
-    if any(origin.is_obfuscated and not origin.used for origin in snapshots.origins):
+    if any(origin.is_obfuscated and not origin.used for origin in snapshots.bundle_origins):
         yield "reports that were cleaned separately have unrelated names: diagnose each alone"
 
 

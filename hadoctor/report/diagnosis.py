@@ -38,11 +38,11 @@ def render_diagnosis(
     *,
     color: bool = False,
     verbose: bool = False,
-    selected: bool = False,
+    only_some_rules: bool = False,
     plan: Plan | None = None,
     repairing: bool = False,
 ) -> None:
-    """Writes the diagnosis. `selected` says whether only some rules were run, `plan` is what --fix could
+    """Writes the diagnosis. `only_some_rules` says whether only some rules were run, `plan` is what --fix could
     do, and `repairing` whether the diagnosis is shown as part of a repair."""
     report, snapshots, columns = (
         diagnosis.report,
@@ -51,7 +51,7 @@ def render_diagnosis(
     )
     if snapshots.pasted:
         lines = pasted_document(
-            diagnosis, snapshots.pasted, columns, verbose=verbose, selected=selected
+            diagnosis, snapshots.pasted, columns, verbose=verbose, only_some_rules=only_some_rules
         )
     elif snapshots.is_local_only:
         name, seconds = snapshots.members[0].name, snapshots.seconds
@@ -60,7 +60,7 @@ def render_diagnosis(
             head,
             describe_state(diagnosis.facts),
             unused_layers(diagnosis.facts),
-            selected,
+            only_some_rules,
             plan,
             is_local_only=True,
         )
@@ -69,7 +69,11 @@ def render_diagnosis(
         from hadoctor.report.cluster_board import document
 
         lines = document(
-            diagnosis, columns, verbose=verbose, selected=selected, repairing=repairing
+            diagnosis,
+            columns,
+            verbose=verbose,
+            only_some_rules=only_some_rules,
+            repairing=repairing,
         )
     write_terminal(lines, stream, color=color, pipe_width=page_width())
 
@@ -98,7 +102,7 @@ def requests_for_output(pasted: Pasted) -> Iterator[str]:
 
 
 def pasted_document(
-    diagnosis: Diagnosis, pasted: Pasted, columns: int, *, verbose: bool, selected: bool
+    diagnosis: Diagnosis, pasted: Pasted, columns: int, *, verbose: bool, only_some_rules: bool
 ) -> Lines:
     report, names = diagnosis.report, [member.name for member in diagnosis.snapshots.members]
     causes = fold_causes([with_nodes(cause, names, repeats=True) for cause in report.causes])
@@ -107,7 +111,9 @@ def pasted_document(
         yield [HANG, ("path", printable(describe_recognised(pasted)))]
         yield []
         yield from _pasted_causes(causes, detail, columns)
-        yield from _pasted_conclusion(diagnosis, causes, detail, columns, selected=selected)
+        yield from _pasted_conclusion(
+            diagnosis, causes, detail, columns, only_some_rules=only_some_rules
+        )
         if pasted.wanted_outputs:
             where = printable(pasted.wanted_outputs[0].node) or "the same node"
             yield [HANG, ("plain", f"to find the cause, run this on {where} and add the output:")]
@@ -131,7 +137,7 @@ def _pasted_causes(causes: Sequence[FoldedCause], detail: Detail, columns: int) 
         or detail.short
         or not number
         or cause.shown.reported.severity is Severity.ERROR
-        or cause.follows
+        or cause.consequences
         or cause.similar
     ]
     yield from full_cause_lines(full, columns, detail)
@@ -149,7 +155,7 @@ def _pasted_conclusion(
     detail: Detail,
     columns: int,
     *,
-    selected: bool,
+    only_some_rules: bool,
 ) -> Lines:
     """Yields the lines below the causes: the incident in the logs, and the verdict."""
     report, verbose = diagnosis.report, detail.verbose
@@ -161,11 +167,11 @@ def _pasted_conclusion(
         yield from full_entry_lines(list(fold(stopped)), columns)
         yield []
     if diagnosis.history:
-        from hadoctor.report.history import lines
+        from hadoctor.report.history import excerpt_lines
 
         # Without a finding, the incident is the whole answer.
         brief = detail.short and bool(causes)
-        yield from lines(diagnosis.history, diagnosis, verbose=verbose, brief=brief)
+        yield from excerpt_lines(diagnosis.history, diagnosis, verbose=verbose, brief=brief)
     yield from remaining_lines(report, verbose, columns)
     if detail.cause_last:
         yield from last_cause_lines(report, causes, columns)
@@ -184,7 +190,9 @@ def _pasted_conclusion(
     elif stopped:
         yield [("good", "no problems found, if that is on purpose")]
     else:
-        yield [("good", "the selected rules found no problems" if selected else LOOKS_NORMAL)]
+        yield [
+            ("good", "the selected rules found no problems" if only_some_rules else LOOKS_NORMAL)
+        ]
 
 
 MAX_DIFFERENCES = 15

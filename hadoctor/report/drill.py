@@ -1,7 +1,7 @@
 """Shows the prediction and the result of a failover drill, for the terminal and as JSON.
 
 A drill puts a node on standby (the phase `away`) and brings it online again (`back`). For each floating
-address or port, a `Gap` holds the longest time without a reply (`Silence`) in both phases."""
+address or port, a `DrillOutage` holds the longest time without a reply (`Silence`) in both phases."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from hadoctor.report.text import HANG, Lines, Piece, printable
 
 if TYPE_CHECKING:
-    from hadoctor.collect.probe.outage import Gap, ProbedAddress, Silence
+    from hadoctor.collect.probe.outage import DrillOutage, ProbedAddress, Silence
     from hadoctor.repair.drill import DrillOutcome, DrillPhase, DrillPreview
     from hadoctor.scheduler.moves import DownResource, Move
 
@@ -71,7 +71,7 @@ def _phase_lines(title: str, phase: DrillPhase) -> Lines:
         yield [("warning", "  down"), ("plain", ": "), HANG, ("plain", _format_down(down))]
 
 
-def _outage_line(gap: Gap, silence: Silence | None, seen_from: str) -> list[Piece]:
+def _outage_line(gap: DrillOutage, silence: Silence | None, seen_from: str) -> list[Piece]:
     """Returns the line that says how long a floating address or a port did not answer."""
     head = f"  {gap.target} ({printable(gap.resource)}): "
     if silence is None:
@@ -152,7 +152,7 @@ def _phase_object(phase: DrillPhase | None) -> dict[str, Any] | None:
     }
 
 
-def _gap_object(gap: Gap) -> dict[str, Any]:
+def _gap_object(gap: DrillOutage) -> dict[str, Any]:
     def silence(measured: Silence | None) -> dict[str, Any] | None:
         if measured is None:
             return None

@@ -170,7 +170,7 @@ def _parents(findings: Sequence[Reported]) -> dict[int, int]:
     firsts: dict[tuple[str, str, str], int] = {}
     for number, reported in enumerate(findings):
         if number not in parents and (rule := rule_of(reported.code)):
-            message = "" if rule.deliberate else reported.finding.message
+            message = "" if rule.is_often_intentional else reported.finding.message
             key = reported.code, reported.finding.at.source.name, message
             first = firsts.setdefault(key, number)
             if first != number and reported.guessed and _is_no_worse(reported, findings[first]):

@@ -10,7 +10,7 @@ from hadoctor.command import sh
 from hadoctor.engine import Baselined
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.gaps import ClusterPart, describe_reason
-from hadoctor.facts.node.services import CONF
+from hadoctor.facts.node.services import COROSYNC_CONF
 from hadoctor.finding import Severity
 from hadoctor.report.text import plural, printable
 
@@ -53,7 +53,7 @@ def unchecked_sentences(unseen: Iterable[Unseen]) -> Iterator[str]:
     parts: dict[str, list[str]] = {}
     for entry in unseen:
         if entry.part is ClusterPart.CONFIGURATION and entry.why.kind is Missing.NO_FILE:
-            yield f"not a cluster node: no {CONF}"
+            yield f"not a cluster node: no {COROSYNC_CONF}"
         else:
             parts.setdefault(format_reason(entry.why), []).append(entry.part.value)
     if parts:

@@ -90,7 +90,7 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
     if not (options.full and report.causes):
         shown.sort(key=_severity_key)
     current_entries = [
-        entry for cause in causes for entry in (cause.shown, *map(ShownFinding, cause.follows))
+        entry for cause in causes for entry in (cause.shown, *map(ShownFinding, cause.consequences))
     ]
     yield from _rejection_lines(report, (*current_entries, *shown))
     if causes:
@@ -159,7 +159,7 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
         current_entries + shown,
         hidden,
         visible_uncounted,
-        listed=has_compact_list,
+        has_compact_list=has_compact_list,
         omits_upgrade_findings=bool(older_release_line),
         verbose=options.verbose,
     )
@@ -220,7 +220,7 @@ def _rejection_lines(report: Report, shown: Iterable[ShownFinding]) -> Iterator[
                 for rule_file in rule_files()
             )
             kind = CONF if is_corosync_rule else kinds.get(at.source.name, "")
-            phrase = NOTATIONS.get(kind, NOTATIONS[CONF]).rejects
+            phrase = NOTATIONS.get(kind, NOTATIONS[CONF]).rejection_phrase
             lines.setdefault((at.source.name, phrase), []).append(at.line)
     for releases, paths in old_files.items():
         names = (
@@ -318,7 +318,7 @@ def _cluster_verdict_lines(verdict: Verdict, limit: int) -> Iterator[list[Piece]
         ("path", path),
         ("plain", f": verdict of {printable(verdict.program)}, with {nodes} online"),
     ]
-    for down in reasons(verdict.always_down, limit):
+    for down in down_reasons(verdict.always_down, limit):
         yield [("warning", "  never starts"), ("plain", f": {printable(down)}")]
     for loss in verdict.losses:
         yield from _loss_lines(loss, limit)
@@ -334,16 +334,16 @@ def _loss_lines(loss: Loss, limit: int) -> Iterator[list[Piece]]:
         yield [head, ("plain", ": "), ("warning", "not checked")]
         yield [("plain", f"    {printable(loss.unchecked)}")]
         return
-    yield [head, ("plain", ": "), outcome(loss), ("plain", destinations(loss.moves, limit))]
+    yield [head, ("plain", ": "), loss_outcome(loss), ("plain", describe_moves(loss.moves, limit))]
     explained = {down.why for down in loss.down}
-    for down in reasons(loss.down, limit):
+    for down in down_reasons(loss.down, limit):
         yield [("plain", f"    down: {printable(down)}")]
     for note in loss.notes:
         if note not in explained:
             yield [("dim", f"    {printable(note)}")]
 
 
-def outcome(loss: Loss) -> Piece:
+def loss_outcome(loss: Loss) -> Piece:
     """Returns the styled result of losing a node, in a few words."""
     if loss.survived:
         return "good", "survives"
@@ -352,7 +352,7 @@ def outcome(loss: Loss) -> Piece:
     return "error", f"{plural(len(loss.down), 'resource')} down"
 
 
-def destinations(moves: tuple[Move, ...], limit: int) -> str:
+def describe_moves(moves: tuple[Move, ...], limit: int) -> str:
     """Returns a suffix that says where the resources move, such as `; web, db to beta`."""
     by_target: dict[tuple[tuple[str, ...], bool], list[str]] = {}
     for move in moves:
@@ -366,7 +366,7 @@ def destinations(moves: tuple[Move, ...], limit: int) -> str:
     return printable(f"; {'; '.join(words)}" if words else "")
 
 
-def reasons(down: tuple[DownResource, ...], limit: int) -> Iterator[str]:
+def down_reasons(down: tuple[DownResource, ...], limit: int) -> Iterator[str]:
     """Yields a line for each reason, with the resources that are down because of it."""
     by_reason: dict[str, list[str]] = {}
     for entry in down:
@@ -403,8 +403,8 @@ def upgrade_verdict(upgrade: Upgrade) -> str:
     return printable(f"upgrade to {DISTRIBUTIONS[upgrade.distribution].title}: {answer}")
 
 
-def upgrade_lines(upgrade: Upgrade, *, brief: bool, selected: bool) -> Iterator[list[Piece]]:
-    """Yields the upgrade report. `brief` means that the findings were already shown, and `selected` that
+def upgrade_lines(upgrade: Upgrade, *, brief: bool, only_some_rules: bool) -> Iterator[list[Piece]]:
+    """Yields the upgrade report. `brief` means that the findings were already shown, and `only_some_rules` that
     only some rules were run."""
     yield []
     for before, heading in _UPGRADE_HEADINGS.items():
@@ -422,7 +422,7 @@ def upgrade_lines(upgrade: Upgrade, *, brief: bool, selected: bool) -> Iterator[
     if upgrade.needs_stop:
         yield [HANG, ("warning", _FULL_STOP_NOTE)]
     limits = [*upgrade.missing, *upgrade.unchecked]
-    if selected:
+    if only_some_rules:
         limits.append("rules that were not selected")
     for limit in limits:
         yield [("plain", "not checked: "), HANG, ("plain", printable(limit))]

@@ -7,11 +7,11 @@ from typing import Any
 
 from hadoctor.phrase import PREDICTION_HEADING
 from hadoctor.repair.distribute import (
+    ChosenVersion,
+    FileVersion,
     ManualTransfer,
     Proposal,
     Transfer,
-    Version,
-    Winner,
     transfer_commands,
 )
 from hadoctor.repair.jobs import Job, RepairPlan
@@ -40,7 +40,9 @@ def choice_lines(planned: RepairPlan) -> Lines:
         installed = any(path.endswith(proposal.file) for path in paths)
         # If no version was chosen, a rollout may still copy one for a reason of its own, and then "hadoctor
         # does not choose" must not be shown.
-        if proposal.code not in settled and (isinstance(proposal.choice, Winner) or not installed):
+        if proposal.code not in settled and (
+            isinstance(proposal.choice, ChosenVersion) or not installed
+        ):
             yield from distribution_document(proposal._replace(transfers=()))
 
 
@@ -57,7 +59,7 @@ def jobs_document(jobs: Sequence[Job], first: int = 1) -> Lines:
     for number, job in enumerate(jobs, first):
         yield [("code", f"{number}. "), HANG, ("code", printable(job_title(job)))]
         if isinstance(job.work, Repair):
-            yield from repairs.details(job.work)
+            yield from repairs.repair_details(job.work)
         elif isinstance(job.work, Rollout):
             yield from _rollout_lines(job, job.work)
         else:
@@ -112,8 +114,10 @@ def _work_lines(work: Transfer | Repair | Rollout) -> list[str]:
     if isinstance(work, Repair):
         return [line for step in work.steps for line in repairs.step_lines(step)]
     if isinstance(work, Rollout):
-        return [line for step in repairs.steps(work) for line in (step.text, *step.difference)]
-    return changes(work)
+        return [
+            line for step in repairs.rollout_steps(work) for line in (step.text, *step.difference)
+        ]
+    return transfer_changes(work)
 
 
 def distribution_document(proposal: Proposal) -> Lines:
@@ -123,7 +127,7 @@ def distribution_document(proposal: Proposal) -> Lines:
     if proposal.missing:
         yield indented_line("plain", f"{', '.join(proposal.missing)}: missing")
     choice = proposal.choice
-    if isinstance(choice, Winner):
+    if isinstance(choice, ChosenVersion):
         yield indented_line(
             "good", f"proposed: the version of {choice.version.names}; {choice.why}"
         )
@@ -181,7 +185,7 @@ def node_plan_lines(plans: Mapping[str, Plan]) -> Lines:
         yield from map(list, lines)
 
 
-def _describe_version(version: Version, proposal: Proposal) -> str:
+def _describe_version(version: FileVersion, proposal: Proposal) -> str:
     parts = (
         "another version" if proposal.versions.index(version) else "one version",
         f" (config_version {version.number})" if version.number else "",
@@ -198,10 +202,10 @@ def transfer_details(transfer: Transfer) -> Lines:
         yield indented_line(
             "dim", f"{node} fetches the key with its own ssh; hadoctor sees only a digest"
         )
-    if transfer.doubt:
+    if transfer.why_confirm:
         yield indented_line(
             "warning",
-            f"note: {transfer.doubt}, so --yes needs --allow"
+            f"note: {transfer.why_confirm}, so --yes needs --allow"
             f" {transfer.disruption.word}; nothing is restarted",
         )
     yield indented_line(
@@ -227,10 +231,10 @@ def _transfer_command_lines(transfers: Iterable[Transfer]) -> Lines:
 
 
 def _colored_changes(transfer: Transfer) -> Lines:
-    return repairs.colored_lines(changes(transfer))
+    return repairs.colored_lines(transfer_changes(transfer))
 
 
-def changes(transfer: Transfer) -> list[str]:
+def transfer_changes(transfer: Transfer) -> list[str]:
     """Returns what a transfer changes: a diff, or only the sizes if the new content is not known, as for a
     key."""
     order = transfer.order
@@ -261,7 +265,7 @@ def distribution_object(proposal: Proposal) -> dict[str, Any]:
             for version in proposal.versions
         ],
         "missing": proposal.missing,
-        "chosen": choice.version.nodes if isinstance(choice, Winner) else None,
+        "chosen": choice.version.nodes if isinstance(choice, ChosenVersion) else None,
         "why": choice.why,
         "transfers": [_transfer_object(transfer) for transfer in proposal.transfers],
         "by_hand": [
@@ -281,6 +285,6 @@ def _transfer_object(transfer: Transfer) -> dict[str, Any]:
         "from": transfer.order.origin.node,
         "path": transfer.order.path,
         "disruption": transfer.disruption.word,
-        "shows": changes(transfer),
+        "shows": transfer_changes(transfer),
         "commands": transfer_commands(transfer),
     }

@@ -137,7 +137,7 @@ def _source_fields(diagnosis: Diagnosis | None) -> dict[str, Any]:
                 "collected": iso_timestamp(origin.collected_at, origin.zone),
                 "used": origin.used,
             }
-            for origin in diagnosis.snapshots.origins
+            for origin in diagnosis.snapshots.bundle_origins
         ],
         "not_collected": list(diagnosis.snapshots.absent),
         "timeline": timeline(diagnosis.history) if diagnosis.history else [],
@@ -265,7 +265,7 @@ def _invariants_field(report: Report) -> dict[str, Any]:
             "claim": invariant.value,
             "status": word(health.status(invariant)),
             "details": [
-                {"path": item.node, "status": word(item.status), "text": item.text}
+                {"path": item.input_path, "status": word(item.status), "text": item.text}
                 for item in health.observations
                 if item.invariant is invariant and item.text
             ],

@@ -76,7 +76,7 @@ class PluginState(IntEnum):
     UNKNOWN = 3
 
 
-def state(report: Report) -> PluginState:
+def plugin_state(report: Report) -> PluginState:
     """Returns the plugin state. UNKNOWN outranks WARNING, as a warning must not hide that the cluster could
     not be checked. With --wait, only what is missing counts."""
     if report.wait:
@@ -91,13 +91,13 @@ def state(report: Report) -> PluginState:
 
 
 def render_nagios(report: Report, stream: TextIO) -> None:
-    status = state(report)
+    status = plugin_state(report)
     # The performance data has the form `label=value;warning;critical;minimum`.
     data = " ".join(f"{level.word}s={report.count(level)};;;0" for level in reversed(Severity))
-    stream.write(f"{line(status, _status_text(report, status))} | {data}\n")
+    stream.write(f"{plugin_line(status, _status_text(report, status))} | {data}\n")
 
 
-def line(status: PluginState, text: str) -> str:
+def plugin_line(status: PluginState, text: str) -> str:
     """Returns the status line. A `|` in the text is replaced, as it would begin the performance data."""
     return f"HADOCTOR {status.name} - {printable(text).replace('|', '/')[:MAX_MESSAGE_LENGTH]}"
 
@@ -160,7 +160,7 @@ def _cluster_gauges(
             tuple(
                 item
                 for item in health.observations
-                if item.status is not Status.NOT_SEEN or not item.node.endswith(stopped)
+                if item.status is not Status.NOT_SEEN or not item.input_path.endswith(stopped)
             )
         )
         statuses = {_labels(invariant=item.name.lower()): seen.status(item) for item in Invariant}

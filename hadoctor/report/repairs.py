@@ -79,7 +79,7 @@ def plan_document(plan: Plan) -> Lines:
         yield []
     for number, repair in enumerate(plan.repairs, 1):
         yield [("code", f"{number}. "), HANG, ("code", printable(repair.title))]
-        yield from details(repair)
+        yield from repair_details(repair)
         yield []
     for procedure in plan.procedures:
         if procedure.urgency is Urgency.AFTER:
@@ -109,7 +109,7 @@ def describe_disruption(disruption: Disruption) -> str:
     return f"disruption: {limit}{disruption.word}"
 
 
-def details(repair: Repair) -> Lines:
+def repair_details(repair: Repair) -> Lines:
     """Yields the lines below the title of a repair."""
     yield _plan_text(
         "dim", f"for {_cured_codes(repair.cures)}; {describe_disruption(repair.disruption)}"
@@ -123,14 +123,14 @@ def details(repair: Repair) -> Lines:
             yield [("plain", "     "), HANG, ("plain", printable(line))]
     if repair.risk:
         yield _plan_text("warning", f"note: {printable(repair.risk)}")
-    yield [("dim", f"   verification: diagnose again within {repair.settle:g} s")]
+    yield [("dim", f"   verification: diagnose again within {repair.settle_seconds:g} s")]
     undo_text = (
         f"undo: {describe_undo(repair)}"
         if planned_reversibility(repair).is_possible
         else "cannot be undone"
     )
     yield [("dim", f"   {undo_text}")]
-    if repair.cuts_off:
+    if repair.may_disconnect:
         yield [("dim", "   rolled back automatically if you lose the connection")]
 
 
@@ -237,10 +237,10 @@ def repair_object(repair: Repair) -> dict[str, Any]:
         "automatic": repair.disruption is Disruption.NONE,
         "risk": repair.risk or None,
         "preview": list(repair.preview),
-        "timer": repair.cuts_off,
+        "timer": repair.may_disconnect,
         "steps": [_step_object(step) for step in repair.steps],
         "undo": describe_undo(repair),
-        "proof": f"within {repair.settle:g} s the findings are gone and there is no new error",
+        "proof": f"within {repair.settle_seconds:g} s the findings are gone and there is no new error",
     }
 
 
@@ -261,7 +261,7 @@ _REQUIREMENT_TEXTS = {
 }
 
 
-class Part(NamedTuple):
+class StepDescription(NamedTuple):
     """The description of one step of a rollout."""
 
     text: str
@@ -271,29 +271,33 @@ class Part(NamedTuple):
 
 def rollout_document(rollout: Rollout) -> Lines:
     """Yields the numbered steps, indented to follow a title."""
-    for number, step in enumerate(steps(rollout), 1):
+    for number, step in enumerate(rollout_steps(rollout), 1):
         yield [("plain", f"   {number}. "), HANG, ("plain", step.text)]
         yield from colored_lines(step.difference)
 
 
-def steps(rollout: Rollout) -> list[Part]:
+def rollout_steps(rollout: Rollout) -> list[StepDescription]:
     """Returns the steps of a rollout, printable and without secrets."""
     descriptions = _steps(rollout.actions, rollout.nodes)
     return [step._replace(text=printable(step.text)) for step in descriptions]
 
 
-def _steps(actions: Iterable[Action], all_nodes: tuple[str, ...]) -> Iterator[Part]:
+def _steps(actions: Iterable[Action], all_nodes: tuple[str, ...]) -> Iterator[StepDescription]:
     for action in actions:
         if isinstance(action, InMaintenance):
-            yield Part("turn on maintenance mode: resources keep running, but are not monitored")
+            yield StepDescription(
+                "turn on maintenance mode: resources keep running, but are not monitored"
+            )
             yield from _steps(action.actions, all_nodes)
-            yield Part("set maintenance mode back to what it was")
+            yield StepDescription("set maintenance mode back to what it was")
         elif isinstance(action, OnStandby):
-            yield Part(f"put {action.node} on standby, and wait until its resources have left")
+            yield StepDescription(
+                f"put {action.node} on standby, and wait until its resources have left"
+            )
             yield from _steps(action.actions, all_nodes)
-            yield Part(f"set the standby of {action.node} back to what it was")
+            yield StepDescription(f"set the standby of {action.node} back to what it was")
         elif isinstance(action, WhileStopped) and action.actions:
-            yield Part(
+            yield StepDescription(
                 f"stop {_join_names(action.units[::-1])} on {_format_nodes(action.nodes, all_nodes)}"
             )
             yield from _steps([*action.actions, Start(action.nodes, action.units)], all_nodes)
@@ -302,9 +306,11 @@ def _steps(actions: Iterable[Action], all_nodes: tuple[str, ...]) -> Iterator[Pa
         elif isinstance(action, Expect):
             result = f"shows {action.text}" if action.text else "succeeds"
             place = _format_nodes(action.nodes, all_nodes)
-            yield Part(f"check on {place} that this {result}: {command_line(action.command)}")
+            yield StepDescription(
+                f"check on {place} that this {result}: {command_line(action.command)}"
+            )
         else:
-            yield Part(_rollout_text(action, all_nodes))
+            yield StepDescription(_rollout_text(action, all_nodes))
 
 
 def _rollout_text(
@@ -331,18 +337,18 @@ def _rollout_text(
     return f"restart {_join_names(action.units)} on {place}{at_once}"
 
 
-def _describe_install(file: Install, place: str) -> Part:
+def _describe_install(file: Install, place: str) -> StepDescription:
     content, path = file.content, printable(file.path)
     if isinstance(content, PeerCopy):
-        return Part(
+        return StepDescription(
             f"copy {path} to {place} from {either(content.sources)}, if corosync runs there"
         )
     if not isinstance(content, TextEdit):
-        return Part(f"replace {path} on {place} with a new random key")
+        return StepDescription(f"replace {path} on {place} with a new random key")
     if content.before == content.after:
-        return Part(f"check that {path} is the same on {place}")
+        return StepDescription(f"check that {path} is the same on {place}")
     verb = "create" if content.before is None else "change"
-    return Part(
+    return StepDescription(
         f"{verb} {path} on {place}", difference(content.before or b"", content.after, path, path)
     )
 

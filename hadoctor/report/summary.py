@@ -41,14 +41,14 @@ def summary(
     hidden: int,
     uncounted: Sequence[ShownFinding],
     *,
-    listed: bool,
+    has_compact_list: bool,
     omits_upgrade_findings: bool,
     verbose: bool,
 ) -> Iterator[list[Piece]]:
     """Yields the summary.
 
     `shown` and `uncounted` are the displayed findings that do and do not affect the exit code. `hidden` is
-    the number of info findings that are not in `shown`. `listed` says whether some findings got only one
+    the number of info findings that are not in `shown`. `has_compact_list` says whether some findings got only one
     line, and `omits_upgrade_findings` whether `fold.omit_upgrade_findings` has removed findings from
     `uncounted`.
     """
@@ -69,7 +69,7 @@ def summary(
         for line in baseline_lines(report.baseline, verbose=verbose):
             yield [HANG, ("plain", line)]
     more = [f"hadoctor rule {entry.reported.code}" for entry in (shown or uncounted)[:1]]
-    if listed:
+    if has_compact_list:
         more.append("--full (lines, reasons, fixes)")
     omitted = [plural(hidden, "info finding")] if hidden else []
     if report.skipped and not verbose:

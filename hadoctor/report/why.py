@@ -89,10 +89,10 @@ def _claim_lines(explained_claim: ExplainedClaim, style: str, scheduler: str) ->
         yield _line(0, f"{claim} for {len(reasons)} reasons, each of which is enough", style)
         for number, reason in enumerate(reasons, 1):
             yield []
-            yield from _reason_lines(f"{number}. ", reason.summary, reason.facts, "code", 3)
+            yield from _reason_lines(f"{number}. ", reason.summary, reason.factors, "code", 3)
     else:
         yield from _reason_lines(
-            f"{claim} because ", reasons[0].summary, reasons[0].facts, style, 2
+            f"{claim} because ", reasons[0].summary, reasons[0].factors, style, 2
         )
     yield from _remedy_lines(explanation, scheduler)
     # `limit` says why the search for reasons ended early.
@@ -174,7 +174,7 @@ def _claim_object(explained_claim: ExplainedClaim) -> dict[str, Any]:
         "goal": {**goal._asdict(), "aim": goal.aim.value},
         "reasons": [
             # The JSON key for the factors is "facts".
-            {"summary": reason.summary, "facts": [*map(_factor_object, reason.facts)]}
+            {"summary": reason.summary, "facts": [*map(_factor_object, reason.factors)]}
             for reason in reasons
         ],
         "remedies": [

@@ -167,7 +167,7 @@ def _running_instances(state: ClusterState) -> _Instances:
 
 def _group_by_resource(instances: _Instances, state: ClusterState) -> NodesByResource:
     """Returns the instances by primitive, with the guest nodes of bundles replaced by their hosts."""
-    bundled = {resource.id for resource in state.resources if resource.around == "bundle"}
+    bundled = {resource.id for resource in state.resources if resource.parent_kind == "bundle"}
     placement: dict[str, dict[str, bool]] = {}
     hosts = {}
     for id_, node in instances:

@@ -51,7 +51,7 @@ class ActiveNodes(NamedTuple):
 
 
 def active_nodes(
-    state: ClusterState, pacemaker: Pacemaker, *, apart: bool = False
+    state: ClusterState, pacemaker: Pacemaker, *, by_instance: bool = False
 ) -> dict[str, ActiveNodes]:
     """Returns where each primitive runs, and where each bundle runs its containers.
 
@@ -66,7 +66,7 @@ def active_nodes(
             else without_instance_number(resource.id)
         )
         if name in pacemaker.resources and not resource.orphaned:
-            name = resource.id if apart else name
+            name = resource.id if by_instance else name
             nodes = tuple(node for node in resource.nodes if node in online)
             promoted = nodes if is_promoted(resource.role) else ()
             before = placement.get(name, ActiveNodes())
@@ -76,7 +76,7 @@ def active_nodes(
 
 def guest_node_name(resource: ResourceState) -> str:
     """Returns the name of the guest node in a bundle's container; empty for any other resource."""
-    match = resource.around == "bundle" and _CONTAINER.fullmatch(
+    match = resource.parent_kind == "bundle" and _CONTAINER.fullmatch(
         resource.id, len(resource.parents[0])
     )
     return resource.parents[0] + match[1] if match else ""
@@ -100,10 +100,10 @@ def _instance_moves(
 ) -> Iterator[Move]:
     """Yields the moves of single instances and of their promoted roles, without fence devices."""
     placed_after, devices = (
-        active_nodes(after, pacemaker, apart=True),
+        active_nodes(after, pacemaker, by_instance=True),
         {fence_device.id for fence_device in pacemaker.fence_devices},
     )
-    for id_, old in active_nodes(before, pacemaker, apart=True).items():
+    for id_, old in active_nodes(before, pacemaker, by_instance=True).items():
         new = (
             ActiveNodes()
             if without_instance_number(id_) in devices
@@ -201,7 +201,7 @@ def merge_into_groups(ids: Iterable[str], pacemaker: Pacemaker) -> dict[str, str
             id_by_name.setdefault(id_, id_)
             continue
         name = id_
-        for ancestor in resource.lineage:
+        for ancestor in resource.self_and_ancestors:
             is_whole_group = ancestor.kind == "group" and all(
                 primitive.id in unique_ids for primitive in ancestor.primitives()
             )

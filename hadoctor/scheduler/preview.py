@@ -21,7 +21,7 @@ from hadoctor.scheduler.simulate import Scheduler, SchedulerError, TooSlowError
 from hadoctor.scheduler.start import build_initial_cib, without_monitors
 from hadoctor.scheduler.status import with_attribute
 from hadoctor.scheduler.transition import ClusterAction, Transition
-from hadoctor.target import DEFAULTS, leading_release
+from hadoctor.target import DEFAULT_TARGETS, leading_release
 
 MAX_TRANSITIONS = 8
 """Maximum number of consecutive transitions; more than three are rare."""
@@ -41,10 +41,10 @@ def require_idle(scheduler: Scheduler, cib: bytes) -> ClusterState:
 
 
 def preview(
-    scheduler: Scheduler, cib: bytes, changed: bytes, steps: int = MAX_TRANSITIONS
+    scheduler: Scheduler, cib: bytes, changed: bytes, max_transitions: int = MAX_TRANSITIONS
 ) -> tuple[ClusterState, Transition]:
     """Returns the state of an idle cluster, and what the cluster does when its CIB becomes `changed`."""
-    return require_idle(scheduler, cib), settle(scheduler, changed, steps=steps)
+    return require_idle(scheduler, cib), settle(scheduler, changed, max_transitions=max_transitions)
 
 
 def settle(
@@ -52,8 +52,8 @@ def settle(
     cib: bytes,
     *event: str,
     options: Sequence[str] = (),
-    steps: int = MAX_TRANSITIONS,
-    quickly: bool = False,
+    max_transitions: int = MAX_TRANSITIONS,
+    record_from_graph: bool = False,
 ) -> Transition:
     """Simulates transitions until the cluster is idle, and returns them combined into one. The result is
     `finished` if nothing is left to do.
@@ -71,18 +71,22 @@ def settle(
         transition = scheduler.run(current, *options, *arguments)
         return transition._replace(cib=with_markers(transition.cib, markers, transition.actions))
 
-    quickly = quickly and not markers
+    record_from_graph = record_from_graph and not markers
     try:
-        first = record_transition(*scheduler.plan(cib, *options, *event)) if quickly else None
+        first = (
+            record_transition(*scheduler.plan(cib, *options, *event)) if record_from_graph else None
+        )
     except TooSlowError:
         raise
     except SchedulerError:  # A full run has the better message.
         first = None
     if first is not None:
-        remaining = settle(scheduler, first.cib, options=options, steps=MAX_TRANSITIONS - 1)
+        remaining = settle(
+            scheduler, first.cib, options=options, max_transitions=MAX_TRANSITIONS - 1
+        )
         return remaining._replace(fenced=remaining.fenced | first.fenced)
     last = combined = run(cib, *event)
-    for _ in range(steps - 1):
+    for _ in range(max_transitions - 1):
         if not last.actions or not last.finished:
             break
         last = run(last.cib)
@@ -94,7 +98,7 @@ def _markers_in(cib: bytes) -> dict[str, MarkerAttribute]:
     # Few clusters use that agent, and reading a CIB takes longer than simulating it.
     if not re.search(rb"""type\s*=\s*["']attribute["']""", cib):
         return {}
-    pacemaker = pacemaker_of(NodeText("simulation", cib), DEFAULTS)
+    pacemaker = pacemaker_of(NodeText("simulation", cib), DEFAULT_TARGETS)
     return marker_attributes(pacemaker) if pacemaker else {}
 
 
@@ -134,9 +138,9 @@ def build_situation(
     pacemaker: Pacemaker,
     file: PacemakerFile,
     facts: Facts,
-    taken: float = 0,
+    collected_at: float = 0,
     *,
-    quick: bool = False,
+    skip_monitors: bool = False,
 ) -> Situation:
     """Returns the configuration with its status, or else with the status of a healthy, idle cluster.
 
@@ -145,17 +149,21 @@ def build_situation(
     if has_status(file):
         asked = facts.get(ReplicaReports)
         replicas = asked.reports if isinstance(asked, ReplicaReports) else ()
-        return Situation(pacemaker, file.source.data.lstrip(), (), taken, replicas)
+        return Situation(pacemaker, file.source.data.lstrip(), (), collected_at, replicas)
     corosync = facts.get(Corosync)
-    simplified = without_monitors(pacemaker.configuration, pacemaker.target) if quick else None
+    simplified = (
+        without_monitors(pacemaker.configuration, pacemaker.target) if skip_monitors else None
+    )
     initial = build_initial_cib(
         pacemaker, corosync if isinstance(corosync, Corosync) else None, file.cib, simplified
     )
     if not initial.nodes:
         raise SchedulerError("the configuration has no nodes")
-    settled = settle(scheduler, initial.cib(_choose_schema(scheduler, file)), quickly=True)
+    settled = settle(
+        scheduler, initial.cib(_choose_schema(scheduler, file)), record_from_graph=True
+    )
     assumed = "a healthy, idle cluster, as the input has no status", *initial.assumed
-    return Situation(pacemaker, settled.cib, assumed, taken)
+    return Situation(pacemaker, settled.cib, assumed, collected_at)
 
 
 def _choose_schema(scheduler: Scheduler, file: PacemakerFile) -> str:

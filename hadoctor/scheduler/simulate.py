@@ -81,9 +81,9 @@ class Scheduler:
     `timeout` is in seconds, for all runs together. With a `route`, it runs on that node. Nothing is started
     or connected before the first run."""
 
-    def __init__(self, limit: float, on: SshRoute | None = None) -> None:
-        self._deadline = time.monotonic() + limit
-        self._limit = limit
+    def __init__(self, timeout: float, route: SshRoute | None = None) -> None:
+        self._deadline = time.monotonic() + timeout
+        self._limit = timeout
         self._text_only = False
         """Whether crm_simulate has turned out to have no XML output, as in Pacemaker 2.0."""
         self._truncates_xml = False
@@ -91,10 +91,10 @@ class Scheduler:
         3.0.0."""
         self._cleanup = ExitStack()
         self._runner: _Runner = _LocalRunner(ENVIRONMENT, SCRATCH_VARIABLES)
-        if on is not None:
+        if route is not None:
             from hadoctor.collect.remote.world import Simulator
 
-            self._runner = Simulator(on)
+            self._runner = Simulator(route)
 
     def __enter__(self) -> Scheduler:
         # The temporary folder of a run has a copy of the CIB with its passwords, so it must also be removed

@@ -11,13 +11,13 @@ from typing import TYPE_CHECKING, NamedTuple
 from hadoctor.source import Source, Span
 from hadoctor.syntax import make_token, parse_tokens, tokenize
 from hadoctor.syntax.tree import Comment, Document, Junk, Pair, Problem, Section, SyntaxProblemKind
-from hadoctor.target import DEFAULT, Target
+from hadoctor.target import DEFAULT_COROSYNC, Target
 
 if TYPE_CHECKING:
     from lark import Token, Tree
 
 
-def parse(source: Source, target: Target = DEFAULT) -> Document:
+def parse(source: Source, target: Target = DEFAULT_COROSYNC) -> Document:
     reader = LineReader.of(target)
     line_tokens, unreadable = tokenize_lines(source, reader)
     builder = _ConfTreeBuilder(source, reader)

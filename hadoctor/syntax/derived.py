@@ -170,7 +170,7 @@ class JoinedSource(DerivedSource):
         return super().in_base(start, end)
 
 
-def origin(span: Span) -> Span:
+def original_span(span: Span) -> Span:
     """Returns the corresponding place in the user's file."""
     while isinstance(span.source, DerivedSource):
         span = span.source.in_base(span.start, span.end)
@@ -211,45 +211,45 @@ def relocate_finding(finding: Finding) -> Finding:
         edits = _relocate_edits(fix.edits)
         fix = fix._replace(edits=edits) if edits else guided(fix.title)
     return finding._replace(
-        at=origin(finding.at),
-        notes=tuple(note._replace(at=origin(note.at)) for note in finding.notes),
+        at=original_span(finding.at),
+        notes=tuple(note._replace(at=original_span(note.at)) for note in finding.notes),
         fix=fix,
         mirror=finding.mirror and relocate_finding(finding.mirror),
     )
 
 
-def relocate_remark(comment: Remark) -> Remark:
+def relocate_suppression_comment(comment: SuppressionComment) -> SuppressionComment:
     """Returns the comment with its place and lines in the user's file."""
     source = comment.at.source
     starts = source.line_starts
-    first, last = (min(line, len(starts)) for line in (comment.first, comment.last))
+    first, last = (min(line, len(starts)) for line in (comment.first_line, comment.last_line))
     end = starts[last - 1] + len(source.line_bytes(last))
-    lines = origin(Span(source, starts[first - 1], end))
-    return Remark(comment.text, origin(comment.at), lines.line, lines.last.line)
+    lines = original_span(Span(source, starts[first - 1], end))
+    return SuppressionComment(comment.text, original_span(comment.at), lines.line, lines.last.line)
 
 
-REMARK_PREFIX = b"hadoctor:"
+SUPPRESSION_PREFIX = b"hadoctor:"
 
 
-class Remark(NamedTuple):
+class SuppressionComment(NamedTuple):
     """A `hadoctor:` comment, such as `# hadoctor: ignore[TOT006]`. It applies to some lines below it."""
 
     text: str
     at: Span
-    first: int
-    last: int
+    first_line: int
+    last_line: int
 
 
-def corosync_remarks(document: Document) -> tuple[Remark, ...]:
+def corosync_suppression_comments(document: Document) -> tuple[SuppressionComment, ...]:
     """Returns the `hadoctor:` comments of a corosync.conf. Each applies to the next line that is
     neither a comment nor blank."""
-    if REMARK_PREFIX not in document.source.data:
+    if SUPPRESSION_PREFIX not in document.source.data:
         return ()
     suppression_comments = []
     for comment in _comments(document.root):
-        if REMARK_PREFIX.decode() in comment.text:
+        if SUPPRESSION_PREFIX.decode() in comment.text:
             line = _next_line(comment)
-            suppression_comments.append(Remark(comment.text, comment.span, line, line))
+            suppression_comments.append(SuppressionComment(comment.text, comment.span, line, line))
     return tuple(suppression_comments)
 
 

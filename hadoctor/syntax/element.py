@@ -66,10 +66,10 @@ class Value:
 
 
 class ElementComment(NamedTuple):
-    """A comment inside an element, before the child with index `before`."""
+    """A comment inside an element, before the child with index `next_child_index`."""
 
     text: str
-    before: int
+    next_child_index: int
     start: int
     end: int
 
@@ -190,7 +190,7 @@ def scale_limit(limit: int, size: int) -> int:
     return max(limit, limit * size // 20_000_000)
 
 
-class Budget:
+class SizeBudget:
     """Counts the parts of a configuration while it is read."""
 
     def __init__(self, source: Source) -> None:

@@ -174,7 +174,7 @@ class Expression(NamedTuple):
     tag: str
     attributes: Mapping[str, Word | str]
     at: Span
-    inside: tuple[Expression, ...] = ()
+    children: tuple[Expression, ...] = ()
     depth: int = 0
     """The number of levels of `rule` elements in this expression, including itself."""
 

@@ -67,7 +67,7 @@ class SimpleCommand:
         self.start_with_prompt, self.start, self.end = start_with_prompt, start, end
         self.words: list[Word] = []
         self.redirections: list[tuple[str, Word]] = []
-        self.document: HereDocument | None = None
+        self.here_document: HereDocument | None = None
         self.comment: RawLine | None = None
 
 
@@ -91,7 +91,7 @@ class ShellStep(NamedTuple):
     """An item in a list of commands."""
 
     node: Node
-    after: str
+    operator_before: str
     """The operator, such as `&&` or `|`."""
 
 
@@ -245,7 +245,7 @@ class Parser:
                     )
         return self.position < self.end
 
-    def steps(self, *closers: str) -> list[ShellStep]:
+    def parse_steps(self, *closers: str) -> list[ShellStep]:
         """Parses commands up to a keyword that closes this construct or an enclosing one."""
         steps: list[ShellStep] = []
         last_operator = ""
@@ -351,7 +351,7 @@ class Parser:
 
     def _body(self, *closers: str) -> list[ShellStep]:
         """Parses commands up to one of `closers`, and consumes that keyword."""
-        steps = self.steps(*closers)
+        steps = self.parse_steps(*closers)
         self._take_keyword(*closers)
         return steps
 
@@ -365,7 +365,7 @@ class Parser:
             clause = keyword
             while clause not in ("fi", ""):
                 bodies.append([] if clause == "else" else self._body("then"))
-                bodies.append(self.steps("elif", "else", "fi"))
+                bodies.append(self.parse_steps("elif", "else", "fi"))
                 clause = self._take_keyword("elif", "else", "fi")
         elif keyword in ("while", "until"):
             bodies = [self._body("do"), self._body("done")]
@@ -377,7 +377,7 @@ class Parser:
             self._word()
             self._take(re.compile(r"\s+in\b"))
             while self._take(_CASE_PATTERN):
-                bodies += [], self.steps(";;", ";&", "esac")
+                bodies += [], self.parse_steps(";;", ";&", "esac")
                 self._take(re.compile(";;&?|;&"))
             self._take(re.compile(r"(?:\s|#[^\n]*\n)*esac\b"))
         else:
@@ -424,8 +424,10 @@ class Parser:
         if operator.lstrip("0") in ("<<", "<<-") and target:
             written = self.text[target[0].start : target[-1].end]
             marker = re.sub(r"""['"\\]""", "", written)
-            command.document = HereDocument(marker, marker != written, operator.endswith("-"), [])
-            self.pending_documents.append(command.document)
+            command.here_document = HereDocument(
+                marker, marker != written, operator.endswith("-"), []
+            )
+            self.pending_documents.append(command.here_document)
         elif target:
             command.redirections.append((operator.lstrip("1"), target))
 

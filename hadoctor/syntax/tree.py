@@ -174,12 +174,12 @@ class Problem(NamedTuple):
     """A syntax error.
 
     `rejects_file` is True if this release of corosync rejects the file because of it; otherwise corosync
-    silently drops the text that it cannot use. `other` is a second place that explains the error."""
+    silently drops the text that it cannot use. `cause_at` is a second place that explains the error."""
 
     kind: SyntaxProblemKind
     at: Span
     rejects_file: bool = True
-    other: Span | None = None
+    cause_at: Span | None = None
     text: str = ""
 
 

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.source import Source, Span
-from hadoctor.syntax.element import NO_CHILDREN, Budget, Element, ElementComment, Value
+from hadoctor.syntax.element import NO_CHILDREN, Element, ElementComment, SizeBudget, Value
 
 if TYPE_CHECKING:
     from pyexpat import XMLParserType
@@ -59,7 +59,7 @@ class XmlDocument(NamedTuple):
         return not any(problem.fatal for problem in self.problems)
 
 
-def parse(source: Source, budget: Budget | None = None) -> XmlDocument:
+def parse(source: Source, budget: SizeBudget | None = None) -> XmlDocument:
     """Parses the bytes of a file, in the encoding that they declare.
 
     A `budget` counts the elements of a configuration against its own size limit, which replaces MAX_ELEMENTS
@@ -125,7 +125,7 @@ class _ElementBuilder:
         self.in_text = False
         """Whether the current text was already seen. Expat delivers one text in several calls."""
         self.in_cdata = False
-        self.budget: Budget | None = None
+        self.budget: SizeBudget | None = None
 
     def run(self) -> XmlDocument:
         from xml.parsers import expat
@@ -510,10 +510,10 @@ def _children_and_comments(element: Element) -> list[Element | str]:
     if not element.comments:
         return list(element.children)
     content: list[Element | str] = []
-    comments = sorted(element.comments, key=lambda comment: comment.before)
+    comments = sorted(element.comments, key=lambda comment: comment.next_child_index)
     next_comment = 0
     for index, child in enumerate(element.children):
-        while next_comment < len(comments) and comments[next_comment].before <= index:
+        while next_comment < len(comments) and comments[next_comment].next_child_index <= index:
             content.append(_format_comment(comments[next_comment].text))
             next_comment += 1
         content.append(child)
@@ -555,10 +555,10 @@ def canonical(configuration: Element) -> str:
             todo.extend(reversed(item.children))
             continue
         content: list[Element | str] = []
-        comments = iter(sorted(item.comments, key=lambda comment: comment.before))
+        comments = iter(sorted(item.comments, key=lambda comment: comment.next_child_index))
         comment = next(comments, None)
         for index, child in enumerate(item.children):
-            while comment is not None and comment.before <= index:
+            while comment is not None and comment.next_child_index <= index:
                 content.append(f"<!--{comment.text}-->")
                 comment = next(comments, None)
             content.append(child)

@@ -24,7 +24,7 @@ class Format(NamedTuple):
         return f"hadoctor-{self.name}-{self.version}"
 
     @property
-    def comment(self) -> str:
+    def mark_comment(self) -> str:
         return f"# format: {self.mark}\n"
 
     def refusal(self, mark: object) -> str:
@@ -51,7 +51,7 @@ ROLLOUT = Format("rollout")
 SETTINGS = Format("settings")
 DESCRIPTION = Format("description")
 """The description of a new cluster, from which `generate` writes its files."""
-FOLDER = Format("folder")
+GENERATED_FOLDER = Format("folder")
 """The folder that `generate` writes; the mark is in SHA256SUMS."""
 ANSWERS = Format("answers")
 """The answers to the questions of `generate`."""

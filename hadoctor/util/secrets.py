@@ -40,7 +40,9 @@ placeholder for values that it stores elsewhere (cibsecret)."""
 _CHUNK_SIZE = 4096
 _MAX_LOOKBACK = 2048
 """How far the beginning of a statement or a tag is searched for."""
-_NORMALISE_WORDS = re.sub(rb"[^\w.-]", b" ", re.sub(rb"\d", b"0", bytes(range(256)).lower()))
+_NORMALISE_WORDS = re.sub(
+    rb"[^\w.-]", b" ", re.sub(rb"\d", b"0", bytes(range(256)).lower())
+)
 """A table for `bytes.translate` that makes letters lower case and all digits equal, keeps `_.-`, and turns
 the rest into blanks."""
 QUOTED_STRING = rb"\"(?:[^\"\\\n]|\\\r?[\s\S])*\"|'(?:[^'\\\n]|\\\r?\n?)*'"

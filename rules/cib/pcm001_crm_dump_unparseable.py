@@ -50,5 +50,5 @@ def crm_dump_unparseable(file: PacemakerFile) -> Findings:
         # If the text is a script, these are the mistakes that keep a shell from running it.
         yield from file.shell_syntax_findings
         yield from file.findings(RefusalTopic.SYNTAX)
-        for at in file.variables:
+        for at in file.statements_with_variables:
             yield Unchecked("the statement contains a variable of the script", at)

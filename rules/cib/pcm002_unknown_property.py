@@ -100,7 +100,7 @@ def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
             and all(row.since for row in variants)
             and is_written_before(pacemaker, variants[0].since)
         ):
-            if variants[0].legacy:
+            if variants[0].old_names:
                 continue  # PCM021 reports the new name of a renamed property.
             yield Finding(
                 f"'{name}' requires Pacemaker {variants[0].since}, but this cluster is older",

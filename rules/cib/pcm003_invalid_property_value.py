@@ -57,7 +57,7 @@ def invalid_property_value(pacemaker: Pacemaker) -> Findings:
         # `generated` properties are set by the cluster itself.
         if (
             definition is None
-            or definition.generated
+            or definition.is_set_by_cluster
             or value is None
             or definition.can_parse(value, target)
         ):

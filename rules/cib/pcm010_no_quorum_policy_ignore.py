@@ -68,7 +68,7 @@ def no_quorum_policy_ignore(pacemaker: Pacemaker, corosync: Corosync | Unknown) 
         circumstance, severity = f"in a cluster of {len(pacemaker.members)} nodes", Severity.ERROR
     elif pacemaker.is_complete and len(pacemaker.members) == 1:
         severity = Severity.INFO
-    if pacemaker.fencing is False:
+    if pacemaker.is_fencing_enabled is False:
         severity = min(severity, Severity.WARNING)  # FEN027 reports this case as an error.
     entry = corosync.entry(key_path) if isinstance(corosync, Corosync) and key_path else None
     yield Finding(

@@ -45,7 +45,7 @@ def quorum_policy_needs_fencing(pacemaker: Pacemaker) -> Findings:
     value = (policy.value or "").lower() if policy else ""
     fencing_off_notes = (
         (Note(fencing_setting.at, "fencing is off"),)
-        if fencing_setting and pacemaker.fencing is False
+        if fencing_setting and pacemaker.is_fencing_enabled is False
         else ()
     )
     definition = option(Place.PROPERTY, "no-quorum-policy", effective_target(pacemaker))

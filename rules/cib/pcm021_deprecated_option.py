@@ -57,18 +57,19 @@ def deprecated_option(pacemaker: Pacemaker) -> Findings:
     for setting in pacemaker.properties.all:
         definition = option(Place.PROPERTY, setting.name, target)
         renamed_option = next(
-            (row for row in rows_of_all_releases(Place.PROPERTY, setting.name) if row.renamed), None
+            (row for row in rows_of_all_releases(Place.PROPERTY, setting.name) if row.renamed_in),
+            None,
         )
         if definition is None and renamed_option and renamed_option.name == setting.name:
             # The target does not know the new name yet. Unless the user has asked for exactly this release
             # (`pinned`), the release of the DC decides, if the CIB names it.
             if target.pinned or (dc_release(pacemaker) or target.release) < release(
-                renamed_option.renamed
+                renamed_option.renamed_in
             ):
                 new_names.append((setting, renamed_option))
-        elif definition and definition.name != setting.name and definition.renamed:
+        elif definition and definition.name != setting.name and definition.renamed_in:
             # The property has its old name, which is right for a cluster from before the renaming.
-            if not is_written_before(pacemaker, definition.renamed):
+            if not is_written_before(pacemaker, definition.renamed_in):
                 old_names.append((setting, definition))
         elif (
             definition
@@ -87,31 +88,32 @@ def _check_new_names(
 ) -> Findings:
     """Reports properties that are set by a name that the release of the cluster does not know yet."""
     only_new = [
-        (setting, row) for setting, row in new_names if row.legacy[0] not in pacemaker.properties
+        (setting, row) for setting, row in new_names if row.old_names[0] not in pacemaker.properties
     ]
     for setting, row in new_names:
-        name = row.legacy[0]
+        name = row.old_names[0]
         effective = pacemaker.properties.get(name)
         if effective is not None and effective.value != setting.value:
             yield Finding(
                 f"'{setting.name}' is '{setting.value}', but '{name}' is '{effective.value}'",
                 setting.span,
-                notes=(Note(effective.span, f"releases before {row.renamed} use this one"),),
-                why=f"Pacemaker before {row.renamed} silently ignores the new name",
+                notes=(Note(effective.span, f"releases before {row.renamed_in} use this one"),),
+                why=f"Pacemaker before {row.renamed_in} silently ignores the new name",
                 severity=Severity.ERROR,
                 fix=fix(f"remove {setting.name}", remove_pair(setting)),
             )
     if only_new:
         setting, row = only_new[0]
         yield Finding(
-            f"'{setting.name}' requires Pacemaker {row.renamed}; older releases call it"
-            f" '{row.legacy[0]}'",
+            f"'{setting.name}' requires Pacemaker {row.renamed_in}; older releases call it"
+            f" '{row.old_names[0]}'",
             setting.name_at,
             notes=repetition_notes([setting.name_at for setting, _ in only_new], "this one, too"),
             why="older releases silently ignore it and use the default",
             severity=Severity.ERROR,
             fix=fix(
-                "use the old names", *(rename(setting, row.legacy[0]) for setting, row in only_new)
+                "use the old names",
+                *(rename(setting, row.old_names[0]) for setting, row in only_new),
             ),
             data=ForNewerRelease("pacemaker"),
         )
@@ -127,7 +129,7 @@ def _differs_from_true(setting: Setting) -> bool:
 
 def _deprecation_finding(setting: Setting, definition: PacemakerOption) -> Finding:
     return Finding(
-        f"'{setting.name}' is deprecated since Pacemaker {definition.deprecated}"
+        f"'{setting.name}' is deprecated since Pacemaker {definition.deprecated_since}"
         f" and set to '{setting.value or ''}'",
         setting.span,
         why="a later release will always behave as if it were true"
@@ -162,7 +164,7 @@ def _check_old_names(
         setting, row = only_old[0]
         more = f", and {len(only_old) - 1} more have new names" if len(only_old) > 1 else ""
         yield Finding(
-            f"'{setting.name}' is called '{row.name}' since Pacemaker {row.renamed}{more}",
+            f"'{setting.name}' is called '{row.name}' since Pacemaker {row.renamed_in}{more}",
             setting.name_at,
             notes=repetition_notes([setting.name_at for setting, _ in only_old], "this one, too"),
             why="a later release will drop the old names",
@@ -171,6 +173,6 @@ def _check_old_names(
 
 
 def _rename_fix(only_old: list[tuple[Setting, PacemakerOption]]) -> Fix:
-    renamed = only_old[0][1].renamed
+    renamed = only_old[0][1].renamed_in
     title = f"use the new names, once all nodes have Pacemaker {renamed}"
     return fix(title, *(rename(setting, row.name) for setting, row in only_old))

@@ -38,12 +38,12 @@ from hadoctor.rule import Findings, rule
 @rule("PCM024", severity=Severity.INFO)
 def pasted_session(file: PacemakerFile) -> Findings:
     # `session` is the first place that shows the text to be a session, such as a prompt.
-    if file.session is None:
+    if file.first_session_sign is None:
         return
-    if file.batch:
+    if file.is_batch_input:
         yield Finding(
             "a batch for 'crm configure < FILE': only the statements in it are checked",
-            at=file.session,
+            at=file.first_session_sign,
             why="'crm configure load' does not take commands such as this one",
         )
         return
@@ -52,10 +52,10 @@ def pasted_session(file: PacemakerFile) -> Findings:
     )
     # Nobody loads a script or a document. And if every command begins with the prompt `#` (`commented`), crm
     # takes the lines for comments and loads the file without an error.
-    refused = not (is_script or file.commented or file.source.name.endswith((".txt", ".md")))
+    refused = not (is_script or file.is_commented_out or file.source.name.endswith((".txt", ".md")))
     yield Finding(
         f"{'shell script' if is_script else 'pasted shell session'}: only the statements in it are checked",
-        at=file.session,
+        at=file.first_session_sign,
         why="'crm configure load' rejects such a file" if refused else "",
         blocks=Blocks.LOAD if refused else None,
     )

@@ -69,7 +69,7 @@ def diskless_sbd_quorum(
     corosync: Corosync, pacemaker: Pacemaker, sbd: SbdFile | Unknown
 ) -> Findings:
     setting, votes = watchdog_timeout(pacemaker), corosync.votes
-    if setting is None or pacemaker.fencing is not True or not corosync.reads_nodelist:
+    if setting is None or pacemaker.is_fencing_enabled is not True or not corosync.reads_nodelist:
         return
     if fence_devices(pacemaker) or (isinstance(sbd, SbdFile) and sbd.sbd.devices):
         return

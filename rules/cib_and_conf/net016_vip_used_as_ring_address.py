@@ -60,7 +60,7 @@ nodelist {
 """
 
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import LinkMember
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -83,7 +83,9 @@ ADDRESS_PARAMETERS = {
 )
 def vip_used_as_ring_address(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
     rings: dict[object, LinkMember] = {
-        member.address: member for member in corosync.members if isinstance(member.address, Literal)
+        member.address: member
+        for member in corosync.members
+        if isinstance(member.address, IpLiteral)
     }
     for resource in pacemaker.primitives:
         name = ADDRESS_PARAMETERS.get(resource.agent.name) if resource.agent is not None else None

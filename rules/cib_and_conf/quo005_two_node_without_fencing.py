@@ -57,7 +57,7 @@ from hadoctor.rule import Condition, Findings, rule
     finds=Condition.FENCING_OFF,
     covers=Condition.FENCING_OFF,
     # Clusters are often set up like this on purpose, so `diagnose` lists it after likely oversights.
-    deliberate=True,
+    is_often_intentional=True,
 )
 def two_node_without_fencing(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
     votes, entry = corosync.votes, corosync.entry("quorum.two_node")
@@ -65,12 +65,12 @@ def two_node_without_fencing(corosync: Corosync, pacemaker: Pacemaker) -> Findin
     if not (
         votes.uses_votequorum
         and votes.two_node_in_force
-        and votes.nodes == 2
+        and votes.node_count == 2
         and entry
         and fencing_setting
     ):
         return
-    if pacemaker.fencing is False:
+    if pacemaker.is_fencing_enabled is False:
         yield Finding(
             f"two_node without fencing ({fencing_setting.name} '{fencing_setting.value}')",
             fencing_setting.at,

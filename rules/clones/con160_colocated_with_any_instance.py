@@ -39,7 +39,7 @@ from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import (
-    Companions,
+    ColocatedResources,
     colocation_pairs,
     has_one_primary,
     placed_by_service_state,
@@ -59,12 +59,12 @@ def colocated_with_any_instance(pacemaker: Pacemaker) -> Findings:
             continue
         # The resource is placed correctly if another colocation names a role of the clone, or if its location
         # depends on a node attribute in which the service may publish its state.
-        roles = pacemaker.cached(Companions).roles(follower, clone)
+        roles = pacemaker.cached(ColocatedResources).roles(follower, clone)
         if any(roles) or follower.outermost.id in pacemaker.cached(placed_by_service_state):
             continue
         yield Finding(
             f"'{follower.id}' is colocated with any instance of '{clone.id}', not with the promoted one",
-            pair.as_leader.at,
+            pair.leader_member.at,
             why="it can run on a secondary, and does not follow a takeover",
             fix=fix(f"use the role Promoted for '{pair.leader.id}'"),
         )

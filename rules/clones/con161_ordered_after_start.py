@@ -45,7 +45,7 @@ from hadoctor.model.pacemaker.agent_info import is_address, is_agent
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import (
-    Companions,
+    ColocatedResources,
     colocation_pairs,
     has_all_constraints,
     order_pairs,
@@ -76,20 +76,22 @@ def _check_orders_after_start(pacemaker: Pacemaker) -> Iterator[Finding]:
             continue
         # A tool of the agent's vendor writes these constraints, so they are not the administrator's
         # mistake.
-        if any(primitive.agent_traits.generated for primitive in clone.primitives()):
+        if any(
+            primitive.agent_traits.is_configured_by_vendor_tool for primitive in clone.primitives()
+        ):
             continue
-        roles = pacemaker.cached(Companions).roles(follower, clone)
+        roles = pacemaker.cached(ColocatedResources).roles(follower, clone)
         if "promoted" in roles and _is_unordered(pacemaker, follower, clone):
             # The action of the second resource defaults to that of the first. So the edit is only right if
             # the second one names its action; otherwise it would become `promote` too.
             edit = (
                 set_value(pair.constraint.element, "first-action", "promote")
-                if pair.as_follower.role
+                if pair.follower_member.role
                 else None
             )
             yield Finding(
                 f"'{follower.id}' waits for the start of '{clone.id}', not for its promotion",
-                pair.as_leader.at,
+                pair.leader_member.at,
                 why="it can start before there is a primary on its node",
                 fix=fix(f"promote '{clone.id}', then start '{follower.id}'", edit),
             )
@@ -109,7 +111,11 @@ def _check_missing_orders(pacemaker: Pacemaker) -> Iterator[Finding]:
     )
     for pair in pacemaker.cached(colocation_pairs):
         follower, clone = pair.follower.outermost, pair.leader.outermost
-        if pair.score != INFINITY or not is_promoted(pair.as_leader.role) or not clone.promotable:
+        if (
+            pair.score != INFINITY
+            or not is_promoted(pair.leader_member.role)
+            or not clone.promotable
+        ):
             continue
         if follower.clone or frozenset((follower, clone)) in handled:
             continue
@@ -134,7 +140,8 @@ def _needs_order(resource: Resource, clone: Resource) -> bool:
     # The vendors of some agents recommend no order, or have a tool that writes the constraints (`generated`).
     primitives = list(clone.primitives())
     if any(
-        primitive.agent_traits.colocated_without_order or primitive.agent_traits.generated
+        primitive.agent_traits.colocated_without_order
+        or primitive.agent_traits.is_configured_by_vendor_tool
         for primitive in primitives
     ):
         return False

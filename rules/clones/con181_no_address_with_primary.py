@@ -42,7 +42,7 @@ from hadoctor.model.pacemaker.agent_info import is_address, is_agent
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import (
-    Companions,
+    ColocatedResources,
     colocation_pairs,
     has_all_constraints,
     order_pairs,
@@ -69,7 +69,7 @@ def no_address_with_primary(pacemaker: Pacemaker) -> Findings:
         # Clients do not connect to DRBD. CON160 reports a colocation without a role.
         if not any(is_agent(part, DRBD_AGENT) for part in clone.primitives()) and not any(
             address.id in by_state
-            or pacemaker.cached(Companions).roles(address, clone) - {"unpromoted"}
+            or pacemaker.cached(ColocatedResources).roles(address, clone) - {"unpromoted"}
             for address in addresses
         ):
             yield Finding(

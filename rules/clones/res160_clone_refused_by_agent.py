@@ -53,9 +53,9 @@ def clone_refused_by_agent(pacemaker: PacemakerResources) -> Findings:
             name = setting.name if setting else required.name
             actual = f"not '{setting.value}'" if setting else f"but it defaults to {value}"
             yield Finding(
-                f"'{clone.id}': {metadata.label} requires {name}={required.values[0]}, {actual}",
+                f"'{clone.id}': {metadata.label} requires {name}={required.allowed_values[0]}, {actual}",
                 setting.at if setting else clone.id_at,
                 why="the agent refuses to run",
-                fix=set_meta(clone, name, required.values[0]),
+                fix=set_meta(clone, name, required.allowed_values[0]),
                 about=resources(clone.id, service.id),
             )

@@ -65,7 +65,7 @@ def wrong_kind_of_clone(pacemaker: PacemakerResources) -> Findings:
             )
         for primitive in primitives:
             if _lacks_clone(pacemaker, primitive):
-                kind = primitive.agent_traits.runs_as
+                kind = primitive.agent_traits.required_clone_kind
                 yield Finding(
                     f"'{primitive.id}' is not in a {kind}, which its agent requires",
                     (primitive.clone or primitive).id_at,
@@ -87,7 +87,7 @@ def _cannot_be_promoted(resource: Resource) -> bool:
 
 def _lacks_clone(pacemaker: Pacemaker, resource: Resource) -> bool:
     # The kind of clone that the agent requires: `clone`, `promotable clone`, or empty for none.
-    kind = resource.agent_traits.runs_as
+    kind = resource.agent_traits.required_clone_kind
     # RES026 checks the clones of DRBD.
     if not kind or is_agent(resource, "ocf:linbit:drbd"):
         return False

@@ -43,7 +43,7 @@ from hadoctor.rule import Findings, rule
 
 @rule("CLD002", severity=Severity.WARNING)
 def fence_timeout_too_low_for_platform(pacemaker: Pacemaker, platform: Platform) -> Findings:
-    if pacemaker.fencing is False:
+    if pacemaker.is_fencing_enabled is False:
         return
     for device in fence_devices(pacemaker):
         if device.type not in platform.fence_agents or device.disabled:

@@ -41,7 +41,7 @@ from hadoctor.rule import Findings, rule
 @rule("CLD003", severity=Severity.WARNING, layer="resources")
 def netmask_wrong_for_platform(pacemaker: Pacemaker, platform: Platform) -> Findings:
     # `host_netmask` says that the platform requires the prefix length 32.
-    for address in floating_addresses(pacemaker) if platform.host_netmask else ():
+    for address in floating_addresses(pacemaker) if platform.needs_prefix_32 else ():
         if (
             address.mask
             and address.literal

@@ -55,7 +55,9 @@ def fence_delay_too_low_for_platform(
     pacemaker: Pacemaker, platform: Platform, corosync: Corosync | Unknown
 ) -> Findings:
     conf = corosync if isinstance(corosync, Corosync) else None
-    if not (pacemaker.is_complete and pacemaker.fencing and has_two_nodes(pacemaker, conf)):
+    if not (
+        pacemaker.is_complete and pacemaker.is_fencing_enabled and has_two_nodes(pacemaker, conf)
+    ):
         return
     devices = [
         device

@@ -72,7 +72,7 @@ def banned_everywhere(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Fin
         if resource.id not in all_bans or resource.is_fencing or is_passive(resource):
             continue
         if any(
-            ancestor.id in reported for ancestor in resource.lineage
+            ancestor.id in reported for ancestor in resource.self_and_ancestors
         ) or not is_banned_everywhere(resource):
             continue
         reported.add(resource.id)

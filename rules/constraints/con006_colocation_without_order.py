@@ -49,7 +49,7 @@ from hadoctor.model.pacemaker.constraints import Location
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import (
-    Companions,
+    ColocatedResources,
     constrained_resources,
     has_all_constraints,
     placed_by_service_state,
@@ -70,7 +70,7 @@ def colocation_without_order(pacemaker: Pacemaker) -> Findings:
     reported = set()
     for user, storage, path, constraint in pacemaker.cached(storage_needs):
         tops = user.outermost.id, storage.outermost.id
-        roles = pacemaker.cached(Companions).roles(user, storage)
+        roles = pacemaker.cached(ColocatedResources).roles(user, storage)
         if (
             not roles
             and path.startswith("/dev/drbd")

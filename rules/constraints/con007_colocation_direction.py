@@ -55,7 +55,7 @@ def colocation_direction(pacemaker: Pacemaker) -> Findings:
             continue  # CON012 reports sets.
         # Other resources may follow what starts after them on purpose, as an address follows its proxy.
         if (is_promoted(as_lower.role) and _waits_for_promotion(pacemaker, upper, lower)) or any(
-            upper in need.user.lineage and lower in need.storage.lineage
+            upper in need.user.self_and_ancestors and lower in need.storage.self_and_ancestors
             for need in pacemaker.cached(storage_needs)
         ):
             yield Finding(
@@ -68,7 +68,7 @@ def colocation_direction(pacemaker: Pacemaker) -> Findings:
 
 
 def _waits_for_promotion(pacemaker: Pacemaker, resource: Resource, clone: Resource) -> bool:
-    graph = pacemaker.cached(ConstraintGraphs).mandatory
+    graph = pacemaker.cached(ConstraintGraphs).mandatory_orders
     return bool(graph.reaches([(clone.id, "promote.")], [(resource.id, "start>")]))
 
 

@@ -98,8 +98,8 @@ def unclosed_section(corosync: CorosyncFile) -> Findings:
             Occurrence(brace, "corosync reads this '}' as part of the value") for brace in swallowed
         ]
         # `other` is the line whose indentation shows where the brace is missing.
-        if problem.other:
-            notes.append(_indentation_note(problem.other))
+        if problem.cause_at:
+            notes.append(_indentation_note(problem.cause_at))
         yield Finding(
             message,
             at=problem.at,
@@ -143,8 +143,8 @@ def _closing_fix(problem: Problem) -> Fix:
     if indent.strip(" \t"):
         indent = ""
     end = len(source.data)
-    at = source.line_starts[problem.other.line - 1] if problem.other else end
+    at = source.line_starts[problem.cause_at.line - 1] if problem.cause_at else end
     line_break = "" if at < end or source.data.endswith(b"\n") else "\n"
     edit = Edit(source.span(at, at), f"{line_break}{indent}}}\n")
-    where = f"before line {problem.other.line}" if problem.other else "at the end of the file"
+    where = f"before line {problem.cause_at.line}" if problem.cause_at else "at the end of the file"
     return Fix(f"add '}}' {where}", (edit,), Applicability.GUIDED)

@@ -72,7 +72,7 @@ def missing_nodeid(corosync: Corosync) -> Findings:
     if (
         knet
         and not blocks
-        and corosync.local is None
+        and corosync.assumed_local_node is None
         and set(missing) & set(corosync.possible_local_nodes)
     ):
         yield Unchecked(
@@ -123,4 +123,4 @@ def _has_ipv6_address(node: NodelistNode) -> bool:
     """Returns whether the ring0_addr of the node is an IPv6 address. corosync cannot derive an id from such
     an address; TOT029 reports that."""
     parsed = address.parse(node.addresses[0].text) if 0 in node.addresses else None
-    return isinstance(parsed, address.Literal) and parsed.family == 6
+    return isinstance(parsed, address.IpLiteral) and parsed.family == 6

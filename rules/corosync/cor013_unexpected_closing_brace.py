@@ -61,7 +61,7 @@ def unexpected_closing_brace(corosync: CorosyncFile) -> Findings:
         return
     first = problems[0]
     # The parser's guess at the section that was closed too early.
-    suspect = first.other
+    suspect = first.cause_at
     notes = (
         (Note(suspect, "the '}' of this section has a different indentation"),) if suspect else ()
     )

@@ -64,7 +64,7 @@ def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
     refused = {
         name.at.start
         for name in bad_names(corosync)
-        if name.part == "short" and name.fault.rejects_file
+        if name.invalid_part == "short" and name.fault.rejects_file
     }
     for pair in corosync.document.root.children:
         if not isinstance(pair, Pair) or illegal_characters(pair.key) or not pair.key.strip(":"):

@@ -71,7 +71,7 @@ def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
         removed_transport = word.option.words == ("knet",) and word.entry.text in ("udp", "udpu")
         # COR007 reports on/off options (`switch`). Other rules report a word that is invalid only because of
         # quotes, a comment or unusual characters.
-        if not word.switch and not removed_transport and not word.is_valid_when_cleaned:
+        if not word.is_switch and not removed_transport and not word.is_valid_when_cleaned:
             yield _make_fault(word, corosync.target.name)
     for fault in corosync.cmap.faults:
         if fault.kind is FaultKind.BAD_DSCP and parse_dscp(clean_value(fault.at.text)) is None:

@@ -91,7 +91,7 @@ def _check_range(corosync: Corosync) -> Iterator[Finding]:
         refused = [
             node
             for node in invalid
-            if (strict and node.addresses) or (is_zero and node is corosync.local)
+            if (strict and node.addresses) or (is_zero and node is corosync.assumed_local_node)
         ]
         yield Finding(
             message if is_zero else f"{message}, not {invalid[0].nodeid}",
@@ -158,7 +158,7 @@ def _generated_nodeid(corosync: Corosync, node: NodelistNode) -> int | None:
     """Returns the node id that corosync derives from an IPv4 address."""
     entry = node.addresses.get(0)
     literal = address.parse(entry.text) if entry and entry.path.endswith(".ring0_addr") else None
-    if not isinstance(literal, address.Literal) or literal.family != 4:
+    if not isinstance(literal, address.IpLiteral) or literal.family != 4:
         return None
     clear_high_bit = corosync.text("totem.clear_node_high_bit") == "yes"
     # An address of all ones gives no id.

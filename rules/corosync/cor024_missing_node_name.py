@@ -70,7 +70,7 @@ from hadoctor.thing import option
 
 
 # `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
-@rule("COR024", severity=Severity.INFO, finds=Condition.OPTION_MISSING, noted=True)
+@rule("COR024", severity=Severity.INFO, finds=Condition.OPTION_MISSING, always_in_overview=True)
 def missing_node_name(corosync: Corosync, proxmox: Proxmox, cib: CibNames | Unknown) -> Findings:
     links = corosync.links if corosync.target.since("3.0") else ()
     # corosync checks the names of the first N nodes, where N is the number of nodes on the first link.
@@ -101,7 +101,7 @@ def missing_node_name(corosync: Corosync, proxmox: Proxmox, cib: CibNames | Unkn
         entry, name = node.addresses.get(0), ""
         if from_cib and re.fullmatch(r"[\w.-]+", cib_names[node.nodeid], re.ASCII):
             name = cib_names[node.nodeid]
-        elif entry and isinstance(address.parse(entry.text), address.Name):
+        elif entry and isinstance(address.parse(entry.text), address.HostName):
             name = entry.text
         if name and node.section.closed:
             edits.append(append(node.section, f"name: {name}"))

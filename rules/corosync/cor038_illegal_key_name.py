@@ -78,10 +78,10 @@ def _find_faults(corosync: CorosyncFile) -> Iterator[LineFault]:
         pair, refused = bad_name.fault.pair, bad_name.fault.rejects_file
         assert pair is not None
         reported.add(pair.start)
-        if bad_name.part == "short" or is_valid_without_look_alikes(bad_name.text):
+        if bad_name.invalid_part == "short" or is_valid_without_look_alikes(bad_name.text):
             continue  # COR017 and COR019 report these.
         # COR002 reports a broken section header.
-        if bad_name.part != "section" or bad_name.at.line not in broken:
+        if bad_name.invalid_part != "section" or bad_name.at.line not in broken:
             fault = _classify_name(corosync, bad_name, pair)
             if fault:
                 yield fault._replace(
@@ -119,9 +119,9 @@ def _classify_name(corosync: CorosyncFile, bad_name: BadName, pair: Pair) -> Lin
     )
     chars = chars.replace("' '", "a space")
     invalid = f"invalid character{'s' if ' and ' in chars else ''} {chars}"
-    if bad_name.part == "section":
+    if bad_name.invalid_part == "section":
         return LineFault(f"section{at.start}", f"{invalid} in section name '{at.text}'", at)
-    if bad_name.part == "value":
+    if bad_name.invalid_part == "value":
         key = source.text[: at.start].rpartition("\n")[2].partition(":")[0].strip()
         return LineFault(f"value{at.start}", f"{invalid} in {key} '{at.text}'", at)
     if not text.strip(":"):

@@ -56,10 +56,10 @@ SHARED_STORAGE_AGENTS = (
 
 # `deliberate`: clusters are often set up like this on purpose, so `diagnose` lists it after likely
 # oversights.
-@rule("FEN001", severity=Severity.ERROR, finds=Condition.FENCING_OFF, deliberate=True)
+@rule("FEN001", severity=Severity.ERROR, finds=Condition.FENCING_OFF, is_often_intentional=True)
 def fencing_disabled(pacemaker: Pacemaker) -> Findings:
     fencing_setting = pacemaker.fencing_enabled_setting
-    if fencing_setting is None or pacemaker.fencing is not False:
+    if fencing_setting is None or pacemaker.is_fencing_enabled is not False:
         return
     with_data = next((service for service in pacemaker.services if _keeps_data(service)), None)
     severity = Severity.WARNING if with_data is None else Severity.ERROR

@@ -48,7 +48,11 @@ from hadoctor.rule import Condition, Findings, rule
     causes=Condition.RESOURCE_STOPPED | Condition.NO_FENCE_DEVICE | Condition.FENCING_FAILED,
 )
 def no_fence_device(pacemaker: Pacemaker) -> Findings:
-    if not pacemaker.is_complete or pacemaker.fencing is not True or pacemaker.fence_devices:
+    if (
+        not pacemaker.is_complete
+        or pacemaker.is_fencing_enabled is not True
+        or pacemaker.fence_devices
+    ):
         return
     if not pacemaker.services or any(primitive.agent is None for primitive in pacemaker.primitives):
         return
@@ -56,7 +60,7 @@ def no_fence_device(pacemaker: Pacemaker) -> Findings:
         return
     fencing_setting = pacemaker.fencing_enabled_setting
     # `spellings` gives the names that this release has for a property, such as stonith-enabled.
-    name = pacemaker.spellings("fencing-enabled")[0]
+    name = pacemaker.property_names("fencing-enabled")[0]
     have_watchdog = pacemaker.property("have-watchdog")
     sbd_runs = have_watchdog is not None and values.boolean(have_watchdog.value or "") is True
     state = (
@@ -66,7 +70,7 @@ def no_fence_device(pacemaker: Pacemaker) -> Findings:
     )
     crm_config = next(iter(pacemaker.configuration.all("crm_config")), pacemaker.configuration)
     place = crm_config.children[0].span if crm_config.children else pacemaker.services[0].id_at
-    timeout = pacemaker.spellings("fencing-watchdog-timeout")[0]
+    timeout = pacemaker.property_names("fencing-watchdog-timeout")[0]
     yield Finding(
         f"{state}, but there is no fence device"
         + (f", and SBD runs without {timeout}" if sbd_runs else ""),

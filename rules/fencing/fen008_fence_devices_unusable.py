@@ -96,7 +96,8 @@ def _start_fix(device: Resource, role: Setting) -> Fix:
     It does not remove a target-role that also applies to other resources, such as that of a group or of
     rsc_defaults, because those would start too."""
     owner = next(
-        (holder for holder in device.lineage if holder.own_meta.get(role.name) == role), None
+        (holder for holder in device.self_and_ancestors if holder.own_meta.get(role.name) == role),
+        None,
     )
     if owner is None or not all(primitive.is_fencing for primitive in owner.primitives()):
         return fix("start the device: set target-role=Started on it")

@@ -56,7 +56,7 @@ from hadoctor.thing import node
 def node_without_fencing(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     nodes = NodeNames(pacemaker, corosync if isinstance(corosync, Corosync) else None)
     devices = fence_devices(pacemaker)
-    if not nodes.knows_all_nodes or pacemaker.fencing is not True or not devices:
+    if not nodes.knows_all_nodes or pacemaker.is_fencing_enabled is not True or not devices:
         return
     if watchdog_timeout(pacemaker) is not None:
         return
@@ -71,7 +71,7 @@ def node_without_fencing(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> 
     # The only node of a cluster needs no fence device.
     to_fence = {key: name for key, name in nodes.members.items() if len(nodes.members) > 1}
     # `connected` are the remote nodes that are not guests. They are fenced like members.
-    to_fence.update(nodes.connected)
+    to_fence.update(nodes.remote_without_guests)
     missing = [
         name for key, name in to_fence.items() if key not in covered and name not in misnamed
     ]

@@ -59,7 +59,7 @@ def equal_static_delays(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> F
     conf = corosync if isinstance(corosync, Corosync) else None
     if (
         not pacemaker.is_complete
-        or pacemaker.fencing is not True
+        or pacemaker.is_fencing_enabled is not True
         or not has_two_nodes(pacemaker, conf)
     ):
         return

@@ -62,7 +62,7 @@ from hadoctor.rule import Findings, rule
     advice="raise the fencing timeout above the time that the device needs",
 )
 def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Findings:
-    if pacemaker.fencing is not True:
+    if pacemaker.is_fencing_enabled is not True:
         return
     first_disk = None if isinstance(disks, Unknown) else disks.first_readable
     if first_disk is not None and first_disk.msgwait:
@@ -74,7 +74,7 @@ def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Find
     if setting is None and not pacemaker.is_complete:
         return
     # `spellings` gives the names that this release has for a property, such as stonith-timeout.
-    name = setting.name if setting is not None else pacemaker.spellings("fencing-timeout")[0]
+    name = setting.name if setting is not None else pacemaker.property_names("fencing-timeout")[0]
     state = f"{name} is '{setting.value}'" if setting is not None else f"{name} defaults to 60s"
     watchdog = watchdog_timeout(pacemaker)
     wait_ms = values.milliseconds(watchdog.value or "", pacemaker.target) if watchdog else None

@@ -42,7 +42,7 @@ MIN_INTERVAL_MS = 10_000
 
 @rule("FEN020", severity=Severity.WARNING)
 def fence_monitor(pacemaker: Pacemaker) -> Findings:
-    if pacemaker.fencing is False:
+    if pacemaker.is_fencing_enabled is False:
         return
     unmonitored = []
     for device in fence_devices(pacemaker):

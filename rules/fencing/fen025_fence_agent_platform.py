@@ -42,7 +42,9 @@ from hadoctor.rule import Findings, rule
 def fence_agent_platform(pacemaker: Pacemaker) -> Findings:
     for device in fence_devices(pacemaker):
         resource = device.resource
-        group = next((holder for holder in resource.lineage if holder.kind == "group"), None)
+        group = next(
+            (holder for holder in resource.self_and_ancestors if holder.kind == "group"), None
+        )
         services = (
             []
             if group is None

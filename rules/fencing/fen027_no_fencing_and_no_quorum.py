@@ -42,7 +42,7 @@ def no_fencing_and_no_quorum(pacemaker: Pacemaker) -> Findings:
         pacemaker.fencing_enabled_setting,
         pacemaker.property("no-quorum-policy"),
     )
-    if fencing_setting is None or policy is None or pacemaker.fencing is not False:
+    if fencing_setting is None or policy is None or pacemaker.is_fencing_enabled is not False:
         return
     if (policy.value or "").lower() != "ignore":
         return

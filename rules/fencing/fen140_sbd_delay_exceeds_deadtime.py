@@ -71,7 +71,11 @@ def sbd_delay_exceeds_deadtime(
     if isinstance(sbd, Unknown) or not pacemaker.is_complete or len(pacemaker.members) != 2:
         return
     delay, startup = sbd.sbd.get("SBD_DELAY_START"), pacemaker.property("startup-fencing")
-    if delay is None or not pacemaker.fencing or fencing.is_sbd_running(pacemaker) is False:
+    if (
+        delay is None
+        or not pacemaker.is_fencing_enabled
+        or fencing.is_sbd_running(pacemaker) is False
+    ):
         return
     if startup is not None and values.boolean(startup.value or "") is False:
         return
@@ -80,7 +84,7 @@ def sbd_delay_exceeds_deadtime(
     deadtime = deadtime_ms // 1000 if deadtime_ms else DEFAULT_DEADTIME
     disk = None if isinstance(disks, Unknown) else disks.first_readable
     # `wait` is the delay in seconds. It is None if the delay is the msgwait of a disk that was not read.
-    wait = sbd.sbd.delay(disk.msgwait if disk else None)
+    wait = sbd.sbd.start_delay(disk.msgwait if disk else None)
     if (USUAL_MSGWAIT if wait is None else wait) > deadtime:
         duration = f"{wait} s" if wait else f"msgwait (usually {USUAL_MSGWAIT} s or more)"
         yield Finding(

@@ -11,7 +11,7 @@ Sources: RFC 4861; Linux, net/ipv6/ndisc.c, nf_conntrack_proto_icmpv6.c."""
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from hadoctor.model.address import Literal
+from hadoctor.model.address import IpLiteral
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.evaluate import NEIGHBOUR_DISCOVERY
 from hadoctor.model.firewall.obstacles import Passage, judge
@@ -46,7 +46,7 @@ def find_blocked_discovery(
     ruleset: RuleSet,
     corosync: Corosync,
     host: Host,
-    same_network: Callable[[Literal, Literal], bool],
+    same_network: Callable[[IpLiteral, IpLiteral], bool],
 ) -> Iterator[BlockedDiscovery]:
     """Yields each direction in which the firewall drops all discovery messages of a peer.
 
@@ -76,6 +76,6 @@ def find_blocked_discovery(
 def _discovery_packets(connection: PeerConnection) -> Iterator[Packet]:
     """Yields the solicitations and advertisements between this host and one peer, in both directions."""
     for packet in packet_pair(connection, NEIGHBOUR_DISCOVERY, _SOLICITATION, _SOLICITATION, ""):
-        group = Literal(6, _SOLICITED_NODE_PREFIX | packet.destination.value & 0xFFFFFF)
+        group = IpLiteral(6, _SOLICITED_NODE_PREFIX | packet.destination.value & 0xFFFFFF)
         yield packet._replace(destination=group, destination_kind=DestinationKind.MULTICAST)
     yield from packet_pair(connection, NEIGHBOUR_DISCOVERY, _ADVERTISEMENT, _ADVERTISEMENT, "")

@@ -105,7 +105,7 @@ def _blocks_on_purpose(rule: FirewallRule | None) -> bool:
     """Returns whether a rule blocks exactly this port or peer, so that no other rule was meant to accept
     it."""
     specific = {PacketField.DPORT, PacketField.SADDR}
-    tests = rule.tests if rule else ()
+    tests = rule.conditions if rule else ()
     return any(
         isinstance(test, FieldCondition) and not specific.isdisjoint(test.fields) for test in tests
     )
@@ -114,7 +114,7 @@ def _blocks_on_purpose(rule: FirewallRule | None) -> bool:
 def _names_port(rule: FirewallRule, packet: Packet) -> bool:
     """Returns whether the rule is for this port and few others."""
     wanted = packet.destination_port.low
-    for test in rule.tests:
+    for test in rule.conditions:
         if (
             not isinstance(test, FieldCondition)
             or test.negated
@@ -122,7 +122,7 @@ def _names_port(rule: FirewallRule, packet: Packet) -> bool:
         ):
             continue
         # `pool` has the values that the condition lists; for ports these are ranges.
-        if isinstance(test.pool, NumberSet):
-            spans = zip(test.pool.lows, test.pool.highs, strict=True)
+        if isinstance(test.listed_values, NumberSet):
+            spans = zip(test.listed_values.lows, test.listed_values.highs, strict=True)
             return any(low <= wanted <= high < low + MAX_PORT_RANGE for low, high in spans)
     return False

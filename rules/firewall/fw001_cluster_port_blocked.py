@@ -57,7 +57,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.firewall import FirewallContext, unresolved_names
 from hadoctor.facts.node.links import KnetLinks, flapping
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.membership import absent
+from hadoctor.facts.node.membership import absent_nodes
 from hadoctor.facts.node.packet_paths import PacketPaths, Trail
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity, Unchecked, guided
@@ -123,7 +123,9 @@ def cluster_port_blocked(
                 confirmed = dropped or _is_lost_one_way(obstacle, running, knet)
                 seen = "this may be the cause"
                 if dropped:
-                    seen = WHY_SOME_DROPPED.format(dropped) if dropped.passed else WHY_DROPPED
+                    seen = (
+                        WHY_SOME_DROPPED.format(dropped) if dropped.passed_firewall else WHY_DROPPED
+                    )
                 verb = "probably blocks" if confirmed else "may block"
                 yield Finding(
                     f"a rule {verb} {obstacle.description}: {obstacle.why}",
@@ -179,7 +181,7 @@ def _is_lost_one_way(
     """Returns whether exactly these packets are lost: those to a node whose own packets still arrive."""
     if isinstance(running, Unknown) or isinstance(knet, Unknown):
         return False
-    one_way_peers = {node.name for node in absent(running, knet) if node.one_way}
+    one_way_peers = {node.name for node in absent_nodes(running, knet) if node.one_way}
     return any(
         packet.direction is Direction.OUT and packet.peer in one_way_peers
         for packet in obstacle.packets
@@ -206,7 +208,7 @@ def _describe_outage(
 ) -> str:
     """Returns a phrase about the missing nodes, or about a link that needs these packets and is down or
     keeps going down. It is empty if all is well."""
-    missing = {node.name for node in absent(running, None)}
+    missing = {node.name for node in absent_nodes(running, None)}
     if missing:
         return f"{listed(sorted(missing))} {'is' if len(missing) == 1 else 'are'} missing"
     if isinstance(knet, Unknown):

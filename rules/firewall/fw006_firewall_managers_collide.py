@@ -55,7 +55,7 @@ FIREWALL_MANAGERS = ("ufw", "firewalld")
     finds=Condition.CHANGES_AT_BOOT,
 )
 def firewall_managers_collide(firewall: FirewallUnits) -> Findings:
-    for first, second in combinations([unit for unit in firewall.units if unit.boots], 2):
+    for first, second in combinations([unit for unit in firewall.units if unit.starts_at_boot], 2):
         # systemd never runs two units at once if one of them has the other in Conflicts=.
         if (
             f"{second.name}.service" in first.conflicts
@@ -78,7 +78,7 @@ def _describe_collision(first: FirewallUnit, second: FirewallUnit) -> str:
     if names == set(FIREWALL_MANAGERS):
         return "a packet passes only if both accept it"
     flusher = next(
-        (unit for unit in (first, second) if unit.name == "nftables" and unit.flushes), None
+        (unit for unit in (first, second) if unit.name == "nftables" and unit.flushes_ruleset), None
     )
     if flusher and names & set(FIREWALL_MANAGERS):
         return "nftables deletes all other rules when it starts, and may start last"

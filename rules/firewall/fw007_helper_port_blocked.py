@@ -91,7 +91,7 @@ def helper_port_blocked(
     packets = other_service_packets(
         corosync,
         host,
-        pcsd=pcsd is not None and pcsd.active == "active",
+        pcsd=pcsd is not None and pcsd.active_state == "active",
         dlm=any(resource.agent == "ocf:pacemaker:controld" for resource in resources),
     )
     for obstacle in obstacles_for(firewall.rules, packets):

@@ -69,7 +69,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.firewall import FirewallContext
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.address import Literal
+from hadoctor.model.address import IpLiteral
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.packets import Direction
 from hadoctor.phrase import listed
@@ -85,7 +85,7 @@ def neighbour_discovery_blocked(
     if isinstance(firewall.host, Unknown):
         return  # This node's addresses in the cluster are unknown, which FW001 reports.
 
-    def in_same_network(address: Literal, peer: Literal) -> bool:
+    def in_same_network(address: IpLiteral, peer: IpLiteral) -> bool:
         local = interfaces.find_address(address)
         return local is not None and local.network.holds(peer)
 

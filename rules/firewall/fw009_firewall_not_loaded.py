@@ -40,7 +40,7 @@ from hadoctor.rule import Findings, When, rule
 @rule("FW009", severity=Severity.WARNING, when=When.NOW)
 def firewall_not_loaded(firewall: FirewallUnits) -> Findings:
     for unit in firewall.units:
-        if unit.failed and unit.boots:
+        if unit.failed and unit.starts_at_boot:
             yield Finding(
                 f"{unit.name} has failed: its firewall rules are not loaded",
                 evidence(sh("systemctl is-active -- {}", unit.name), "failed"),

@@ -50,7 +50,7 @@ from hadoctor.facts.node.firewall import FirewallContext
 from hadoctor.facts.node.host import Clock
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.firewall.evaluate import Blocked, verdict
 from hadoctor.model.firewall.obstacles import Passage, obstacles_for
 from hadoctor.model.firewall.packets import (
@@ -118,7 +118,7 @@ def _ntp_requests(server: str, source_port: Ports, interfaces: Interfaces) -> li
     """Returns the packets with which this host may query the server. If the server is behind a router, any
     address of this host may be the sender."""
     peer = parse(server)
-    if not isinstance(peer, Literal) or peer.loopback:
+    if not isinstance(peer, IpLiteral) or peer.loopback:
         return []
     return [
         Packet(

@@ -36,6 +36,6 @@ def dead_routes(
             or node.nodeid not in running.member_ids
             or (node.nodeid, route.link) in down
             # corosync 2 has marked this ring as faulty.
-            or running.rings.get(route.link)
+            or running.faulty_by_ring.get(route.link)
         ):
             yield route, node.name

@@ -107,7 +107,7 @@ def find_small_interfaces(
     for interface in own_interfaces(running, interfaces).values():
         carrier = carriers.get(interface.name)
         # `new` has the increase of each error counter during the measurement.
-        increases = carrier.new if carrier is not None else {}
+        increases = carrier.recent_errors if carrier is not None else {}
         # Drivers use different counters for oversized packets.
         count = sum(
             increases.get(kind, 0) for kind in ("rx_dropped", "rx_length_errors", "rx_over_errors")

@@ -54,18 +54,18 @@ IGNORE = "ignore"
 )
 def ungraceful_power_key(key: PowerKey, identity: Identity, pacemaker: Pacemaker) -> Findings:
     # `action` is the setting in the files, and `running` the one that systemd-logind has loaded.
-    stale = key.action == IGNORE and key.running not in ("", IGNORE)
+    stale = key.action == IGNORE and key.running_action not in ("", IGNORE)
     harmless = key.action == IGNORE and not stale
     # `active` says whether systemd-logind runs. A virtual machine has no management board.
-    if not key.active or harmless or identity.virtualization not in ("", "none"):
+    if not key.logind_active or harmless or identity.virtualization not in ("", "none"):
         return
     hostname = identity.hostname.lower()
     for device in fence_devices(pacemaker):
-        if device.disabled or not device.is_board:
+        if device.disabled or not device.is_management_board:
             continue
         if device.targets is not None and hostname not in device.targets:
             continue
-        action = key.running if stale else key.action
+        action = key.running_action if stale else key.action
         yield Finding(
             f"'{device.id}' may fence this node by its power key, but HandlePowerKey is '{action}'"
             + (": systemd-logind hasn't loaded the new setting" if stale else ""),

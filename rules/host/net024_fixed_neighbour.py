@@ -59,7 +59,7 @@ def fixed_neighbour(
     routes: Routes, running: RunningMap, knet: KnetLinks | Unknown, ring: Ring | Unknown
 ) -> Findings:
     for route, name in dead_routes(routes, running, knet, ring):
-        if "PERMANENT" in route.neighbour:
+        if "PERMANENT" in route.neighbour_state:
             hop = route.gateway or route.peer
             yield Finding(
                 f"{name} cannot be reached, and the hardware address of {hop} is set by hand to"

@@ -82,7 +82,7 @@ def arp_broken(
     settings = Sysctls({}) if isinstance(sysctls, Unknown) else sysctls
     by_link = {route.link: route for route, _ in dead_routes(routes, running, knet, ring)}
     for link, route in by_link.items():
-        local = interfaces.find_address(parse(route.own))
+        local = interfaces.find_address(parse(route.source))
         # If the address is on another interface than the route uses, such as a dummy interface, ARP on the
         # interface with the address does not matter.
         if local is None or route.interface not in ("", local.interface):
@@ -112,16 +112,16 @@ def _find_interface_defect(
     if "NOARP" in interface.flags:
         return f"ARP is switched off on {name}", sh("switch it on: ip link set {} arp on", name)
     # ARP is for IPv4 only. With arp_ignore=8 the kernel answers no request.
-    if ":" not in route.own and sysctls.effective(name, "arp_ignore") == "8":
+    if ":" not in route.source and sysctls.effective(name, "arp_ignore") == "8":
         settings = [f"net/ipv4/conf/{scope}/arp_ignore=0" for scope in ("all", name)]
         return f"{name} answers no ARP request: arp_ignore is 8", sh(
             "reset it: sysctl -- {}", settings
         )
     # A port of a VRF keeps its addresses, unlike one of a bridge or bond. A VRF device has the flag NOARP.
     vrf = master is not None and "NOARP" in master.flags
-    if interface.master and not vrf and route.neighbour != "REACHABLE":
+    if interface.master and not vrf and route.neighbour_state != "REACHABLE":
         return (
-            f"{name} has the address {route.own}, but is a port of {interface.master}",
+            f"{name} has the address {route.source}, but is a port of {interface.master}",
             f"move the address from {name} to {interface.master}",
         )
     return None
@@ -130,7 +130,7 @@ def _find_interface_defect(
 def _find_arp_filter(route: Route, firewall: Firewall | Unknown) -> tuple[str, str] | None:
     """Returns the message and the advice if a table of nft's family arp drops the packets. arptables uses
     that family too."""
-    if isinstance(firewall, Unknown) or ":" in route.own or route.neighbour == "PERMANENT":
+    if isinstance(firewall, Unknown) or ":" in route.source or route.neighbour_state == "PERMANENT":
         return None
     tables = (
         table for table in firewall.rules().tables if table.family == "arp" and not table.dormant
@@ -152,10 +152,11 @@ def _find_dropping_rule(chain: Chain, route: Route) -> str:
     for chain_rule in chain.rules:
         verb = chain_rule.action.verb if isinstance(chain_rule.action, Action) else Verb.UNKNOWN
         words = chain_rule.text.split()
-        names_host = "!=" not in words and not {route.own, route.gateway or route.peer}.isdisjoint(
-            words
-        )
-        if verb is Verb.DROP and (names_host or not chain_rule.tests):
+        names_host = "!=" not in words and not {
+            route.source,
+            route.gateway or route.peer,
+        }.isdisjoint(words)
+        if verb is Verb.DROP and (names_host or not chain_rule.conditions):
             return chain_rule.text
         if verb not in (Verb.DROP, Verb.NEXT):
             return ""

@@ -74,7 +74,7 @@ def gateway_silent(
             local = (
                 None
                 if isinstance(interfaces, Unknown)
-                else interfaces.find_address(parse(route.own))
+                else interfaces.find_address(parse(route.source))
             )
             # `route.expected` is set if the peer is in the network of this node's own interface.
             yield Finding(
@@ -84,9 +84,9 @@ def gateway_silent(
                 ),
                 why=f"this node cannot send anything to {route.peer}",
                 fix=guided(
-                    f"remove that route: {route.peer} is in the network of {route.expected}"
-                    if route.expected
-                    else f"check the gateway, and the netmask of {local or route.own}"
+                    f"remove that route: {route.peer} is in the network of {route.expected_interface}"
+                    if route.expected_interface
+                    else f"check the gateway, and the netmask of {local or route.source}"
                 ),
                 about=(*links(route.link), node(peer)),
             )

@@ -38,7 +38,7 @@ from hadoctor.facts.node.network import Ipsec, Policy, Route, Routes
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.firewall.ruleset import parse_cidr
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
@@ -83,13 +83,13 @@ def ipsec_drops_packets(
 
 
 def _applies(policy: Policy, route: Route) -> bool:
-    ends = (route.own, route.peer) if policy.direction == "out" else (route.peer, route.own)
+    ends = (route.source, route.peer) if policy.direction == "out" else (route.peer, route.source)
     return all(map(_is_in_network, ends, (policy.source, policy.destination)))
 
 
 def _is_in_network(address: str, network: str) -> bool:
     literal = parse(address)
-    if not isinstance(literal, Literal):
+    if not isinstance(literal, IpLiteral):
         return False
     bounds = parse_cidr(network, literal.family)
     return bounds is not None and bounds[0] <= literal.value <= bounds[1]

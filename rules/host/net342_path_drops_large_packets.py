@@ -58,7 +58,7 @@ from ._measured import describe_path, describe_suspects, path_things
 )
 def path_drops_large_packets(measured: MeasuredPaths) -> Findings:
     # For each link, `bad` are the pings that show the fault, and `good` are the other answered pings.
-    for bad, good in measured.by_link(lambda ping: ping.large_lost):
+    for bad, good in measured.faulty_and_good_by_link(lambda ping: ping.large_lost):
         worst = min(bad, key=lambda ping: ping.largest)
         yield Finding(
             f"packets of {worst.size} bytes are lost {describe_path(measured, bad)}{worst.passing_size_phrase}",
@@ -73,6 +73,6 @@ def path_drops_large_packets(measured: MeasuredPaths) -> Findings:
             data=OnPath(),
             # `stalls` says whether corosync needs packets of the lost size; only knet can do without them.
             causes=Condition.CUT_OFF
-            if worst.stalls(measured.corosync.transport)
+            if worst.stalls_corosync(measured.corosync.transport)
             else Condition.NONE,
         )

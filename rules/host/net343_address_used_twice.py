@@ -72,7 +72,7 @@ WHY = "packets for {} go to whichever host answered last"
     finds=Condition.ADDRESS_USED_TWICE,
     when=When.NOW,
     # `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
-    noted=True,
+    always_in_overview=True,
     causes=BAD_PATH_EFFECTS,
     explains=Condition.PATH_IMPAIRED,
 )
@@ -95,11 +95,11 @@ def address_used_twice(
 
 def _check_own_addresses(pings: Pings, failing: Collection[str]) -> Iterator[Finding]:
     # `rivals` are other hosts that answer ARP requests for this node's addresses.
-    for ip, interface, mac in pings.rivals:
-        paths = [ping for ping in pings.pings if ping.own == ip]
+    for ip, interface, mac in pings.address_rivals:
+        paths = [ping for ping in pings.pings if ping.source == ip]
         # A host that also answers for the addresses of all other nodes is a router (proxy ARP), and is not
         # reported.
-        if not all(mac in (path.macs or ()) for path in paths):
+        if not all(mac in (path.answering_macs or ()) for path in paths):
             yield Finding(
                 f"another host ({mac}) answers for {ip}, the address of {pings.name}",
                 evidence(sh("arping -D -I {} -- {}", interface, ip), mac),
@@ -113,14 +113,14 @@ def _check_own_addresses(pings: Pings, failing: Collection[str]) -> Iterator[Fin
 
 def _check_peer_addresses(pings: Pings, failing: Collection[str]) -> Iterator[Finding]:
     # A host that also answers for this node's own address is taken for a router.
-    routers = {rival.mac for rival in pings.rivals}
+    routers = {rival.mac for rival in pings.address_rivals}
     for ping in (ping for ping in pings.pings if ping.has_several_macs):
         # If two links share a switch, both interfaces of a node answer for both of its addresses.
         other_links = (
             other for other in pings.pings if other.node == ping.node and other is not ping
         )
-        harmless = routers.union(*(other.macs or () for other in other_links))
-        macs = [mac for mac in ping.macs or () if mac not in harmless]
+        harmless = routers.union(*(other.answering_macs or () for other in other_links))
+        macs = [mac for mac in ping.answering_macs or () if mac not in harmless]
         if macs[1:]:
             yield Finding(
                 f"{listed(macs)} {'all' if macs[2:] else 'both'} answer for {ping.peer},"
@@ -134,5 +134,5 @@ def _check_peer_addresses(pings: Pings, failing: Collection[str]) -> Iterator[Fi
                 ),
                 about=(*links(ping.link), node(ping.name), address(ping.peer)),
                 # `owner` tells the diagnosis that the named node's own check of its address is more reliable.
-                data=OnPath(owner=True),
+                data=OnPath(is_about_address_owner=True),
             )

@@ -62,7 +62,7 @@ MIN_KEY_BYTES, MAX_KEY_BYTES = 128, 4096
     "SEC006", severity=Severity.ERROR, finds=Condition.BAD_AUTHKEY, causes=Condition.COROSYNC_DOWN
 )
 def authkey_size(key: Authkey, corosync: Corosync | Unknown) -> Findings:
-    used = isinstance(corosync, Unknown) or corosync.crypto.on
+    used = isinstance(corosync, Unknown) or corosync.crypto.is_enabled
     state = key.file
     at = evidence(sh("ls -l -- {}", state.path), state.ls_line)
     if state.size < MIN_KEY_BYTES:

@@ -49,16 +49,16 @@ MIN_DISTINCT_CHARACTERS = 40
 @rule("SEC007", severity=Severity.WARNING, finds=Condition.BAD_AUTHKEY)
 def authkey_low_entropy(key: Authkey) -> Findings:
     # `distinct` is the number of different bytes in the key, and `text` says that all are printable.
-    if key.file.size < MIN_KEY_BYTES or key.distinct >= (
-        MIN_DISTINCT_CHARACTERS if key.text else MIN_DISTINCT_BYTES
+    if key.file.size < MIN_KEY_BYTES or key.distinct_bytes >= (
+        MIN_DISTINCT_CHARACTERS if key.is_printable else MIN_DISTINCT_BYTES
     ):
         return
     # Hexadecimal text has only 16 different characters; nearly all of them must occur.
-    if key.text and key.distinct >= 14 and key.file.size >= 512:
+    if key.is_printable and key.distinct_bytes >= 14 and key.file.size >= 512:
         return  # A long key of hexadecimal digits is random enough.
     yield Finding(
-        f"{key.file.path} is not random: it has only {key.distinct} different"
-        f" {'characters' if key.text else 'bytes'}",
+        f"{key.file.path} is not random: it has only {key.distinct_bytes} different"
+        f" {'characters' if key.is_printable else 'bytes'}",
         at=evidence(sh("ls -l -- {}", key.file.path), key.file.ls_line),
         why="anyone who guesses the key can impersonate a cluster node",
         fix=guided("create a key with corosync-keygen, and copy it to all nodes at the same time"),

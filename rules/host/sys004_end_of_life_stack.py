@@ -55,7 +55,7 @@ listed."""
 def end_of_life_stack(identity: Identity) -> Findings:
     version = identity.os_version.partition(".")[0]
     # These are the pairs of a major release of the system and a program that its vendor still maintains.
-    maintained = identity.distribution.maintains if identity.distribution else ()
+    maintained = identity.distribution.still_maintained if identity.distribution else ()
     for program, series in OLDEST_MAINTAINED_SERIES:
         if (version, program) in maintained:
             continue
@@ -69,7 +69,7 @@ def end_of_life_stack(identity: Identity) -> Findings:
             )
     end = identity.support_end or END_OF_SUPPORT.get((identity.os_id, version))
     # `taken` is the time at which the facts were collected.
-    if end and identity.taken and _has_passed(end, identity.taken):
+    if end and identity.probed_at and _has_passed(end, identity.probed_at):
         yield Finding(
             f"{identity.os_name or identity.os_id} has had no support since {end}",
             at=evidence("/etc/os-release", f'PRETTY_NAME="{identity.os_name}"'),

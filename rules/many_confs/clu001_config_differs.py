@@ -148,7 +148,10 @@ def _swap_files(group: DifferenceGroup) -> DifferenceGroup:
     """Returns the differences as seen from the other file."""
     return [
         diff._replace(
-            value=diff.majority_value, majority_value=diff.value, at=diff.other_at, other_at=diff.at
+            value=diff.majority_value,
+            majority_value=diff.value,
+            at=diff.majority_at,
+            majority_at=diff.at,
         )
         for diff in group
     ]
@@ -184,17 +187,17 @@ def _priority(group: DifferenceGroup) -> int:
 def _derived_multicast_addresses(diff: SettingDifference) -> list[str]:
     """Returns the multicast addresses of both files if they differ because the cluster names do."""
     firsts = (next(multicast_groups(side.file), None) for side in (diff.value, diff.majority_value))
-    derived = [str(first.address) for first in firsts if first and first.derived]
+    derived = [str(first.address) for first in firsts if first and first.is_derived_from_name]
     return derived if diff.option == CLUSTER_NAME_OPTION and len(set(derived)) == 2 else []
 
 
 def _difference_finding(group: DifferenceGroup, others: list[DifferenceGroup]) -> Finding:
     first, *more = group
-    notes = [Occurrence(first.other_at, "the other file")]
+    notes = [Occurrence(first.majority_at, "the other file")]
     for diff in more[: MAX_SHOWN - 1]:
         notes += [
             Occurrence(diff.at, "this differs too"),
-            Occurrence(diff.other_at, "the other file"),
+            Occurrence(diff.majority_at, "the other file"),
         ]
     for diff, *_ in others[: MAX_SHOWN - 1]:
         notes.append(Occurrence(diff.at, _short_note(diff)))

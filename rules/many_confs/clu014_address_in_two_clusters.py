@@ -78,7 +78,13 @@ nodelist {
 
 from hadoctor.facts.kinds import Fleet
 from hadoctor.finding import Finding, Occurrence, Severity
-from hadoctor.model.clusters import Clash, Cluster, find_clashes, is_globally_unique, node_addresses
+from hadoctor.model.clusters import (
+    AddressClash,
+    Cluster,
+    find_clashes,
+    is_globally_unique,
+    node_addresses,
+)
 from hadoctor.rule import Condition, Findings, rule
 
 MAX_SHOWN_ADDRESSES = 8
@@ -100,15 +106,17 @@ def address_in_two_clusters(fleet: Fleet) -> Findings:
         for file in cluster.files
         for claim in node_addresses(file)
     )
-    pairs: dict[tuple[Cluster, Cluster], dict[object, Clash]] = {}
+    pairs: dict[tuple[Cluster, Cluster], dict[object, AddressClash]] = {}
     for clash in find_clashes(claims, by_port=False):
-        pairs.setdefault((clash.cluster, clash.owner), {}).setdefault(clash.claim.address, clash)
+        pairs.setdefault((clash.cluster, clash.earlier_cluster), {}).setdefault(
+            clash.claim.address, clash
+        )
     for (cluster, owner), by_address in pairs.items():
         first, *more = by_address.values()
         same_port = [
             clash
             for clash in by_address.values()
-            if set(clash.claim.ports) & set(clash.owner_claim.ports)
+            if set(clash.claim.ports) & set(clash.earlier_claim.ports)
         ]
         # Separate networks can use the same private address, so other cases are only warnings.
         certain = cluster.hosts == owner.hosts or any(
@@ -122,7 +130,7 @@ def address_in_two_clusters(fleet: Fleet) -> Findings:
                 note
                 for clash in [first, *more][:MAX_SHOWN_ADDRESSES]
                 for note in (
-                    Occurrence(clash.owner_claim.at, owner.label),
+                    Occurrence(clash.earlier_claim.at, owner.label),
                     *((Occurrence(clash.claim.at, "the same here"),) if clash is not first else ()),
                 )
             ),

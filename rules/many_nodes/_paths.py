@@ -9,7 +9,7 @@ from hadoctor.facts.node.links import KnetLinks, LinkState, Ring
 from hadoctor.facts.node.log import Log, Symptom
 from hadoctor.facts.node.pings import Ping, Pings
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.peers import Paths, Peer, Peers
+from hadoctor.facts.peers import BrokenPaths, Peer, Peers
 from hadoctor.finding import Unchecked
 from hadoctor.phrase import listed
 
@@ -44,11 +44,11 @@ class PathFailure(NamedTuple):
             return f"between {list_names(self.ends)}"
         return f"between {self.common_node.name} and each of {list_names(self.ends[1:])}"
 
-    def paths(self, apart: Iterable[Pair] = (), *, exact: bool = True) -> Paths:
+    def paths(self, apart: Iterable[Pair] = (), *, exact: bool = True) -> BrokenPaths:
         """Returns the failing paths as data for a finding. `apart` lists all pairs that are in different
         rings. `exact` is False if the paths were only inferred from the membership."""
         ends = set(self.ends)
-        return Paths(
+        return BrokenPaths(
             _file_pairs(self.pairs),
             exact,
             _file_pairs(pair for pair in apart if ends.intersection(pair)),

@@ -96,7 +96,7 @@ def authkey_differs(peers: Peers) -> Findings:
                 "the key is in corosync.conf, and saved facts do not contain it", inline.span
             )
             return
-    encrypted = any(peer.corosync.crypto.on for peer in peers.members)
+    encrypted = any(peer.corosync.crypto.is_enabled for peer in peers.members)
     keys = [(peer, key.file) for peer, key in peers.with_fact(Authkey)]
     comparable = all(file.digest for _, file in keys)
     groups = group_by_value(

@@ -53,10 +53,10 @@ from ._sides import node_things
 
 @rule("CLU008", severity=Severity.ERROR, layer="resources", causes=Condition.RESOURCE_DOWN)
 def agent_missing_on_node(peers: Peers) -> Findings:
-    if peers.configuration is None:
+    if peers.newest_cib is None:
         return
     # This is the newest CIB of all nodes, and the node that has it.
-    cib_peer, configuration = peers.configuration
+    cib_peer, configuration = peers.newest_cib
     services = [
         service
         for service in configuration.services

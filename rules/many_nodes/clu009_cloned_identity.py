@@ -46,7 +46,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Occurrence, Severity, guided
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
@@ -98,8 +98,8 @@ def _identifiers(peer: Peer) -> Iterator[tuple[str, str, Span]]:
     identity, interfaces = peer.get(Identity), peer.get(Interfaces)
     if isinstance(identity, Identity):
         yield "host name", identity.hostname, peer.evidence("hostname", identity.hostname)
-        if identity.machine and not identity.container:
-            yield MACHINE_ID, identity.machine, peer.evidence("/etc/machine-id", "")
+        if identity.machine_id_hash and not identity.container:
+            yield MACHINE_ID, identity.machine_id_hash, peer.evidence("/etc/machine-id", "")
         for kind, name, path in (
             ("iSCSI initiator name", identity.initiator, "/etc/iscsi/initiatorname.iscsi"),
             ("NVMe host name", identity.host_nqn, "/etc/nvme/hostnqn"),
@@ -114,7 +114,7 @@ def _identifiers(peer: Peer) -> Iterator[tuple[str, str, Span]]:
         entries = (entry.text for node in peer.corosync.nodes for entry in node.addresses.values())
         for text in dict.fromkeys(entries):
             literal = parse(text)
-            if isinstance(literal, Literal) and interfaces.find_address(literal) is not None:
+            if isinstance(literal, IpLiteral) and interfaces.find_address(literal) is not None:
                 yield (
                     "address",
                     text,

@@ -71,7 +71,7 @@ from hadoctor.command import sh
 from hadoctor.facts.node.network import Answer, Names
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.address import Literal, Name, parse
+from hadoctor.model.address import HostName, IpLiteral, parse
 from hadoctor.rule import Condition, Findings, rule
 
 from ._sides import format_groups, group_by_value, group_locations, minority_nodes
@@ -89,7 +89,9 @@ FIX = guided("write the same lines into the hosts file of all nodes")
 def hosts_differ(peers: Peers) -> Findings:
     yield from peers.unchecked_without(Names)
     members = [member for peer in peers.members for member in peer.corosync.members]
-    used = {member.address.text: member for member in members if isinstance(member.address, Name)}
+    used = {
+        member.address.text: member for member in members if isinstance(member.address, HostName)
+    }
     node_names = [
         node.name.text for peer in peers.members for node in peer.corosync.nodes if node.name
     ]
@@ -128,16 +130,16 @@ def hosts_differ(peers: Peers) -> Findings:
         )
 
 
-def _resolved_addresses(answer: Answer | None) -> Iterator[Literal]:
+def _resolved_addresses(answer: Answer | None) -> Iterator[IpLiteral]:
     """Yields the addresses that a node's resolver returns, except loopback addresses, which only mean that
     the name is the node's own."""
     for text in answer.addresses if answer is not None and not answer.timeout else ():
         literal = parse(text)
-        if isinstance(literal, Literal) and not literal.loopback:
+        if isinstance(literal, IpLiteral) and not literal.loopback:
             yield literal
 
 
-def _chosen_address(peer: Peer, literals: tuple[Literal, ...]) -> str:
+def _chosen_address(peer: Peer, literals: tuple[IpLiteral, ...]) -> str:
     """Returns the address that corosync on this node chooses."""
     for family in peer.corosync.families:
         for literal in literals:

@@ -91,19 +91,22 @@ class _Line(NamedTuple):
 
 @rule("CLU011", severity=Severity.WARNING, layer="resources")
 def service_config_differs(peers: Peers) -> Findings:
-    if peers.configuration is None:
+    if peers.newest_cib is None:
         return
     # This is the newest CIB of all nodes, and the node that has it.
-    cib_peer, configuration = peers.configuration
+    cib_peer, configuration = peers.newest_cib
     # `digest` is a hash of a file without the host's own names and addresses, and `plain` is one with them.
     # A file that lists all nodes thus has a different `digest` on each node, even if the copies are equal. So
     # files with the same `plain` hash all get the `digest` of the first node that has them.
     first_digest: dict[tuple[str, str], str] = {}
     for file in (file for _, configs in peers.with_fact(ServiceConfigs) for file in configs.files):
-        first_digest.setdefault((file.path, file.plain or file.digest), file.digest)
+        first_digest.setdefault(
+            (file.path, file.exact_digest or file.neutral_digest), file.neutral_digest
+        )
     digests = {
         peer: {
-            file.path: first_digest[file.path, file.plain or file.digest] for file in configs.files
+            file.path: first_digest[file.path, file.exact_digest or file.neutral_digest]
+            for file in configs.files
         }
         for peer, configs in peers.with_fact(ServiceConfigs)
     }
@@ -111,10 +114,10 @@ def service_config_differs(peers: Peers) -> Findings:
     differing: dict[str, list[_Line]] = {}
     examined: dict[str, dict[Peer, ServiceSettings]] = {}
     for name, nodes in _settings_by_resource(peers, configuration):
-        if len({service.unread for service in nodes.values()}) > 1:
-            peer, service = max(nodes.items(), key=lambda item: len(item[1].unread))
-            why = f"the settings of '{name}': {service.unread[0]} could not be read on {peer.name}"
-            yield Unchecked(why, peer.evidence(service.unread[0]))
+        if len({service.unread_files for service in nodes.values()}) > 1:
+            peer, service = max(nodes.items(), key=lambda item: len(item[1].unread_files))
+            why = f"the settings of '{name}': {service.unread_files[0]} could not be read on {peer.name}"
+            yield Unchecked(why, peer.evidence(service.unread_files[0]))
         else:
             differing[name], examined[name] = _differing_lines(nodes), nodes
     reported: set[str] = set()
@@ -195,10 +198,14 @@ def _differing_lines(nodes: dict[Peer, ServiceSettings]) -> list[_Line]:
     own = {address for service in nodes.values() for address in service.own_addresses}
 
     def plain(setting: ComparedSetting) -> tuple[str, ...]:
-        return _key(setting), setting.plain
+        return _key(setting), setting.exact_digest
 
     def general(setting: ComparedSetting) -> tuple[str, ...]:
-        return _key(setting), setting.digest, *("" if ip in own else ip for ip in setting.addresses)
+        return (
+            _key(setting),
+            setting.neutral_digest,
+            *("" if ip in own else ip for ip in setting.addresses),
+        )
 
     lines: dict[_Line, None] = {}
     (first, reference), *others = nodes.items()

@@ -63,7 +63,7 @@ def boot_differs(peers: Peers) -> Findings:
     for name in EFFECT_IF_NOT_STARTED:
         units = (services.get(name) for _, services in known)
         if name in OPTIONAL_SERVICES and not any(
-            unit and unit.active == "active" for unit in units
+            unit and unit.active_state == "active" for unit in units
         ):
             continue
         answers = ((peer, _starts_at_boot(services, name)) for peer, services in known)

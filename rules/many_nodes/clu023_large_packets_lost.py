@@ -89,6 +89,6 @@ def large_packets_lost(peers: Peers) -> Findings:
                 # `stalls` says whether corosync needs packets of the lost size; only knet can do without
                 # them.
                 causes=Condition.CUT_OFF
-                if ping.stalls(sender.corosync.transport)
+                if ping.stalls_corosync(sender.corosync.transport)
                 else Condition.NONE,
             )

@@ -97,7 +97,7 @@ def multicast_lost(peers: Peers) -> Findings:
         return
     packet_paths = dict(peers.with_fact(PacketPaths))
     # `strangers` are the packets from hosts outside the nodelist.
-    if any(paths.strangers for paths in packet_paths.values()):
+    if any(paths.foreign_flows for paths in packet_paths.values()):
         return
     if not peers.simultaneous:
         yield unchecked_not_simultaneous(peers)
@@ -129,4 +129,4 @@ def multicast_lost(peers: Peers) -> Findings:
 def _is_outside_multicast(path: Trail) -> bool:
     """Returns whether the packets that were observed from one peer are multicast from a node outside the
     ring."""
-    return path.multicast and not path.member
+    return path.multicast and not path.is_member

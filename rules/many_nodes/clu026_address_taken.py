@@ -117,7 +117,7 @@ def _learned_neighbours(peers: Peers, link: int) -> Iterator[tuple[Peer, Peer, R
     }
     for peer, routes in peers.with_fact(Routes):
         for route in routes.routes:
-            learned = route.mac and not route.gateway and route.neighbour != "PERMANENT"
+            learned = route.mac and not route.gateway and route.neighbour_state != "PERMANENT"
             if route.link == link and learned and owners.get(route.peer) in wired:
                 yield peer, owners[route.peer], route
 

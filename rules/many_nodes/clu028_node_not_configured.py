@@ -35,7 +35,7 @@ While the node is being set up.
 * corosync.conf(5): nodelist
 """
 
-from hadoctor.facts.node.services import CONF, Stack
+from hadoctor.facts.node.services import COROSYNC_CONF, Stack
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -60,7 +60,7 @@ def node_not_configured(peers: Peers) -> Findings:
         fix = f"copy corosync.conf and the authkey to {peer.name}, or remove it from the nodelist"
         yield Finding(
             f"{peer.name} has no corosync.conf, but is in the nodelist of {list_names(peers.members)}",
-            peer.evidence(CONF, "does not exist"),
+            peer.evidence(COROSYNC_CONF, "does not exist"),
             why="it cannot join, and its vote is missing",
             fix=guided(fix),
             about=node_things((peer,)),

@@ -55,14 +55,12 @@ from ._sides import node_things
 
 @rule("CLU030", severity=Severity.ERROR, layer="network", when=When.NOW)
 def floating_address_taken(peers: Peers) -> Findings:
-    if peers.configuration is None or any(
-        identity.cloud for _, identity in peers.with_fact(Identity)
-    ):
+    if peers.newest_cib is None or any(identity.cloud for _, identity in peers.with_fact(Identity)):
         return
     # `peers.configuration` is a node and its CIB, the newest of the cluster.
     floating = {
         str(vip.literal): vip.resource.id
-        for vip in floating_addresses(peers.configuration[1])
+        for vip in floating_addresses(peers.newest_cib[1])
         if not (vip.is_lvs_real_server or vip.resource.clone)
     }
     # Answers from the cluster's own nodes are left out, because RUN007 reports an address that is on two

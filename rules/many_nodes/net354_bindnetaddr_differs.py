@@ -59,7 +59,7 @@ nodelist {\\nnode {\\nring0_addr: 10.0.0.2\\nname: n2\\n}\\n}\\n",
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.addresses import is_bindnetaddr_overridden
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
@@ -76,7 +76,7 @@ def bindnetaddr_differs(peers: Peers) -> Findings:
         spans: dict[Peer, Span] = {}
         for peer, interfaces in by_peer.items():
             entry = peer.corosync.interfaces.get(link, {}).get("bindnetaddr")
-            if entry and isinstance(bind := parse(entry.text), Literal):
+            if entry and isinstance(bind := parse(entry.text), IpLiteral):
                 networks[peer], spans[peer] = (
                     str(interfaces.network_containing(bind) or bind),
                     entry.span,

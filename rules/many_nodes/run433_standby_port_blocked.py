@@ -76,9 +76,9 @@ _RuleParser = Callable[[Firewall], RuleSet]
     finds=Condition.STANDBY_UNREACHABLE,
 )
 def standby_port_blocked(peers: Peers) -> Findings:
-    if peers.configuration is None:
+    if peers.newest_cib is None:
         return
-    _, configuration = peers.configuration
+    _, configuration = peers.newest_cib
     # The agent portblock opens and closes ports itself, so a closed port proves nothing.
     if any(is_agent(resource, "ocf:heartbeat:portblock") for resource in configuration.services):
         return

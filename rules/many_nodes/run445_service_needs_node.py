@@ -67,9 +67,9 @@ SERVER_PARAMETERS = {"ocf:heartbeat:Filesystem": "device", "ocf:heartbeat:iscsi"
 
 @rule("RUN445", severity=Severity.WARNING, since="0.3", layer="resources")
 def service_needs_node(peers: Peers) -> Findings:
-    if peers.configuration is None:
+    if peers.newest_cib is None:
         return
-    cib_peer, configuration = peers.configuration
+    cib_peer, configuration = peers.newest_cib
     is_banned = {peer: make_exclusion_test(configuration, peer.names) for peer in peers.members}
     floating = parameter_values(configuration, "ip", "ipv6addr")
     for resource in (service for service in configuration.services if not is_passive(service)):

@@ -52,7 +52,7 @@ from hadoctor.edit import set_value
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
-from hadoctor.model.address import Literal, Name, parse
+from hadoctor.model.address import HostName, IpLiteral, parse
 from hadoctor.model.addresses import Network, is_bindnetaddr_overridden, network
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync, remove_keys
@@ -60,13 +60,13 @@ from hadoctor.rule import Condition, Findings, rule
 
 
 # `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
-@rule("NET001", severity=Severity.WARNING, finds=Condition.BAD_BINDNETADDR, noted=True)
+@rule("NET001", severity=Severity.WARNING, finds=Condition.BAD_BINDNETADDR, always_in_overview=True)
 def bindnetaddr_is_broadcast(corosync: Corosync, interfaces: Interfaces | Unknown) -> Findings:
     addresses = {parse(entry.text) for node in corosync.nodes for entry in node.addresses.values()}
     for number, keys in sorted(corosync.interfaces.items()):
         entry = keys.get("bindnetaddr")
         bind = parse(entry.text) if entry else None
-        if not entry or not isinstance(bind, Literal) or bind.family != 4 or bind in addresses:
+        if not entry or not isinstance(bind, IpLiteral) or bind.family != 4 or bind in addresses:
             continue
         unused = corosync.target.since("3.0") and is_bindnetaddr_overridden(corosync, number)
         # If no interface is in that network, the interfaces say nothing about its mask.
@@ -93,7 +93,9 @@ def bindnetaddr_is_broadcast(corosync: Corosync, interfaces: Interfaces | Unknow
             )
 
 
-def _probable_network(bind: Literal, addresses: set[Literal | Name | None]) -> Network | None:
+def _probable_network(
+    bind: IpLiteral, addresses: set[IpLiteral | HostName | None]
+) -> Network | None:
     """Returns the network of which `bind` is probably the broadcast address: one that contains a node, or
     else a /24.
 

@@ -72,7 +72,7 @@ def bindnetaddr_with_nodelist(corosync: Corosync) -> Findings:
                 remove_keys(corosync, bind.path),
                 # corosync 2 falls back to bindnetaddr on a host that it does not find in the nodelist.
                 Applicability.UNSAFE
-                if is_version_2 and corosync.local is None
+                if is_version_2 and corosync.assumed_local_node is None
                 else Applicability.SAFE,
             ),
         )

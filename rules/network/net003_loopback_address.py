@@ -52,7 +52,7 @@ nodelist {
 """
 
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.addresses import address_uses
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import repetition_notes
@@ -87,7 +87,7 @@ def loopback_address(corosync: Corosync) -> Findings:
 
 def _describe_unreachable(literal: object) -> str:
     """Returns why other nodes cannot reach the address, as a phrase for the message, or an empty string."""
-    if not isinstance(literal, Literal):
+    if not isinstance(literal, IpLiteral):
         return ""
     if literal.loopback:
         return "a loopback address"

@@ -69,11 +69,11 @@ from hadoctor.command import sh
 from hadoctor.defect import WrongHosts
 from hadoctor.edit import set_value
 from hadoctor.facts import Unknown
-from hadoctor.facts.interfaces import Hosts, Mapping
+from hadoctor.facts.interfaces import Hosts, HostsMapping
 from hadoctor.facts.node.network import Names
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, guided
-from hadoctor.model.address import Literal, Name, parse
+from hadoctor.model.address import HostName, IpLiteral, parse
 from hadoctor.model.addresses import address_uses
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
@@ -148,11 +148,11 @@ def name_resolves_to_loopback(
 
 def _loopback_lines(
     entries: list[Entry], corosync: Corosync, hosts: Hosts
-) -> list[tuple[Entry, Mapping]]:
+) -> list[tuple[Entry, HostsMapping]]:
     """Returns each name that the hosts file maps to a loopback address, with that line."""
     loopback_names = []
     for entry in entries:
-        if isinstance(parse(entry.text), Name):
+        if isinstance(parse(entry.text), HostName):
             line = hosts.resolve(entry.text, corosync.families)
             if line and line.literal.loopback:
                 loopback_names.append((entry, line))
@@ -166,7 +166,7 @@ def _resolves_to_loopback(
     answer = resolver.of(entry.text) if isinstance(resolver, Names) else None
     if answer is None or not answer.addresses:
         return None
-    literals = [parsed for parsed in map(parse, answer.addresses) if isinstance(parsed, Literal)]
+    literals = [parsed for parsed in map(parse, answer.addresses) if isinstance(parsed, IpLiteral)]
     for family in corosync.families:
         first = next((literal for literal in literals if literal.family == family), None)
         if first is not None:
@@ -174,7 +174,7 @@ def _resolves_to_loopback(
     return None
 
 
-def _hosts_line_note(line: Mapping) -> Note:
+def _hosts_line_note(line: HostsMapping) -> Note:
     return Note(line.name, f"this line sets {line.address.text}")
 
 

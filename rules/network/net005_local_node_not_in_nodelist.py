@@ -50,7 +50,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Identity, LocalNodeFinder
 from hadoctor.facts.node.network import Names
 from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Condition, Findings, rule
@@ -66,7 +66,7 @@ def local_node_not_in_nodelist(
     for node in corosync.nodes:
         entry = node.keys.get("ring0_addr")
         literal = parse(entry.text) if entry else None
-        if entry and isinstance(literal, Literal):
+        if entry and isinstance(literal, IpLiteral):
             broadcast = literal.family == 4 and literal.value == 0xFFFFFFFF
             if literal.multicast or broadcast:
                 kind = "broadcast" if broadcast else "multicast"
@@ -95,9 +95,9 @@ def local_node_not_in_nodelist(
         if finding:
             yield finding
             return
-    if corosync.local is not None:
+    if corosync.assumed_local_node is not None:
         why = "needs the node: whether its addresses or its name are in the nodelist"
-        yield Unchecked(why, corosync.local.span)
+        yield Unchecked(why, corosync.assumed_local_node.span)
     elif corosync.nodes:
         # This is reported although no address is suspect: other checks also need to know the local node,
         # such as whether it has an id and an address.
@@ -155,7 +155,7 @@ def _no_local_address_finding(corosync: Corosync, interfaces: Interfaces) -> Fin
     if not local_addresses or not parsed or interfaces.bindnetaddr_entries(corosync) != {}:
         return None  # corosync 2 may still find itself by a bindnetaddr.
     if any(
-        not isinstance(address, Literal) or address.loopback or interfaces.find_address(address)
+        not isinstance(address, IpLiteral) or address.loopback or interfaces.find_address(address)
         for address in parsed
     ):
         return None  # A name may be this host's; NET003 reports loopback addresses.

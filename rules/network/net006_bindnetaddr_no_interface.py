@@ -58,7 +58,7 @@ totem {
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.addresses import is_bindnetaddr_overridden, network
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import listed
@@ -66,7 +66,7 @@ from hadoctor.rule import Condition, Findings, rule
 
 
 # `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
-@rule("NET006", severity=Severity.ERROR, finds=Condition.BAD_BINDNETADDR, noted=True)
+@rule("NET006", severity=Severity.ERROR, finds=Condition.BAD_BINDNETADDR, always_in_overview=True)
 def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknown) -> Findings:
     has_interfaces = isinstance(interfaces, Interfaces)
     # The links whose bindnetaddr corosync really uses on this host, or None if that is unknown.
@@ -74,7 +74,7 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
     for number, keys in sorted(corosync.interfaces.items()):
         entry = keys.get("bindnetaddr")
         bind = parse(entry.text) if entry else None
-        if entry is None or not isinstance(bind, Literal) or bind.unspecified:
+        if entry is None or not isinstance(bind, IpLiteral) or bind.unspecified:
             continue
         same_network = interfaces.in_network_of(bind) if isinstance(interfaces, Interfaces) else []
         if (
@@ -117,9 +117,11 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
             ]
             parsed = [parse(node_entry.text) for node_entry in node_entries]
             # If the mask is unknown, at least the first octet of an IPv4 address must match.
-            masks = {local.length for local in same_network} or ({8} if bind.family == 4 else set())
+            masks = {local.prefix_length for local in same_network} or (
+                {8} if bind.family == 4 else set()
+            )
             if any(
-                not isinstance(address, Literal) or address.family != bind.family
+                not isinstance(address, IpLiteral) or address.family != bind.family
                 for address in parsed
             ):
                 continue

@@ -57,7 +57,7 @@ totem {
 
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -66,7 +66,7 @@ from hadoctor.rule import Findings, rule
 def bindnetaddr_ambiguous(corosync: Corosync, interfaces: Interfaces) -> Findings:
     for _, entry in sorted((interfaces.bindnetaddr_entries(corosync) or {}).items()):
         bind = parse(entry.text)
-        if not isinstance(bind, Literal) or bind.family not in corosync.families:
+        if not isinstance(bind, IpLiteral) or bind.family not in corosync.families:
             continue
         same_network = interfaces.in_network_of(bind)
         if len(same_network) > 1 and all(local.literal != bind for local in same_network):

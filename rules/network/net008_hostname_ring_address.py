@@ -44,7 +44,7 @@ nodelist {
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.address import Name, parse
+from hadoctor.model.address import HostName, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Findings, rule
@@ -60,7 +60,7 @@ def hostname_ring_address(corosync: Corosync, resolver: Names | Unknown) -> Find
         for node in sorted(corosync.nodes, key=lambda node: node.position)
         for entry in node.addresses.values()
         # Text with `%` is an IPv6 address with a zone, such as `fe80::1%eth0`, not a host name.
-        if isinstance(parse(entry.text), Name) and "%" not in entry.text
+        if isinstance(parse(entry.text), HostName) and "%" not in entry.text
     ]
     slow = [entry for entry in names if _lookup_seconds(entry.text, resolver) > SLOW_SECONDS]
     if slow:

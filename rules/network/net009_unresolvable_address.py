@@ -53,7 +53,7 @@ from hadoctor.facts.interfaces import Hosts
 from hadoctor.facts.node.network import Answer, Names
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Fix, Note, Severity, Unchecked, guided
-from hadoctor.model.address import Literal, Name, parse
+from hadoctor.model.address import HostName, IpLiteral, parse
 from hadoctor.model.addresses import address_uses
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
@@ -74,7 +74,7 @@ def unresolvable_address(
     seen = set()
     for use in address_uses(corosync):
         name, text = parse(use.entry.text), use.entry.text
-        if not isinstance(name, Name) or text.lower() in seen:
+        if not isinstance(name, HostName) or text.lower() in seen:
             continue
         seen.add(text.lower())
         answer = resolver.of(text) if isinstance(resolver, Names) else None
@@ -144,7 +144,7 @@ def _hosts_advice(name: str) -> Fix:
 
 def _has_usable_address(answer: Answer, families: tuple[int, ...]) -> bool:
     parsed = [parse(text.partition("%")[0]) for text in answer.addresses]
-    return any(isinstance(address, Literal) and address.family in families for address in parsed)
+    return any(isinstance(address, IpLiteral) and address.family in families for address in parsed)
 
 
 def _other_family_remark(answer: Answer, families: tuple[int, ...]) -> str:

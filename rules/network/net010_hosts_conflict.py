@@ -58,8 +58,8 @@ from hadoctor.facts.interfaces import Hosts, Interfaces
 from hadoctor.facts.node.identity import Identity, LocalNodeFinder
 from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.address import Literal, Name, parse
-from hadoctor.model.addresses import BITS
+from hadoctor.model.address import HostName, IpLiteral, parse
+from hadoctor.model.addresses import ADDRESS_BITS
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import NodelistNode
@@ -82,7 +82,7 @@ def hosts_conflict(
             else LocalNodeFinder(interfaces, identity, names).node(corosync)
         )
     # For each address, the node that it belongs to and the entry that says so.
-    owners: dict[Literal, tuple[NodelistNode, Entry]] = {}
+    owners: dict[IpLiteral, tuple[NodelistNode, Entry]] = {}
     for node in corosync.nodes:
         for literal, entry in _nodelist_addresses(node, interfaces, local).items():
             owners.setdefault(literal, (node, entry))
@@ -92,7 +92,7 @@ def hosts_conflict(
         for entry in (*node.addresses.values(), *((node.name,) if node.name else ())):
             text = entry.text
             first = hosts.resolve(text, corosync.families)
-            if text in seen or not isinstance(parse(text), Name) or not first:
+            if text in seen or not isinstance(parse(text), HostName) or not first:
                 continue
             seen.add(text)
             if first.literal.loopback:
@@ -143,7 +143,7 @@ def hosts_conflict(
 
 def _nodelist_addresses(
     node: NodelistNode, interfaces: Interfaces | Unknown, local: NodelistNode | Unknown | None
-) -> dict[Literal, Entry]:
+) -> dict[IpLiteral, Entry]:
     """Returns the addresses that the nodelist gives a node.
 
     Addresses that this host's interfaces prove wrong are left out: they are mistakes of the nodelist, not of
@@ -152,7 +152,7 @@ def _nodelist_addresses(
     return {
         literal: entry
         for literal, entry in parsed.items()
-        if isinstance(literal, Literal)
+        if isinstance(literal, IpLiteral)
         and not (
             isinstance(interfaces, Interfaces) and interfaces.contradicts(node, literal, local)
         )
@@ -160,8 +160,8 @@ def _nodelist_addresses(
 
 
 def _address_in_same_network(
-    resolved: Literal, addresses: Iterable[Literal], interfaces: Interfaces
-) -> Literal | None:
+    resolved: IpLiteral, addresses: Iterable[IpLiteral], interfaces: Interfaces
+) -> IpLiteral | None:
     """Returns another address of the node that is in the same network of this host as `resolved`, the
     address from the hosts file."""
     if resolved in addresses:
@@ -169,7 +169,7 @@ def _address_in_same_network(
     networks = [
         local.network
         for local in interfaces.in_network_of(resolved)
-        if local.length < BITS[resolved.family]
+        if local.prefix_length < ADDRESS_BITS[resolved.family]
     ]
     return next(
         (address for address in addresses if any(network.holds(address) for network in networks)),

@@ -67,7 +67,7 @@ from hadoctor.facts.interfaces import Hosts
 from hadoctor.facts.node.files import Proxmox
 from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.address import Name, parse
+from hadoctor.model.address import HostName, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import repetition_notes
 from hadoctor.rule import Findings, rule
@@ -107,7 +107,7 @@ def _check_ring_addresses(corosync: Corosync, hosts: Hosts) -> Findings:
     for node in corosync.nodes:
         for entry in node.addresses.values():
             # Text with `%` is an IPv6 address with a zone, such as `fe80::1%eth0`, not a host name.
-            if isinstance(parse(entry.text), Name) and "%" not in entry.text:
+            if isinstance(parse(entry.text), HostName) and "%" not in entry.text:
                 line = hosts.resolve(entry.text, corosync.families)
                 if line is None:
                     missing.append(entry)

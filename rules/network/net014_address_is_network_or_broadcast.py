@@ -62,7 +62,7 @@ nodelist {
 
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
 
@@ -73,7 +73,7 @@ def address_is_network_or_broadcast(corosync: Corosync, interfaces: Interfaces) 
         for entry in node.addresses.values():
             literal = parse(entry.text)
             if (
-                not isinstance(literal, Literal)
+                not isinstance(literal, IpLiteral)
                 or interfaces.find_address(literal)
                 or literal.family == 6
             ):

@@ -69,8 +69,8 @@ nodelist {
 
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.address import Literal, parse
-from hadoctor.model.addresses import BITS
+from hadoctor.model.address import IpLiteral, parse
+from hadoctor.model.addresses import ADDRESS_BITS
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import repetition_notes
@@ -89,7 +89,8 @@ def link_spans_subnets(corosync: Corosync, interfaces: Interfaces) -> Findings:
         # IPv6), which some clouds assign, every other address is behind a router anyway.
         if (
             not own_addresses
-            or own_addresses[0][1].length >= BITS[own_addresses[0][1].literal.family] - 1
+            or own_addresses[0][1].prefix_length
+            >= ADDRESS_BITS[own_addresses[0][1].literal.family] - 1
         ):
             continue
         entry, local = own_addresses[0]
@@ -97,7 +98,7 @@ def link_spans_subnets(corosync: Corosync, interfaces: Interfaces) -> Findings:
         outside = [
             member.entry
             for member in link.members
-            if isinstance(address := member.address, Literal)
+            if isinstance(address := member.address, IpLiteral)
             and address.family == local.literal.family
             and not address.loopback
             and not any(network.holds(address) for network in own_networks)
@@ -123,7 +124,7 @@ def link_spans_subnets(corosync: Corosync, interfaces: Interfaces) -> Findings:
             )
 
 
-def _parse_literal(entry: Entry) -> Literal:
+def _parse_literal(entry: Entry) -> IpLiteral:
     literal = parse(entry.text)
-    assert isinstance(literal, Literal)
+    assert isinstance(literal, IpLiteral)
     return literal

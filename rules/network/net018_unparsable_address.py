@@ -41,7 +41,7 @@ totem {
 
 from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Reach, Severity
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.addresses import address_uses
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
@@ -79,6 +79,6 @@ def unparsable_address(corosync: Corosync) -> Findings:
 def _strip_fix(entry: Entry) -> Fix | None:
     """Returns a fix that strips brackets, quotes and the prefix length, if an IP address remains."""
     bare, slash, length = entry.text.strip("\"'[]").partition("/")
-    if isinstance(parse(bare), Literal) and (not slash or length.isdigit()):
+    if isinstance(parse(bare), IpLiteral) and (not slash or length.isdigit()):
         return Fix(f"change to {bare}", (set_value(entry.pair, bare),), Applicability.UNSAFE)
     return None

@@ -43,7 +43,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Identity, LocalNodeFinder
 from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import NodelistNode
 from hadoctor.rule import Condition, Findings, When, rule
@@ -70,7 +70,7 @@ def address_of_another_node(
     }
     matched_by_name = corosync.target.since("3.0") and host.by_name(corosync) is own_node
     if not matched_by_name and not all(
-        isinstance(own, Literal) and interfaces.find_address(own) for own in own_addresses
+        isinstance(own, IpLiteral) and interfaces.find_address(own) for own in own_addresses
     ):
         # The node was matched by one address only, so this host may really be the other node.
         return

@@ -69,9 +69,10 @@ def stop_timeout_short(pacemaker: PacemakerResources) -> Findings:
     # `worst` the one that falls short by the largest factor.
     for shorts in group_by_origin(_short_timeouts(pacemaker)):
         worst = max(
-            shorts, key=lambda short: short.needed_milliseconds / max(short.allowed.milliseconds, 1)
+            shorts,
+            key=lambda short: short.needed_milliseconds / max(short.configured.milliseconds, 1),
         )
-        timeout, needed = worst.allowed, worst.needed_milliseconds
+        timeout, needed = worst.configured, worst.needed_milliseconds
 
         # The stop is far too short if the operation itself sets less than half of what the agent advises.
         far_too_short = (
@@ -94,24 +95,24 @@ def stop_timeout_short(pacemaker: PacemakerResources) -> Findings:
                 False  # The advice is that of a known agent, which this one only resembles.
             )
         edits = set_timeouts(
-            (short.allowed, format_milliseconds(short.needed_milliseconds)) for short in shorts
+            (short.configured, format_milliseconds(short.needed_milliseconds)) for short in shorts
         )
         yield Finding(
             describe_short_timeouts(shorts, worst, pacemaker),
             timeout.at,
             tuple(
                 Occurrence(
-                    short.allowed.at,
-                    f"'{short.allowed.resource.id}': {format_milliseconds(short.needed_milliseconds)}",
+                    short.configured.at,
+                    f"'{short.configured.resource.id}': {format_milliseconds(short.needed_milliseconds)}",
                 )
                 for short in shorts
-                if short is not worst and short.allowed.at != timeout.at
+                if short is not worst and short.configured.at != timeout.at
             ),
             why=WHY,
-            severity=None if far_too_short and pacemaker.fencing else lower_severity,
+            severity=None if far_too_short and pacemaker.is_fencing_enabled else lower_severity,
             fix=fix("set the recommended timeout", *edits),
             data=ShortStopTimeout(
-                tuple(short.allowed.resource.id for short in shorts),
+                tuple(short.configured.resource.id for short in shorts),
                 far_too_short
                 or (worst.is_systemd_limit and timeout.milliseconds < DEFAULT_OP_TIMEOUT),
             ),

@@ -58,12 +58,13 @@ def timeout_below_advised(pacemaker: PacemakerResources) -> Findings:
     # `worst` the one that falls short by the largest factor.
     for shorts in group_by_origin(_short_timeouts(pacemaker)):
         worst = max(
-            shorts, key=lambda short: short.needed_milliseconds / max(short.allowed.milliseconds, 1)
+            shorts,
+            key=lambda short: short.needed_milliseconds / max(short.configured.milliseconds, 1),
         )
-        timeout, needed = worst.allowed, worst.needed_milliseconds
+        timeout, needed = worst.configured, worst.needed_milliseconds
 
         edits = set_timeouts(
-            (short.allowed, format_milliseconds(short.needed_milliseconds)) for short in shorts
+            (short.configured, format_milliseconds(short.needed_milliseconds)) for short in shorts
         )
         # A timeout is far too short if it is configured, and less than half of what the agent advises.
         far_too_short = timeout.configured_text is not None and timeout.milliseconds * 2 < needed
@@ -72,11 +73,11 @@ def timeout_below_advised(pacemaker: PacemakerResources) -> Findings:
             timeout.at,
             tuple(
                 Occurrence(
-                    short.allowed.at,
-                    f"{short.allowed.action} of '{short.allowed.resource.id}': {format_milliseconds(short.needed_milliseconds)}",
+                    short.configured.at,
+                    f"{short.configured.action} of '{short.configured.resource.id}': {format_milliseconds(short.needed_milliseconds)}",
                 )
                 for short in shorts
-                if short is not worst and short.allowed.at != timeout.at
+                if short is not worst and short.configured.at != timeout.at
             ),
             why=f"under load, a slow {timeout.action} counts as failed",
             severity=None if far_too_short else Severity.INFO,

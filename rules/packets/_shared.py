@@ -39,7 +39,7 @@ class AffectedPaths:
     def severity(self) -> Severity | None:
         """Returns WARNING if all the nodes are still members, over another link. None keeps the severity of
         the rule."""
-        return Severity.WARNING if all(path.member for path in self.paths) else None
+        return Severity.WARNING if all(path.is_member for path in self.paths) else None
 
 
 def group_paths(paths: PacketPaths, key_of: Callable[[Trail], Hashable]) -> Iterator[AffectedPaths]:

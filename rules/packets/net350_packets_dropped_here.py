@@ -73,12 +73,12 @@ def packets_dropped_here(paths: PacketPaths) -> Findings:
         interface = path.incoming.interface if path.incoming else path.route.interface
         why, step = _cause_and_remedy(path, paths, interface)
         # `passed` is the number of packets that got through the firewall.
-        prefix = "some of " if path.dropped and path.passed else ""
+        prefix = "some of " if path.dropped and path.passed_firewall else ""
         yield Finding(
             f"{prefix}corosync's packets from {group.names} arrive on {interface}, but this node drops them",
             group.capture_evidence(
                 f"{path.arrived} from {path.route.peer} to port {path.port} arrived,"
-                f" {path.passed} passed the firewall"
+                f" {path.passed_firewall} passed the firewall"
             ),
             why=why,
             severity=group.severity,
@@ -100,7 +100,7 @@ def _drop_stage(path: Trail, paths: PacketPaths) -> str:
         )
         filtered = paths.counters.get("TcpExtIPReversePathFilter", 0) >= MIN_PACKETS
         return WRONG_INTERFACE if on_other_interface and filtered else FIREWALL
-    if not (path.rejected and paths.has_socket_drops):
+    if not (path.is_rejected_by_knet and paths.has_socket_drops):
         return ""
     return BAD_CHECKSUM if _counter_grew(paths, "UdpInCsumErrors", "Udp6InCsumErrors") else SOCKET
 
@@ -120,8 +120,8 @@ def _faulty_side(group: AffectedPaths, paths: PacketPaths) -> tuple[str, Trail]:
         for other in paths.trails
         if other.name not in names and other.route.link == path.route.link
     )
-    if any(other.passed and not other.rejected for other in others):
-        return f"on {group.names}", path._replace(at_fault=True)
+    if any(other.passed_firewall and not other.is_rejected_by_knet for other in others):
+        return f"on {group.names}", path._replace(peer_at_fault=True)
     return "on this node" if len(names) > 1 else f"here or on {path.name}", path
 
 
@@ -147,7 +147,7 @@ def _wrong_interface_finding(group: AffectedPaths, interface: str, paths: Packet
         f"corosync's packets from {group.names} arrive on {interface} instead of"
         f" {path.route.interface}: cables, addresses or routes are probably mixed up {where}",
         group.capture_evidence(
-            f"{path.arrived} from {path.route.peer} arrived, {path.passed} were let in"
+            f"{path.arrived} from {path.route.peer} arrived, {path.passed_firewall} were let in"
         ),
         why=f"the reverse path filter drops them: the route to {path.route.peer} does not use {interface}",
         severity=group.severity,

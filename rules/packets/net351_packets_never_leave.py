@@ -57,7 +57,7 @@ from ._shared import group_paths
 )
 def packets_never_leave(paths: PacketPaths) -> Findings:
     # `left` is the number of packets that left this node through an interface.
-    for group in group_paths(paths, lambda path: path.left == 0):
+    for group in group_paths(paths, lambda path: path.left_host == 0):
         route = group.first.route
         yield Finding(
             f"corosync's packets to {group.names} never leave this node",
@@ -74,12 +74,14 @@ def packets_never_leave(paths: PacketPaths) -> Findings:
         )
     # `rewritten` is the source address that the packets leave with, if it is not corosync's.
     # `member` means that the other node is in the ring of this node.
-    for group in group_paths(paths, lambda path: not path.member and path.rewritten):
+    for group in group_paths(paths, lambda path: not path.is_member and path.rewritten_source):
         path = group.first
         yield Finding(
-            f"corosync's packets to {group.names} leave this node with the source address {path.rewritten}",
-            group.capture_evidence(f"{path.left} from {path.rewritten} to {path.route.peer}"),
-            why=f"NAT on this node rewrites them, but the other nodes expect {path.route.own}",
+            f"corosync's packets to {group.names} leave this node with the source address {path.rewritten_source}",
+            group.capture_evidence(
+                f"{path.left_host} from {path.rewritten_source} to {path.route.peer}"
+            ),
+            why=f"NAT on this node rewrites them, but the other nodes expect {path.route.source}",
             fix=guided("exempt corosync's packets from the SNAT or masquerade rule"),
             about=group.about,
             data=group.first,

@@ -76,7 +76,7 @@ def packets_refused(paths: PacketPaths) -> Findings:
             fix=guided(
                 f"correct the routes to {path.route.peer}"
                 if kind == LOOP
-                else f"allow UDP port {path.port} from {path.route.own} on {host}"
+                else f"allow UDP port {path.port} from {path.route.source} on {host}"
             ),
             about=group.about,
             data=group.first,
@@ -97,7 +97,7 @@ def _icmp_error(path: Trail) -> tuple[str, ...]:
     if (
         refusal.kind == CLOSED
         and not sender
-        and (path.arrived < MIN_PACKETS or not refusal.meanwhile)
+        and (path.arrived < MIN_PACKETS or not refusal.sender_was_sending)
     ):
         return ()
     return refusal.kind, sender

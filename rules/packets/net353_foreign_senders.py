@@ -63,7 +63,7 @@ from hadoctor.rule import Condition, Findings, When, rule
 def foreign_senders(running: RunningMap, paths: PacketPaths, ring: Ring | Unknown) -> Findings:
     # `strangers` are the packets from hosts outside the nodelist. `running.multicast_address` is the
     # multicast address of this cluster; it is empty with unicast.
-    flows = [flow for flow in paths.strangers if flow.target == running.multicast_address]
+    flows = [flow for flow in paths.foreign_flows if flow.target == running.multicast_address]
     ids = {node.nodeid for node in running.nodes}
     # The addresses, on link 0, of members that are not in the nodelist. They can only be recognised if
     # every node in the nodelist has an ID (0 means that it has none).
@@ -96,7 +96,9 @@ def foreign_senders(running: RunningMap, paths: PacketPaths, ring: Ring | Unknow
             causes=Condition.CUT_OFF | Condition.RING_UNSTABLE if is_disrupted else Condition.NONE,
         )
     other_flows = [
-        flow for flow in paths.strangers if flow.source not in hosts and flow.packets >= MIN_PACKETS
+        flow
+        for flow in paths.foreign_flows
+        if flow.source not in hosts and flow.packets >= MIN_PACKETS
     ]
     if other_flows:
         yield Finding(

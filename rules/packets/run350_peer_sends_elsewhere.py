@@ -68,11 +68,11 @@ def peer_sends_elsewhere(
 ) -> Findings:
     # `astray` has the packets that the peer sends to a port or address that this node does not use.
     for group in group_paths(
-        paths, lambda path: path.astray and (path.astray.target, path.astray.port)
+        paths, lambda path: path.misdirected and (path.misdirected.target, path.misdirected.port)
     ):
-        if flow := group.first.astray:
+        if flow := group.first.misdirected:
             destination, why = _describe_difference(
-                flow, group.first.route.own, group.first.port, running, conf
+                flow, group.first.route.source, group.first.port, running, conf
             )
             yield Finding(
                 f"corosync on {group.names} sends to {destination}",
@@ -87,12 +87,12 @@ def peer_sends_elsewhere(
             )
     # `alias` is the source address of the peer's packets, if it is not the one in the nodelist. `member`
     # means that the peer is in the ring of this node.
-    for group in group_paths(paths, lambda path: not path.member and path.alias):
+    for group in group_paths(paths, lambda path: not path.is_member and path.unlisted_source):
         path = group.first
         yield Finding(
-            f"packets from {path.name} come from {path.alias}, but the nodelist has {path.route.peer}",
+            f"packets from {path.name} come from {path.unlisted_source}, but the nodelist has {path.route.peer}",
             group.capture_evidence(
-                f"{path.alias} has the hardware address of {path.name}, {path.route.mac}"
+                f"{path.unlisted_source} has the hardware address of {path.name}, {path.route.mac}"
             ),
             why=f"the nodelist on {path.name} has another address for it, or NAT rewrites its packets",
             fix=COMPARE_FIX,

@@ -78,9 +78,11 @@ def packets_not_accepted(
         path = group.first
         # `passed` is the number of packets that got through the firewall.
         yield Finding(
-            f"corosync on {group.names} seems to use the transport {path.transport},"
+            f"corosync on {group.names} seems to use the transport {path.peer_transport},"
             f" but this node uses {running.transport}",
-            group.capture_evidence(f"{path.passed} from {path.route.peer} passed the firewall"),
+            group.capture_evidence(
+                f"{path.passed_firewall} from {path.route.peer} passed the firewall"
+            ),
             why="knet sends from the port that it sends to, and udp and udpu from another one",
             fix=COMPARE_FIX,
             about=group.about,
@@ -91,15 +93,19 @@ def packets_not_accepted(
         return
     for group in group_paths(
         paths,
-        lambda path: path.rejected and not path.transport and _rejection_reason(path, running, key),
+        lambda path: (
+            path.is_rejected_by_knet
+            and not path.peer_transport
+            and _rejection_reason(path, running, key)
+        ),
     ):
         path = group.first
         yield Finding(
             f"packets from {group.names} reach corosync's socket, but corosync does not accept them",
             group.capture_evidence(
-                f"{path.passed} from {path.route.peer} passed the firewall, knet counted none"
+                f"{path.passed_firewall} from {path.route.peer} passed the firewall, knet counted none"
             ),
-            notes=() if path.member else _own_settings(running),
+            notes=() if path.is_member else _own_settings(running),
             why=_rejection_reason(path, running, key),
             severity=group.severity,
             fix=guided(
@@ -117,12 +123,14 @@ def _foreign_transport(path: Trail) -> str:
 
     `path.rejected` relies on knet's counters, which this node lacks if it uses udp or udpu. Then it is
     enough that knet packets pass the firewall, because those transports cannot read them."""
-    not_accepted = path.rejected or (path.transport == "knet" and (path.passed or 0) >= MIN_PACKETS)
-    return path.transport if not_accepted else ""
+    not_accepted = path.is_rejected_by_knet or (
+        path.peer_transport == "knet" and (path.passed_firewall or 0) >= MIN_PACKETS
+    )
+    return path.peer_transport if not_accepted else ""
 
 
 def _rejection_reason(path: Trail, running: RunningMap, key: Authkey | Unknown) -> str:
-    if path.member:
+    if path.is_member:
         return f"the nodes have different settings or addresses for link {path.route.link}"
     if isinstance(key, Authkey) and not running.encrypts:
         return "this node has an authkey but does not use it; the other side probably does"

@@ -53,7 +53,7 @@ def two_node_on_proxmox(corosync: Corosync, proxmox: Proxmox) -> Findings:
         proxmox.present
         and entry
         and corosync.votes.two_node
-        and corosync.votes.nodes == 2
+        and corosync.votes.node_count == 2
         and not corosync.votes.device
     ):
         yield Finding(

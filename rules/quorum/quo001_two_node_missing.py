@@ -58,7 +58,7 @@ def two_node_missing(corosync: Corosync, proxmox: Proxmox) -> Findings:
     # Corosync 2 also runs without a nodelist. Then only expected_votes tells the size of the cluster.
     no_nodelist = not corosync.sections("nodelist") and corosync.target.before("3.0")
     has_two_nodes = (
-        votes.expected_votes == 2 if no_nodelist else votes.nodes == votes.node_votes == 2
+        votes.expected_votes == 2 if no_nodelist else votes.node_count == votes.node_votes == 2
     )
     if has_two_nodes and votes.quorum == 2:
         yield Finding(

@@ -44,11 +44,11 @@ from hadoctor.rule import Findings, rule
 @rule("QUO002", severity=Severity.ERROR)
 def two_node_with_other_size(corosync: Corosync) -> Findings:
     votes, two_node = corosync.votes, corosync.entry("quorum.two_node")
-    size = votes.nodes or votes.expected_votes
+    size = votes.node_count or votes.expected_votes
     # With a quorum device or a tie breaker, two_node has no effect. QUO003 and QUO007 report that.
     if not votes.uses_votequorum or not votes.two_node_in_force or votes.device or size in (0, 2):
         return
-    if two_node and votes.nodes == 1:
+    if two_node and votes.node_count == 1:
         yield Finding(
             "two_node is on, but the nodelist has only 1 node",
             at=two_node.span,
@@ -57,7 +57,7 @@ def two_node_with_other_size(corosync: Corosync) -> Findings:
             fix=guided("add the other node to the nodelist, on both nodes"),
         )
     elif two_node:
-        noun = "nodes" if votes.nodes else "expected votes"
+        noun = "nodes" if votes.node_count else "expected votes"
         yield Finding(
             f"two_node is on, but the cluster has {size} {noun if size != 1 else noun[:-1]}",
             at=two_node.span,

@@ -55,7 +55,7 @@ def two_node_with_tie_breaker(corosync: Corosync) -> Findings:
     ):
         return
     if two_node and breaker:
-        has_two_nodes = votes.nodes == 2
+        has_two_nodes = votes.node_count == 2
         keys = ("auto_tie_breaker", "auto_tie_breaker_node") if has_two_nodes else ("two_node",)
         yield Finding(
             "two_node cannot be combined with auto_tie_breaker",

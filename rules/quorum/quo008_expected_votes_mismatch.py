@@ -46,14 +46,19 @@ def expected_votes_mismatch(corosync: Corosync) -> Findings:
     votes, entry = corosync.votes, corosync.entry("quorum.expected_votes")
     if (
         not votes.uses_votequorum
-        or not votes.nodes
+        or not votes.node_count
         # The votes are unknown if a quorum_votes is in the file, but could not be read.
         or not corosync.is_certainly_unset("nodelist.node.quorum_votes")
     ):
         return
     # With expected_votes_tracking, corosync uses a number that it has stored on disk, which is unknown
     # here. QUO022 reports a quorum device that leaves the nodes too few votes.
-    if not entry or not votes.expected_votes or votes.tracking or votes.too_few_node_votes:
+    if (
+        not entry
+        or not votes.expected_votes
+        or votes.tracks_expected_votes
+        or votes.too_few_node_votes
+    ):
         return
     expected, node_votes = votes.expected_votes, votes.node_votes
     total = node_votes + (votes.device_votes or 0 if votes.device else 0)

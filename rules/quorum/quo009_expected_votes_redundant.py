@@ -43,7 +43,7 @@ def expected_votes_redundant(corosync: Corosync) -> Findings:
     votes, entry = corosync.votes, corosync.entry("quorum.expected_votes")
     if (
         not votes.uses_votequorum
-        or not votes.nodes
+        or not votes.node_count
         # The votes are unknown if a quorum_votes is in the file, but could not be read.
         or not corosync.is_certainly_unset("nodelist.node.quorum_votes")
     ):
@@ -51,12 +51,12 @@ def expected_votes_redundant(corosync: Corosync) -> Findings:
     # If a quorum device has no votes configured, expected_votes is not redundant: without it, corosync
     # would calculate votes for the device.
     # With `tracking` (expected_votes_tracking), corosync uses a number from the disk instead.
-    if not entry or votes.tracking or (votes.device and votes.device_votes is None):
+    if not entry or votes.tracks_expected_votes or (votes.device and votes.device_votes is None):
         return
     if votes.expected_votes and votes.expected_votes == votes.node_votes:
         # Corosync 2 also uses expected_votes on a node that does not find itself in the nodelist. There,
         # removing it is only safe if this host is known to be in the nodelist (`local`).
-        is_safe = corosync.target.since("3.0") or corosync.local is not None
+        is_safe = corosync.target.since("3.0") or corosync.assumed_local_node is not None
         yield Finding(
             "expected_votes is redundant: corosync counts the nodelist",
             at=entry.span,

@@ -51,12 +51,17 @@ def even_nodes_no_tie_breaker(corosync: Corosync, proxmox: Proxmox) -> Findings:
     if not all(corosync.is_certainly_unset(f"quorum.{key}") for key in remedies):
         return
     vote_counts = {node.votes for node in corosync.nodes}
-    if votes.nodes >= 4 and votes.nodes % 2 == 0 and len(vote_counts) == 1 and 0 not in vote_counts:
-        if votes.expected != votes.node_votes:
+    if (
+        votes.node_count >= 4
+        and votes.node_count % 2 == 0
+        and len(vote_counts) == 1
+        and 0 not in vote_counts
+    ):
+        if votes.expected_at_startup != votes.node_votes:
             return
-        half = votes.nodes // 2
+        half = votes.node_count // 2
         yield Finding(
-            f"{votes.nodes} nodes without a quorum device or tie breaker",
+            f"{votes.node_count} nodes without a quorum device or tie breaker",
             at=corosync.place("quorum"),
             why=f"after a split into {half} and {half}, neither side has quorum",
             fix=guided(

@@ -64,7 +64,7 @@ def qnetd_inside_cluster(corosync: Corosync) -> Findings:
         return
     server = address.parse(host.text)
     local = host.text.lower() in ("localhost", "localhost.localdomain")
-    if local or (isinstance(server, address.Literal) and server.loopback):
+    if local or (isinstance(server, address.IpLiteral) and server.loopback):
         yield Finding(
             f"the server of the quorum device is '{host.text}', so each node asks itself",
             at=host.span,

@@ -64,7 +64,7 @@ def no_votes_known(corosync: Corosync) -> Findings:
     if (
         corosync.target.since("3.0")
         or not votes.uses_votequorum
-        or votes.nodes
+        or votes.node_count
         or votes.expected_votes
     ):
         return

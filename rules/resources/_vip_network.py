@@ -9,8 +9,8 @@ from typing import NamedTuple
 
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.network import NetworkRoutes
-from hadoctor.model.address import Literal, parse
-from hadoctor.model.addresses import BITS, Network, network
+from hadoctor.model.address import IpLiteral, parse
+from hadoctor.model.addresses import ADDRESS_BITS, Network, network
 from hadoctor.model.pacemaker.agent_info import FloatingAddress, setting_text
 
 
@@ -46,7 +46,7 @@ def find_vip_fault(
     # With both nic and a netmask, the agent needs no route. RES005 reports an unreadable netmask.
     if (nic and has_mask) or (has_mask and vip.length is None):
         return None
-    max_length = vip.length if vip.length is not None else BITS[literal.family]
+    max_length = vip.length if vip.length is not None else ADDRESS_BITS[literal.family]
     networks = _routed_networks(routes, literal.family)
     for subnet, device in networks:
         if (
@@ -69,8 +69,8 @@ def _routed_networks(routes: NetworkRoutes, family: int) -> tuple[tuple[Network,
         text, _, length = route.network.partition("/")
         literal = parse(text)
         prefix = int(length) if length.isdecimal() and len(length) < 4 else None
-        if not isinstance(literal, Literal) or literal.family != family:
+        if not isinstance(literal, IpLiteral) or literal.family != family:
             continue
-        if prefix is not None and prefix <= BITS[family]:
+        if prefix is not None and prefix <= ADDRESS_BITS[family]:
             networks.append((network(literal, prefix), route.interface))
     return tuple(networks)

@@ -86,7 +86,7 @@ def unknown_agent(pacemaker: PacemakerResources, installed: InstalledAgents | Un
             yield _not_installed_finding(resource.id, agent.name, at)
             continue
         if is_copy and (is_installed or meant is None):
-            yield Unchecked(f"{agent.name} is assumed to be a copy of {agent.original}", at)
+            yield Unchecked(f"{agent.name} is assumed to be a copy of {agent.original_name}", at)
             continue
         if meant is None:
             yield Unchecked(f"hadoctor has no data about the agent {agent.name}", at)

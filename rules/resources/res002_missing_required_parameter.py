@@ -58,7 +58,9 @@ def missing_required_parameter(pacemaker: PacemakerResources) -> Findings:
             continue
         needed = agent_history.required_parameters(agent.class_, agent.provider or "", agent.type)
         missing = [name for name in needed if not _has_parameter(resource, agent.type, name)]
-        if missing and not any(has_dangling_reference(holder) for holder in resource.lineage):
+        if missing and not any(
+            has_dangling_reference(holder) for holder in resource.self_and_ancestors
+        ):
             yield Finding(
                 f"'{resource.id}': {resource.agent_metadata.label} requires {quoted(missing, len(missing))}",
                 resource.agent_at,
@@ -74,5 +76,6 @@ def _has_parameter(resource: Resource, agent: str, name: str) -> bool:
     former name."""
     former = agent_history.FORMER_NAMES.get((agent, name), name)
     return any(
-        name in holder.own_params or former in holder.own_params for holder in resource.lineage
+        name in holder.own_params or former in holder.own_params
+        for holder in resource.self_and_ancestors
     )

@@ -99,9 +99,9 @@ def _is_from_vendor(expiry: Expiry) -> bool:
     """Returns whether the vendor guides of all these resources' agents set this failure-timeout or a
     shorter one.
 
-    If a vendor's tool has written the whole configuration (`Traits.generated`), it also set the value for
+    If a vendor's tool has written the whole configuration (`Traits.is_configured_by_vendor_tool`), it also set the value for
     the other resources. Then only the agents of that vendor count."""
     traits = [resource.agent_traits for resource in expiry.resources]
-    deciding = [trait for trait in traits if trait.generated] or traits
+    deciding = [trait for trait in traits if trait.is_configured_by_vendor_tool] or traits
     times = {trait.failure_timeout for trait in deciding}
     return bool(times) and all(time is not None and expiry.milliseconds >= time for time in times)

@@ -100,7 +100,7 @@ def _find_conflicts(pacemaker: Pacemaker) -> Iterator[tuple[str, str, list[Holde
 
 
 def _depends_on_rule(resource: Resource, name: str) -> bool:
-    return any(owner.own_params.depends_on_rule(name) for owner in resource.lineage)
+    return any(owner.own_params.depends_on_rule(name) for owner in resource.self_and_ancestors)
 
 
 def _is_isolated(resource: Resource) -> bool:

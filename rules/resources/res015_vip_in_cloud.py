@@ -48,7 +48,7 @@ from collections.abc import Iterable
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.distributions import PLATFORMS, Platform
 from hadoctor.model.pacemaker.agent_info import is_address, is_passive, setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -105,4 +105,4 @@ def _is_in_cloud_network(resource: Resource) -> bool:
     literal = parse(setting_text(resource.param("ip")))
     nic = setting_text(resource.param("nic"))
     on_ethernet = not nic or re.match(r"(?:eth|en)[\w.]*(?::|$)", nic) is not None
-    return on_ethernet and isinstance(literal, Literal) and not literal.loopback
+    return on_ethernet and isinstance(literal, IpLiteral) and not literal.loopback

@@ -116,7 +116,7 @@ def _switch_to_successor(resource: Resource, retired: RetiredAgent | None) -> Ed
     """Returns the edit that switches a resource to the agent's successor.
 
     Returns None if the parameters need a change too, or if the agent is set in a template."""
-    names = {pair.name for holder in resource.lineage for pair in holder.own_params.all}
+    names = {pair.name for holder in resource.self_and_ancestors for pair in holder.own_params.all}
     if not retired or not retired.shared_parameters or not names <= retired.shared_parameters:
         return None
     return set_value(resource.element, "type", retired.successor.rpartition(":")[2])

@@ -116,7 +116,7 @@ def left_stopped_or_unmanaged(
         # `reasons` holds the answers of Pacemaker's scheduler on why resources are down. They may show that
         # the resource would stay stopped even without its target-role.
         other_reasons = (
-            f"; '{resource.id}' would not start without that either: {reason.words}"
+            f"; '{resource.id}' would not start without that either: {reason.description}"
             for resource in (affected if state is STOPPED else ())
             for reason in reasons.of(WhyDownQuestion(resource.id)).reasons
             if "target-role" not in reason.element_ids
@@ -223,7 +223,7 @@ def _promoted_primaries(pacemaker: Pacemaker) -> set[Resource]:
         for tie in pacemaker.cached(colocation_pairs)
         # The leader is the resource that the other one is placed with; `as_leader` is its entry in the
         # constraint.
-        if is_promoted(tie.as_leader.role)
+        if is_promoted(tie.leader_member.role)
     }
 
 

@@ -42,7 +42,7 @@ WHY_UNSAFE = "it may start while a lost node still runs it"
 @rule("RES024", severity=Severity.WARNING)
 def requires_weakened(pacemaker: Pacemaker) -> Findings:
     seen: set[int] = set()
-    fencing, fencing_setting = pacemaker.fencing, pacemaker.fencing_enabled_setting
+    fencing, fencing_setting = pacemaker.is_fencing_enabled, pacemaker.fencing_enabled_setting
     for resource in pacemaker.services:
         setting = resource.meta("requires")
         if setting is None or resource.meta_depends_on_rule("requires") or id(setting.pair) in seen:

@@ -88,8 +88,8 @@ def _check_clone(pacemaker: Pacemaker, drbd: Resource, clone: Resource) -> Itera
             message = f"'{clone.id}': DRBD requires notify=true"
             yield _drbd_finding(clone, clone.own_meta.get("notify"), message, missing="notify")
             continue
-        limit = f"{setting.name}={max(need.values)}"
-        requirement = f"allows {limit} at most" if need.values[1:] else f"requires {limit}"
+        limit = f"{setting.name}={max(need.allowed_values)}"
+        requirement = f"allows {limit} at most" if need.allowed_values[1:] else f"requires {limit}"
         yield _drbd_finding(
             clone, setting, f"'{clone.id}': DRBD {requirement}, not '{setting.value}'"
         )

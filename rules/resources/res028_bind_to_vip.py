@@ -205,4 +205,4 @@ def _order_before_vip(pacemaker: Pacemaker, resource: Resource, vip: Resource) -
 
 def _lineage_ids(resource: Resource) -> frozenset[str]:
     """Returns the ids of a resource and of the resources that contain it."""
-    return frozenset(holder.id for holder in resource.lineage)
+    return frozenset(holder.id for holder in resource.self_and_ancestors)

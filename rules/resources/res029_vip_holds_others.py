@@ -107,7 +107,7 @@ def vip_holds_others(interfaces: Interfaces, sysctls: Sysctls, pacemaker: Pacema
             f"when '{vip.resource.id}' ({primary.literal}) moves away, {primary.interface} also loses {names}",
             at=evidence(
                 "ip addr",
-                f"inet {secondaries[0].literal}/{secondaries[0].length} secondary {primary.interface}",
+                f"inet {secondaries[0].literal}/{secondaries[0].prefix_length} secondary {primary.interface}",
             ),
             notes=(Note(vip.ip.at if vip.ip else vip.resource.span, "the address"),),
             why=f"{primary.literal} was the first address in {primary.network}, and {SYSCTL} is 0",

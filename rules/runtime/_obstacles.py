@@ -60,17 +60,17 @@ def _correction(obstacle: StartObstacle) -> str:
     parameter or line that asks for the need. `need.value` is the address at which something else has bound
     the port, or the ID of the user or group. `need.lines` is the evidence for the problem."""
     need = obstacle.need
-    like = f", as on {obstacle.active}" if obstacle.active else ""
+    like = f", as on {obstacle.active_node}" if obstacle.active_node else ""
     if need.kind is NeedKind.TEST:
         return "correct what the test reports"
     if need.kind is NeedKind.PORT and not need.value:
-        return f"configure that port, as {need.origin} does on {obstacle.active}"
+        return f"configure that port, as {need.origin} does on {obstacle.active_node}"
     if need.kind is NeedKind.PORT:
         return f"stop and disable what listens on port {need.name}, or give it another port"
     if need.kind is NeedKind.ADDRESS:
         return f"correct {need.origin}: use the node's own address, or a floating one"
     if need.kind in (NeedKind.USER, NeedKind.GROUP) and need.value:
-        return f"give {need.subject} the same ID as on {obstacle.active}, and adapt the owner of its local files"
+        return f"give {need.subject} the same ID as on {obstacle.active_node}, and adapt the owner of its local files"
     if need.lines:
         return f"correct the owner or the mode{like}"
     return f"provide {need.subject}{like}"

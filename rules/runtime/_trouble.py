@@ -264,7 +264,7 @@ def _all_troubles(cluster: ClusterState) -> tuple[ResourceTrouble, ...]:
     online = cluster.online_names
     return tuple(
         # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-        ResourceTrouble(instances, state, pasted=bool(cluster.unshown))
+        ResourceTrouble(instances, state, pasted=bool(cluster.missing_parts))
         for instances in by_resource(cluster)
         if (state := _classify(instances, cluster, online))
     )
@@ -276,7 +276,7 @@ def unfenceable_nodes(cluster: ClusterState) -> dict[str, str]:
     A status does not show which device fences which node. So a failed device is only blamed if it is named
     after the node, or if no device works."""
     lost = [node.name for node in cluster.nodes if node.unclean]
-    if not (cluster.unshown and cluster.quorate and lost):
+    if not (cluster.missing_parts and cluster.quorate and lost):
         return {}
     online = cluster.online_names
     devices = [device for device in by_resource(cluster) if device.is_fencing]
@@ -305,7 +305,7 @@ def stopped_unfencing_device(cluster: ClusterState) -> str:
     """Returns the device that must unfence a node before anything starts there, if a pasted status shows
     that neither it nor any other resource runs. Otherwise returns an empty string."""
     statuses = by_resource(cluster)
-    if not cluster.unshown or any(status.nodes for status in statuses):
+    if not cluster.missing_parts or any(status.nodes for status in statuses):
         return ""
     return next((status.id for status in statuses if status.first.agent in UNFENCING_AGENTS), "")
 
@@ -371,7 +371,7 @@ def _classify(
     # Without quorum the cluster starts nothing, unless its policy is to ignore that. The policy is empty
     # for a pasted status, which does not show it.
     quorate = cluster.quorate or cluster.no_quorum_policy in ("ignore", "")
-    may_start = quorate and not cluster.stopped and not cluster.maintenance
+    may_start = quorate and not cluster.stop_all_resources and not cluster.maintenance
     # Pacemaker also counts a resource as active on a node where its agent could not check it. Such nodes do
     # not show that it runs twice.
     known_nodes = online - {
@@ -381,7 +381,7 @@ def _classify(
     }
     # A pasted status may end before its failed actions. It is then unknown whether the agent could check
     # the resource, so failed instances do not count.
-    is_truncated = cluster.unshown and not resource.failures
+    is_truncated = cluster.missing_parts and not resource.failures
     active_twice = any(
         _is_active_twice(instance, known_nodes)
         for instance in resource.instances
@@ -410,7 +410,7 @@ def _classify(
     # A failed promote is not RECOVERED while no instance is promoted. For a pasted status, RUN280 reports
     # the resource and quotes that failure.
     awaits_promotion = (
-        cluster.unshown
+        cluster.missing_parts
         and resource.unpromoted
         and any(failure.task == "promote" for failure in resource.failures)
     )

@@ -86,7 +86,7 @@ def duplicate_vip(
     interfaces: Interfaces, cluster: ClusterState, running: RunningMap, pacemaker: Pacemaker
 ) -> Findings:
     # `at_work` means that Pacemaker is still starting or stopping resources.
-    if cluster.at_work:
+    if cluster.in_transition:
         return
     own_name = cluster.name_of(running.local_nodeid)
     by_id = {instances.id: instances for instances in by_resource(cluster)}
@@ -107,7 +107,9 @@ def duplicate_vip(
         if not cluster.online_names.issuperset(instances.nodes):
             continue
         where = f"on {', '.join(instances.nodes)}" if instances.nodes else "on no node"
-        remove = sh("ip addr del {}/{} dev {}", str(local.literal), local.length, local.interface)
+        remove = sh(
+            "ip addr del {}/{} dev {}", str(local.literal), local.prefix_length, local.interface
+        )
         yield Finding(
             f"this node has the address {local.literal}, but the cluster runs '{instances.id}' {where}",
             at=evidence("ip -j addr", str(local)),

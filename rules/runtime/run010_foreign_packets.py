@@ -39,7 +39,7 @@ Never, while a node is missing. If all nodes are members, another cluster sends 
 """
 
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.membership import absent
+from hadoctor.facts.node.membership import absent_nodes
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
@@ -61,7 +61,7 @@ RECENT_SECONDS = 60.0
 )
 def foreign_packets(running: RunningMap, log: Log) -> Findings:
     # The nodes of the nodelist that are not members. None leaves out the state of knet's links.
-    missing = absent(running, None)
+    missing = absent_nodes(running, None)
     symptom = next((symptom for symptom in log.symptoms if symptom.kind == "key-differs"), None)
     if not missing or symptom is None:
         return
@@ -76,7 +76,7 @@ def foreign_packets(running: RunningMap, log: Log) -> Findings:
     # `downs` has an entry for each link that went down according to the log.
     if any(
         running.name(down.nodeid) == name and (down.last or 0) > symptom.last + 1
-        for down in log.downs
+        for down in log.link_downs
     ):
         return  # A link to it has been up since, so the keys were right again.
     yield Finding(

@@ -67,7 +67,7 @@ second."""
 def message_never_arrives(
     log: Log, running: RunningMap | Unknown, interfaces: Interfaces | Unknown
 ) -> Findings:
-    stuck = log.stuck
+    stuck = log.stuck_retransmit
     if stuck is None or stuck.times < MIN_REPEATS:
         return
     if stuck.last is None or log.now - stuck.last > RECENT_SECONDS:

@@ -46,7 +46,7 @@ from hadoctor.facts.node.network import Names
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import NodelistNode
 from hadoctor.rule import Condition, Findings, When, rule
@@ -73,7 +73,7 @@ def runs_with_dead_address(
     if member is None or len(running.nodes) < 2:
         return
     knet = running.keys.get("totem.transport", "knet") == "knet"
-    configured: dict[int, Literal | Unknown | None] = {}
+    configured: dict[int, IpLiteral | Unknown | None] = {}
     if not isinstance(corosync, Unknown | None) and not isinstance(identity, Unknown):
         host = LocalNodeFinder(
             interfaces, identity, Names(()) if isinstance(names, Unknown) else names
@@ -86,7 +86,7 @@ def runs_with_dead_address(
             }
     for link, text in member.addresses.items():
         literal = parse(text)
-        if not isinstance(literal, Literal) or interfaces.find_address(literal):
+        if not isinstance(literal, IpLiteral) or interfaces.find_address(literal):
             continue
         if not knet and not literal.loopback and interfaces.in_network_of(literal):
             continue  # It uses the address of the host in that network.

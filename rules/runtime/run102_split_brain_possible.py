@@ -66,7 +66,7 @@ def split_brain_possible(
     runs_alone = running.keys.get("quorum.two_node") == "1" or cluster.no_quorum_policy == "ignore"
     lost = next((symptom for symptom in log.symptoms if symptom.kind == "node-lost"), None)
     absent = [peer.name for peer in membership.absent]
-    if cluster.fencing or cluster.maintenance or not (runs_alone and lost and absent):
+    if cluster.fencing_enabled or cluster.maintenance or not (runs_alone and lost and absent):
         return
     if any(
         resource.active and not resource.agent.startswith("stonith:")

@@ -51,7 +51,9 @@ def too_many_votes_expected(
         # A pasted status may be cut off. Its list of nodes is only known to be complete if the resources,
         # which follow it, are there too.
         # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-        if isinstance(cluster, ClusterState) and not {"nodes", "resources"} & {*cluster.unshown}:
+        if isinstance(cluster, ClusterState) and not {"nodes", "resources"} & {
+            *cluster.missing_parts
+        }:
             yield from _check_against_status(quorum, cluster)
         return
     if any(key.startswith(VOTE_KEYS) for key in running.keys):

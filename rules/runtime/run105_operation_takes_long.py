@@ -48,7 +48,7 @@ LONG_SECONDS = 20
 @rule("RUN105", severity=Severity.WARNING, layer="resources", when=When.NOW)
 def operation_takes_long(cluster: ClusterState) -> Findings:
     # `at_work` means that Pacemaker is still starting or stopping resources.
-    for operation in cluster.operations if cluster.at_work else ():
+    for operation in cluster.pending_operations if cluster.in_transition else ():
         # The operations of a lost node stay pending until it is fenced.
         if operation.seconds > LONG_SECONDS and operation.node in cluster.online_names:
             name = without_instance_number(operation.resource)

@@ -31,7 +31,7 @@ If you have corrected the link and reloaded corosync since, and the other node i
 """
 
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.membership import absent
+from hadoctor.facts.node.membership import absent_nodes
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
@@ -53,8 +53,8 @@ def link_not_set_up(running: RunningMap, log: Log) -> Findings:
         key.endswith(".knet_transport") and value == "sctp" for key, value in running.keys.items()
     )
     for symptom in log.symptoms:
-        # `absent` gives the nodes of the nodelist that are not members; it needs no state of the links.
-        if symptom.kind == "link-not-set-up" and absent(running, None):
+        # `absent_nodes` gives the nodes of the nodelist that are not members; it needs no state of the links.
+        if symptom.kind == "link-not-set-up" and absent_nodes(running, None):
             yield Finding(
                 "corosync could not set up a link",
                 at=evidence(symptom.origin, symptom.line),

@@ -28,7 +28,7 @@ While you use the local file to bring corosync back. Afterwards make the same ch
 * pve-cluster: dcdb_sync_corosync_conf() in dcdb.c
 """
 
-from hadoctor.facts.node.files import CONF, LOCAL_CONF, ClusterFiles
+from hadoctor.facts.node.files import LOCAL_CONF, PROXMOX_CONF, ClusterFiles
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -45,10 +45,10 @@ def proxmox_copy_differs(files: ClusterFiles) -> Findings:
     state = files.pmxcfs
     if state is None or not state.differs:
         return
-    local_version, restore = state.local_version, f"cp {CONF} {LOCAL_CONF}"
+    local_version, restore = state.local_version, f"cp {PROXMOX_CONF} {LOCAL_CONF}"
     if local_version is None:
         yield Finding(
-            f"{CONF} exists, but its copy {LOCAL_CONF} is gone",
+            f"{PROXMOX_CONF} exists, but its copy {LOCAL_CONF} is gone",
             at=evidence(f"ls {LOCAL_CONF}"),
             why="corosync cannot start",
             severity=Severity.ERROR,
@@ -56,13 +56,13 @@ def proxmox_copy_differs(files: ClusterFiles) -> Findings:
         )
         return
     yield Finding(
-        f"{LOCAL_CONF} (version {local_version}) differs from {CONF} (version {state.version})",
-        at=evidence(f"diff {CONF} {LOCAL_CONF}"),
+        f"{LOCAL_CONF} (version {local_version}) differs from {PROXMOX_CONF} (version {state.version})",
+        at=evidence(f"diff {PROXMOX_CONF} {LOCAL_CONF}"),
         why="this node no longer gets changes from Proxmox VE"
         if local_version > state.version or not state.version
         else "Proxmox VE will overwrite the local file",
         fix=guided(
-            f"if the local file is right, put it in {CONF} with config_version"
+            f"if the local file is right, put it in {PROXMOX_CONF} with config_version"
             f" {max(local_version, state.version) + 1}; otherwise: {restore}"
         ),
     )

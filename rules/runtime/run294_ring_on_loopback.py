@@ -35,7 +35,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.links import RingAddresses
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
@@ -56,7 +56,7 @@ def ring_on_loopback(
     if isinstance(corosync, Corosync) and isinstance(interfaces, Interfaces):
         return
     for ring in rings.links:
-        if isinstance(literal := parse(ring.address), Literal) and literal.loopback:
+        if isinstance(literal := parse(ring.address), IpLiteral) and literal.loopback:
             yield Finding(
                 f"corosync runs on the loopback address {literal}",
                 at=evidence("corosync", f"link {ring.link}: {ring.address}"),

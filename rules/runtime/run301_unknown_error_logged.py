@@ -35,7 +35,7 @@ If the cluster works. Many warnings, and some errors, are harmless.
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.catalogue import match_line
-from hadoctor.facts.logs.events import MAX_UNREAD_LINES, UNKNOWN_AGENT_ERROR, is_unrecognised
+from hadoctor.facts.logs.events import MAX_UNRECOGNISED_LINES, UNKNOWN_AGENT_ERROR, is_unrecognised
 from hadoctor.facts.logs.unread import Trouble, is_from_cluster, trouble_in
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
@@ -75,7 +75,7 @@ def unknown_error_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
     ]
     if not unread:
         return
-    lead, *others = unread[:MAX_UNREAD_LINES]
+    lead, *others = unread[:MAX_UNRECOGNISED_LINES]
     text, resource = lead.values.get("text", ""), lead.values.get("resource", "")
     # If a daemon went down right after the message, the message counts as the cause of that, unless it
     # comes from systemd, which only reports the same exit.

@@ -61,7 +61,7 @@ def service_down(
 ) -> Findings:
     # While Pacemaker is starting or stopping resources (`at_work`), the processes and the status may show
     # different moments, so they are not compared.
-    for service in () if cluster.at_work else running.services:
+    for service in () if cluster.in_transition else running.services:
         if not service.problem:
             continue
         name = service.resource
@@ -92,7 +92,7 @@ def _advice(service: RunningService, readiness: Readiness | Unknown) -> str:
         return "let the next monitor recover it, and do not start it by hand"
     refresh = sh("crm_resource --refresh --resource={}", service.resource)
     needs = () if isinstance(readiness, Unknown) else readiness.needs.get(service.resource, ())
-    if any(need.problem and need.certain for need in needs):
+    if any(need.problem and need.prevents_start for need in needs):
         return (
             f"first correct what keeps it from starting; then let the cluster recover it: {refresh}"
         )

@@ -39,7 +39,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.firewall import WEB_PORTS, RunningService, RunningServices
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
@@ -59,11 +59,11 @@ Hawk and Prometheus's node exporter."""
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,
     # `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
-    noted=True,
+    always_in_overview=True,
 )
 def service_not_listening(running: RunningServices, cluster: ClusterState) -> Findings:
     # `at_work` means that Pacemaker is still starting or stopping resources.
-    services = () if cluster.at_work else running.services
+    services = () if cluster.in_transition else running.services
     for service in services:
         is_starting = service.processes and service.age < START_SECONDS and not service.listeners
         is_seen = service.processes or service.in_kernel
@@ -110,7 +110,7 @@ def _may_have_proxy(service: RunningService, running: RunningServices) -> bool:
 def _bound_elsewhere(service: RunningService, running: RunningServices) -> Findings:
     bound = [listener for listener in service.listeners if listener.protocol == "tcp"]
     literals = [parse(listener.address.removeprefix("::ffff:")) for listener in bound]
-    is_local = all(isinstance(literal, Literal) and literal.loopback for literal in literals)
+    is_local = all(isinstance(literal, IpLiteral) and literal.loopback for literal in literals)
     places = [f"{listener.address} port {listener.port}" for listener in bound]
     if places:
         yield Finding(

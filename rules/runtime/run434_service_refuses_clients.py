@@ -53,7 +53,7 @@ from hadoctor.thing import resources
 )
 def service_refuses_clients(running: RunningServices, cluster: ClusterState) -> Findings:
     # `at_work` means that Pacemaker is still starting or stopping resources.
-    for service in () if cluster.at_work else running.services:
+    for service in () if cluster.in_transition else running.services:
         if service.why_refusing:
             yield Finding(
                 f"'{service.resource}' runs, but refuses clients: {service.why_refusing}",

@@ -84,7 +84,7 @@ a copy of the data."""
     layer="resources",
     when=When.NOW,
     # `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
-    noted=True,
+    always_in_overview=True,
     shows=Condition.DIVERGING,
 )
 def replication_broken(
@@ -96,12 +96,12 @@ def replication_broken(
     for replication in replications.by_id.values():
         # Other rules report DRBD if its own state is known, and HANA in a pasted status.
         # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-        has_own_rule = {"drbd": isinstance(drbd, Drbd), "hana": bool(cluster.unshown)}
+        has_own_rule = {"drbd": isinstance(drbd, Drbd), "hana": bool(cluster.missing_parts)}
         if replication.primaries and not has_own_rule.get(replication.kind):
             for copy in replication.replicas:
                 # If the replica's node was examined too (`others`), the finding is left to that node, as only
                 # it has the log.
-                if isinstance(reports, Unknown) or copy.node not in reports.others:
+                if isinstance(reports, Unknown) or copy.node not in reports.other_nodes:
                     yield from _judge_replica(replication, copy, reports)
 
 
@@ -114,9 +114,11 @@ def _judge_replica(
     # Some agents forbid the promotion of single replicas by design.
     # `objection` says why a replica must not be promoted. An empty `kind` means that only promotion scores
     # are known; then it only counts if no replica may be promoted.
-    all_vetoed = not replication.kind and all(other.objection for other in replication.replicas)
+    all_vetoed = not replication.kind and all(
+        other.why_not_promotable for other in replication.replicas
+    )
     # `settling` means that an instance has only just started or changed its role.
-    if report.state is CopyState.CATCHING_UP and not replication.settling:
+    if report.state is CopyState.CATCHING_UP and not replication.roles_just_changed:
         yield Finding(
             f"the replica of '{name}' on {copy.node} is catching up: {report.text}",
             at,
@@ -126,7 +128,11 @@ def _judge_replica(
         )
     elif report.state is CopyState.UNKNOWN and replication.kind:
         yield Unchecked(f"'{name}' on {copy.node}: {report.text or 'its agent shows no state'}", at)
-    elif (all_vetoed or not copy.is_current) and copy.objection and replication.settling:
+    elif (
+        (all_vetoed or not copy.is_current)
+        and copy.why_not_promotable
+        and replication.roles_just_changed
+    ):
         yield Unchecked(f"'{name}' has just started or failed over; try again in a minute", at)
     elif report.state is CopyState.BROKEN or all_vetoed:
         primaries = listed(replication.primaries)
@@ -134,7 +140,7 @@ def _judge_replica(
         correct = f"correct the cause (see the service's log on {copy.node})"
         meanwhile = f"until then keep '{name}' promoted on {primaries}"
         finding = Finding(
-            f"the replica of '{name}' on {copy.node} {problem}: {copy.objection}",
+            f"the replica of '{name}' on {copy.node} {problem}: {copy.why_not_promotable}",
             at,
             why=_consequence(replication, copy),
             fix=guided(f"{correct}; {meanwhile}"),
@@ -159,6 +165,6 @@ def _consequence(replication: Replication, copy: DataCopy) -> str:
     primaries = listed(replication.primaries)
     if (copy.score or 0) > 0:
         return f"if {primaries} fails, the cluster may still promote {copy.node}, and lose the latest writes"
-    if all(other.objection for other in replication.replicas):
+    if all(other.why_not_promotable for other in replication.replicas):
         return f"if {primaries} fails, nothing is promoted"
     return f"{copy.node} cannot take over"

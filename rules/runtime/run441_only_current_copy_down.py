@@ -76,13 +76,15 @@ def only_current_copy_down(
         resource for resource in by_resource(cluster) if resource.should_run and cluster.quorate
     )
     # `at_work` means that Pacemaker is still starting or stopping resources.
-    for instances in () if cluster.at_work else wanted:
+    for instances in () if cluster.in_transition else wanted:
         replication = replications.by_id.get(instances.id)
         if replication is None or not replication.replicas or replication.primaries:
             continue
         latest = [copy for copy in replication.copies if copy.report.state is CopyState.LATEST]
         # `objection` says why a replica must not be promoted; it is empty if nothing is against that.
-        stale = [copy for copy in replication.replicas if copy.objection and not copy.is_current]
+        stale = [
+            copy for copy in replication.replicas if copy.why_not_promotable and not copy.is_current
+        ]
         if len(latest) != 1 or latest[0].running or stale != replication.replicas:
             continue
         name, newest, others = instances.id, latest[0].node, listed(copy.node for copy in stale)

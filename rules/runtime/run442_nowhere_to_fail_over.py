@@ -51,7 +51,7 @@ SEVERITIES = {OutageCause.OTHER: Severity.WARNING, OutageCause.INTENDED: Severit
     since="0.3",
     layer="resources",
     when=When.NOW_WITHOUT_OUTAGE,
-    noted=True,
+    always_in_overview=True,
 )
 def nowhere_to_fail_over(takeovers: Takeovers) -> Findings:
     for failover in takeovers.failovers:
@@ -59,8 +59,10 @@ def nowhere_to_fail_over(takeovers: Takeovers) -> Findings:
             if down := [lost for lost in failover.down if lost.cause is cause]:
                 names = [lost.resource for lost in down]
                 yield Finding(
-                    f"if {failover.lost} is lost, no node takes over {quoted(names)}",
-                    evidence(sh("crm_simulate --live-check --run --node-fail={}", failover.lost)),
+                    f"if {failover.lost_node} is lost, no node takes over {quoted(names)}",
+                    evidence(
+                        sh("crm_simulate --live-check --run --node-fail={}", failover.lost_node)
+                    ),
                     why="; ".join(dict.fromkeys(lost.why for lost in down[:3])),
                     severity=None if severity is Severity.WARNING else severity,
                     fix=guided(sh("see what keeps it off the others: hadoctor why {}", names[0])),

@@ -53,7 +53,7 @@ def standby_cannot_take_over(takeovers: Takeovers, pacemaker: Pacemaker | Unknow
     obstacles = (obstacle for failover in failovers for obstacle in failover.obstacles)
     for unmet_needs in by_resource_on(takeovers.node, obstacles, pacemaker):
         lost = listed(
-            failover.lost for failover in failovers if unmet_needs[0] in failover.obstacles
+            failover.lost_node for failover in failovers if unmet_needs[0] in failover.obstacles
         )
         yield obstacle_finding(
             f"{takeovers.node} cannot take over '{unmet_needs[0].resource}'",
@@ -61,7 +61,7 @@ def standby_cannot_take_over(takeovers: Takeovers, pacemaker: Pacemaker | Unknow
             f"if {lost} is lost, the cluster moves it there, where it fails",
         )
     for failover in failovers:
-        at = evidence(f"the loss of {failover.lost}")
+        at = evidence(f"the loss of {failover.lost_node}")
         yield from (
-            Unchecked(why, at) for why in failover.unchecked if failover.lost == takeovers.node
+            Unchecked(why, at) for why in failover.unchecked if failover.lost_node == takeovers.node
         )

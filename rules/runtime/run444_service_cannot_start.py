@@ -52,10 +52,10 @@ def service_cannot_start(
 ) -> Findings:
     here, places = takeovers.node, {item.id: _working_nodes(item) for item in by_resource(cluster)}
     # `restarts` has what would keep resources from starting again on this node.
-    for unmet_needs in by_resource_on(here, takeovers.restarts, pacemaker):
+    for unmet_needs in by_resource_on(here, takeovers.restart_obstacles, pacemaker):
         name = unmet_needs[0].resource
         # The first three fields of a running operation are its resource, task and node.
-        if any(action[:3] == (name, "start", here) for action in cluster.operations):
+        if any(action[:3] == (name, "start", here) for action in cluster.pending_operations):
             why = "the cluster is starting it now, and waits for the timeout"
             finding = obstacle_finding(f"'{name}' cannot start on {here}", unmet_needs, why)
             yield finding._replace(severity=Severity.ERROR)

@@ -67,7 +67,7 @@ def takeover_blocked(pacemaker: Pacemaker) -> Findings:
     for tie in pacemaker.cached(colocation_pairs):
         # A tie is a pair of colocated resources: the `follower` is placed with the `leader`. `as_leader` is
         # the entry of the leader in the constraint, with its role.
-        if tie.score > 0 and is_promoted(tie.as_leader.role) and _has_influence(tie):
+        if tie.score > 0 and is_promoted(tie.leader_member.role) and _has_influence(tie):
             by_database.setdefault(tie.leader.outermost, []).append(
                 (_promotion_bonus(pacemaker, tie), tie)
             )

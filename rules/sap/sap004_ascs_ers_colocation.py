@@ -41,7 +41,11 @@ from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import Companions, colocation_pairs, has_all_constraints
+from hadoctor.model.pacemaker.placement import (
+    ColocatedResources,
+    colocation_pairs,
+    has_all_constraints,
+)
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.rule import Condition, Findings, rule
 
@@ -70,7 +74,7 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
                 why=WHY_TOGETHER,
                 fix=fix("give each its own group"),
             )
-        elif not ties and pacemaker.cached(Companions).roles(ascs, ers):
+        elif not ties and pacemaker.cached(ColocatedResources).roles(ascs, ers):
             message = f"{pair_text} never separate: a chain of colocations keeps them together"
             yield Finding(message, ers.id_at, why=WHY_TOGETHER, fix=colocation_fix)
         elif (
@@ -112,7 +116,7 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
             ):
                 message = f"ASCS '{ascs.id}' avoids ERS '{ers.id}', instead of the other way round"
                 why = "after a failed start, the ASCS does not move to the node of the ERS"
-                yield Finding(message, tie.as_follower.at, why=why, fix=colocation_fix)
+                yield Finding(message, tie.follower_member.at, why=why, fix=colocation_fix)
 
 
 def _in_other_colocation(pacemaker: Pacemaker, ers: Resource) -> bool:

@@ -74,7 +74,7 @@ def ascs_ers_order(pacemaker: Pacemaker) -> Findings:
         ):
             yield Finding(
                 f"no order starts ASCS '{ascs.id}' before ERS '{ers.id}' stops",
-                ties[0].as_follower.at if ties else ers.id_at,
+                ties[0].follower_member.at if ties else ers.id_at,
                 why="in a failover the ERS can stop first, and the locks are lost",
                 fix=fix(
                     f"use an optional order with symmetrical=false: start '{ascs.id}', then stop '{ers.id}'"

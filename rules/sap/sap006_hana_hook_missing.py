@@ -72,7 +72,7 @@ def hana_hook_missing(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Fi
     for resource, database in local_databases(pacemaker, hana):
         if database.hooks is None:
             # `unread` says why global.ini could not be read.
-            yield Unchecked(database.unread, resource.id_at)
+            yield Unchecked(database.why_hooks_unknown, resource.id_at)
             continue
         hooks = replication_hooks(database.hooks)
         if not all(hook.missing for hook in hooks):
@@ -83,7 +83,9 @@ def hana_hook_missing(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Fi
             if hooks
             else f"{database.sid} has no replication hook in global.ini",
             # `settings` is the path of global.ini.
-            at=evidence(database.settings, f"provider = {hooks[0].provider}" if hooks else ""),
+            at=evidence(
+                database.global_ini_path, f"provider = {hooks[0].provider}" if hooks else ""
+            ),
             why=RISK,
             fix=guided(
                 f"in global.ini on both sites, set provider = {provider}, path = {path} and"

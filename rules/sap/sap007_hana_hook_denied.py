@@ -65,20 +65,22 @@ def hana_hook_denied(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Fin
         command_known = is_classic(resource) or any(
             hook.provider in (ANGI, RED_HAT) for hook in hooks
         )
-        if database.refused is None:
+        if database.refused_commands is None:
             # `unasked` says why sudo could not be queried.
-            yield Unchecked(database.unasked, resource.id_at)
-        elif database.refused and not command_known:
+            yield Unchecked(database.why_sudo_unknown, resource.id_at)
+        elif database.refused_commands and not command_known:
             why = (
                 "without a hook of angi, this may be classic scale-out, which sets other attributes"
             )
             yield Unchecked(why, resource.id_at)
-        elif database.refused:
+        elif database.refused_commands:
             sid = database.sid.lower()
             yield Finding(
                 f"sudo does not let {database.user} run the command of the replication hook without a"
                 " password",
-                at=evidence(sh("sudo -ll -U {}", database.user), f"refused: {database.refused[0]}"),
+                at=evidence(
+                    sh("sudo -ll -U {}", database.user), f"refused: {database.refused_commands[0]}"
+                ),
                 why=RISK,
                 fix=guided(
                     sh(

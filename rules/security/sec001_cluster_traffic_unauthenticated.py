@@ -59,11 +59,15 @@ KEYS = ("crypto_cipher", "crypto_hash", "secauth")
     covers=Condition.CRYPTO_DEPRECATED,
     # `deliberate` means that clusters are often set up like this on purpose. `diagnose` lists such findings
     # after likely oversights.
-    deliberate=True,
+    is_often_intentional=True,
 )
 def cluster_traffic_unauthenticated(corosync: Corosync) -> Findings:
     # Newer releases reject such a file (SEC013). An unreadable value does not show what was meant.
-    if corosync.crypto.on or corosync.target.since("3.1.11") or not corosync.crypto.has_valid_names:
+    if (
+        corosync.crypto.is_enabled
+        or corosync.target.since("3.1.11")
+        or not corosync.crypto.has_valid_names
+    ):
         return
     cipher, hash_, secauth = (corosync.entry(f"totem.{key}") for key in KEYS)
     # If a key is neither valid nor certainly absent, its line is malformed, and the meaning is unknown.

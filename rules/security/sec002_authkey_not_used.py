@@ -54,9 +54,13 @@ from hadoctor.rule import Findings, rule
 
 # `deliberate` means that clusters are often set up like this on purpose. `diagnose` lists such findings after
 # likely oversights.
-@rule("SEC002", severity=Severity.WARNING, deliberate=True)
+@rule("SEC002", severity=Severity.WARNING, is_often_intentional=True)
 def authkey_not_used(corosync: Corosync, authkey: AuthkeyFile | Unknown) -> Findings:
-    if corosync.crypto.on or corosync.target.since("3.1.11") or not corosync.crypto.has_valid_names:
+    if (
+        corosync.crypto.is_enabled
+        or corosync.target.since("3.1.11")
+        or not corosync.crypto.has_valid_names
+    ):
         return
     if isinstance(authkey, Unknown):
         if authkey.kind is not Missing.NO_FILE:

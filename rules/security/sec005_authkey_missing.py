@@ -62,7 +62,7 @@ def authkey_missing(
 ) -> Findings:
     # `authkey` is a key file that lies next to the checked corosync.conf; `key` is the key on the node.
     keyfile = corosync.entry("totem.keyfile")
-    if not corosync.crypto.on:
+    if not corosync.crypto.is_enabled:
         return
     if corosync.transport != "knet" and corosync.target.since("3.0"):
         return  # TOT005 reports encryption without knet, where no key helps.

@@ -51,7 +51,7 @@ from hadoctor.rule import Condition, Findings, rule
 @rule("SEC012", severity=Severity.WARNING, covers=Condition.CRYPTO_DEPRECATED)
 def weak_crypto(corosync: Corosync) -> Findings:
     crypto = corosync.crypto
-    if not crypto.on or not corosync.crypto.has_valid_names:
+    if not crypto.is_enabled or not corosync.crypto.has_valid_names:
         return
     if corosync.transport != "knet" and corosync.target.since("3.0"):
         return  # There is no traffic, as corosync rejects the file (TOT005).

@@ -58,7 +58,7 @@ KEY_LENGTH = 127
 @rule("SEC020", severity=Severity.ERROR)
 def inline_key_length(corosync: Corosync) -> Findings:
     key = corosync.entry("totem.key")
-    if key is None or not corosync.crypto.on or corosync.entry("totem.keyfile"):
+    if key is None or not corosync.crypto.is_enabled or corosync.entry("totem.keyfile"):
         return
     is_v2, length = corosync.target.before("3.0"), len(key.text)
     if length > KEY_LENGTH if is_v2 else length < KEY_LENGTH:

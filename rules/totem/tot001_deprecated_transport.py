@@ -52,7 +52,7 @@ from hadoctor.thing import option
     covers=Condition.UNAUTHENTICATED | Condition.SINGLE_LINK,
     # `deliberate` means that clusters are often set up like this on purpose. `diagnose` lists such findings
     # after likely oversights.
-    deliberate=True,
+    is_often_intentional=True,
 )
 def deprecated_transport(corosync: Corosync) -> Findings:
     entry = corosync.entry("totem.transport")

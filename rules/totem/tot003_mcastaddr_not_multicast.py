@@ -72,7 +72,7 @@ def mcastaddr_not_multicast(corosync: Corosync) -> Findings:
     for number, keys in sorted(corosync.interfaces.items()):
         entry = keys.get("mcastaddr")
         literal = address.parse(entry.text) if entry else None
-        if entry is None or not isinstance(literal, address.Literal):
+        if entry is None or not isinstance(literal, address.IpLiteral):
             continue  # NET018 reports an unparsable value, and NET009 checks host names.
         message, blocks = _check_address(corosync, literal, links.get(number))
         if not message:
@@ -90,7 +90,7 @@ def mcastaddr_not_multicast(corosync: Corosync) -> Findings:
 
 
 def _check_address(
-    corosync: Corosync, literal: address.Literal, link: Link | None
+    corosync: Corosync, literal: address.IpLiteral, link: Link | None
 ) -> tuple[str, Blocks | None]:
     """Returns what is wrong with the address (empty if nothing is), and whether corosync rejects it.
 
@@ -102,9 +102,13 @@ def _check_address(
         message = f"mcastaddr is an IPv{literal.family} address, but ip_version does not allow it"
         return message, Blocks.LOAD if used or (link is not None and not is_v2) else None
     # `link.local` is the address of the local node on this link.
-    bind = link.local or link.keys.get("bindnetaddr") if link else None
+    bind = link.local_address or link.keys.get("bindnetaddr") if link else None
     bind_address = address.parse(bind.text) if bind else None
-    if used and isinstance(bind_address, address.Literal) and bind_address.family != literal.family:
+    if (
+        used
+        and isinstance(bind_address, address.IpLiteral)
+        and bind_address.family != literal.family
+    ):
         return (
             f"mcastaddr is an IPv{literal.family} address, but '{bind_address}' is not",
             Blocks.LOAD,

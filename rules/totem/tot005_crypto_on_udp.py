@@ -51,7 +51,7 @@ from hadoctor.rule import Condition, Findings, rule
 @rule("TOT005", severity=Severity.ERROR, covers=Condition.TRANSPORT_DEPRECATED)
 def crypto_on_udp(corosync: Corosync) -> Findings:
     transport = corosync.entry("totem.transport")
-    if transport is None or corosync.transport == "knet" or not corosync.crypto.on:
+    if transport is None or corosync.transport == "knet" or not corosync.crypto.is_enabled:
         return
     if corosync.target.before("3.0") or corosync.target.since("3.1.11"):
         # Corosync 2 can encrypt with any transport. After 3.1.10, TOT001 reports the transport itself.

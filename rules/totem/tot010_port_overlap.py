@@ -111,11 +111,11 @@ def _check_rings(corosync: Corosync) -> Iterator[Finding]:
                 )
 
 
-def _multicast_address(ring: Link) -> address.Literal | None:
+def _multicast_address(ring: Link) -> address.IpLiteral | None:
     """Returns the configured multicast address of a ring. Addresses that corosync derives from cluster_name
     always differ."""
     parsed = address.parse(ring.mcastaddr.text) if ring.mcastaddr else None
-    return parsed if isinstance(parsed, address.Literal) else None
+    return parsed if isinstance(parsed, address.IpLiteral) else None
 
 
 def _check_links(corosync: Corosync) -> Iterator[Finding]:
@@ -123,7 +123,7 @@ def _check_links(corosync: Corosync) -> Iterator[Finding]:
         by_position = {member.node.position: member for member in first.members}
         for member in second.members:
             other = by_position.get(member.node.position)
-            comparable = isinstance(member.address, address.Literal) and other is not None
+            comparable = isinstance(member.address, address.IpLiteral) and other is not None
             if (
                 comparable
                 and other

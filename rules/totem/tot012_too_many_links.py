@@ -114,7 +114,7 @@ def _check_link_numbers(corosync: Corosync, highest: int) -> Iterator[Finding]:
         if corosync.target.since("3.0") or "bindnetaddr" in keys:
             by_number.setdefault(number, []).append(next(iter(keys.values())).section.head_span)
     configured = {link.number for link in corosync.links}
-    used_here = {link.number for link in corosync.links if link.keys or link.local}
+    used_here = {link.number for link in corosync.links if link.keys or link.local_address}
     for number, places in sorted(by_number.items()):
         if 0 <= number <= highest:
             continue

@@ -81,7 +81,7 @@ def uneven_links(corosync: Corosync) -> Findings:
     if not lacking:
         return
     blocks = None
-    lacking_here = [link for node, link in lacking if node is corosync.local]
+    lacking_here = [link for node, link in lacking if node is corosync.assumed_local_node]
     portless = {link.number for link in links if link.port == 0}
     # Corosync rejects the file if the links have different numbers of nodes. It also does if its own node,
     # whichever of the `possible_local_nodes` that is, has no address on a link that has no port.

@@ -65,7 +65,7 @@ from itertools import combinations
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
-from hadoctor.model.address import Literal
+from hadoctor.model.address import IpLiteral
 from hadoctor.model.addresses import Network, smallest_common_network
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import LINKS_MAX, Link
@@ -110,8 +110,8 @@ def links_share_subnet(corosync: Corosync, interfaces: Interfaces | Unknown) -> 
             return
 
 
-def _literals(link: Link) -> list[Literal]:
-    return [member.address for member in link.members if isinstance(member.address, Literal)]
+def _literals(link: Link) -> list[IpLiteral]:
+    return [member.address for member in link.members if isinstance(member.address, IpLiteral)]
 
 
 def _local_network(link: Link, interfaces: Interfaces) -> Network | None:

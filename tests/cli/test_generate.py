@@ -12,10 +12,10 @@ from pathlib import Path
 import pytest
 
 from hadoctor.cli import generate as generate_input
-from hadoctor.collect.inputs.snapshot import subjects
+from hadoctor.collect.inputs.snapshot import node_subjects
 from hadoctor.facts import Missing, Unknown
 from hadoctor.generate.values import DescriptionOptions
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.cli.here import hadoctor
 from tests.cli.test_check import with_closed
 from tests.generate.test_read import GOOD
@@ -337,7 +337,7 @@ def test_from_a_node_whose_file_may_not_be_read(
 ) -> None:
     why = "/etc/corosync/corosync.conf needs root to be read"
     snapshot = node(Unknown(why, Missing.NO_PERMISSION))
-    found = subjects(snapshot, DEFAULTS), DEFAULTS
+    found = node_subjects(snapshot, DEFAULT_TARGETS), DEFAULT_TARGETS
     monkeypatch.setattr(generate_input, "_read_existing", lambda start: found)
     with pytest.raises(SystemExit):
         generate_input.load_description(None, "node", DescriptionOptions())

@@ -63,14 +63,14 @@ def with_new_fields(kept, value):
 
 
 def test_unknown_fields_of_facts_are_ignored():
-    node = snapshot.load((SECOND / "facts" / "n1.json").read_bytes())
-    data = json.loads(snapshot.dump(node))
+    node = snapshot.load_facts((SECOND / "facts" / "n1.json").read_bytes())
+    data = json.loads(snapshot.dump_facts(node))
     facts = {
         k.__name__: with_new_fields(v, data["facts"][k.__name__]) for k, v in node.facts.items()
     }
     later = json.dumps({**data, "added_later": 1, "facts": {**facts, "AddedLater": {}}})
     assert later.count("added_later") > 100
-    assert lost(data, json.loads(snapshot.dump(snapshot.load(later.encode())))) == []
+    assert lost(data, json.loads(snapshot.dump_facts(snapshot.load_facts(later.encode())))) == []
 
 
 def test_a_new_word_only_costs_its_fact():

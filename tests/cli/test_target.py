@@ -14,7 +14,7 @@ from hadoctor.collect.inputs.snapshot import NodeSnapshot, installed_targets
 from hadoctor.collect.probe import local_releases
 from hadoctor.facts.node.identity import Identity
 from hadoctor.report.summary import describe_targets
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.required import require
 
 STATUS = """Package: corosync
@@ -124,7 +124,7 @@ def test_minor_releases_differ(text, older, newer, code):
 @pytest.mark.parametrize("text", ["", "3", "1.1", "2.7", "3.0.x", "3.0.1.1", "03.0", "3.0-1"])
 def test_what_cannot_be_chosen(text):
     with pytest.raises(KeyError):
-        DEFAULTS.with_("pacemaker", text)
+        DEFAULT_TARGETS.with_("pacemaker", text)
 
 
 def test_the_order_of_precedence(check):
@@ -145,7 +145,7 @@ def test_the_json_report(check):
 
 def test_a_saved_node_keeps_the_releases_that_were_not_chosen():
     identity = Identity("n1")._replace(corosync="3.0.4", pacemaker="2.1.2")
-    given = DEFAULTS.with_("pacemaker", "3.0").with_found({"crmsh": "5.0.0"}, "installed")
+    given = DEFAULT_TARGETS.with_("pacemaker", "3.0").with_found({"crmsh": "5.0.0"}, "installed")
     found = installed_targets(NodeSnapshot("n1", 0.0, {}, {Identity: identity}), given)
     assert [one.words for one in found] == ["3.0.4", "3.0", "4.4", "0.11"]
 

@@ -14,7 +14,7 @@ from hadoctor.collect.inputs import folders
 from hadoctor.collect.probe import machine
 from hadoctor.engine import fix_files
 from hadoctor.model.pacemaker.agent_history import dropped_features
-from hadoctor.target import DEFAULTS, DISTRIBUTIONS
+from hadoctor.target import DEFAULT_TARGETS, DISTRIBUTIONS
 from tests.daemon import available
 from tests.daemon.oracle import Oracle
 from tests.distributions import FIXTURES, Constructed
@@ -79,7 +79,7 @@ def test_names_do_not_come_from_another_cluster(cli, sles):
 
 @pytest.mark.parametrize(("version", "changed"), [("2.4.6", False), (None, False), ("3.1.9", True)])
 def test_the_own_file_is_converted_only_after_the_upgrade(cli, sles, monkeypatch, version, changed):
-    installed = DEFAULTS.with_found({"corosync": version}, "installed")
+    installed = DEFAULT_TARGETS.with_found({"corosync": version}, "installed")
     monkeypatch.setattr(folders, "LOCAL_CONFS", (str(sles),))
     monkeypatch.setattr(fix_files, "with_installed", lambda _: installed)
     done = cli(CONVERT)

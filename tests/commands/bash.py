@@ -28,7 +28,12 @@ def started(command):
     """The words of each program that a command starts, here or behind ssh. A redirection
     counts as a program `open`."""
     ran = subprocess.run(
-        [shutil.which("bash"), "--norc", "-c", _START + re.sub(" [<>] ", "; open -- ", command)],
+        [
+            shutil.which("bash"),
+            "--norc",
+            "-c",
+            _START + re.sub(" [<>] ", "; open -- ", command),
+        ],
         cwd="/",
         env={"PATH": "/nonexistent"},
         stdin=subprocess.DEVNULL,

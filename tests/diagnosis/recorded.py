@@ -7,14 +7,14 @@ files only have what differs from it; "-" lists the keys that are missing.
 import json
 from pathlib import Path
 
-from hadoctor.collect.inputs.snapshot import NodeSnapshot, load
+from hadoctor.collect.inputs.snapshot import NodeSnapshot, load_facts
 from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
 from hadoctor.diagnosis.run import diagnose, explain_report
 from hadoctor.engine import Report
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.kinds import ConnectionFailure, Unreachable
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 FOLDER = Path(__file__).parents[2] / "fixtures" / "clusters"
 OLD_TRANSPORT = ("SEC001", "TOT001")
@@ -34,7 +34,7 @@ def _patched(base, change):
 
 def diagnosed(nodes, off=(), origin=""):
     members = [
-        make_member(n, load(json.dumps(one).encode()), DEFAULTS)
+        make_member(n, load_facts(json.dumps(one).encode()), DEFAULT_TARGETS)
         for n, one in nodes.items()
         if n not in off
     ]
@@ -50,12 +50,12 @@ def causes(diagnosis):
     return [" ".join((r.code, *sorted(r.on))) for r, *_ in diagnosis.report.causes]
 
 
-def alone(node, rules=None, targets=DEFAULTS):
+def alone(node, rules=None, targets=DEFAULT_TARGETS):
     """The diagnosis of a node that was asked only about itself."""
     return diagnose(local_snapshots(node, targets), rules or select_rules(), Settings())
 
 
 def with_causes(*findings):
     """The report of a node with these findings."""
-    node = local_snapshots(NodeSnapshot("n1", 0.0, {}, {}), DEFAULTS)
-    return explain_report(Report("", DEFAULTS, (), findings, (), (), 0, 0, ()), node)
+    node = local_snapshots(NodeSnapshot("n1", 0.0, {}, {}), DEFAULT_TARGETS)
+    return explain_report(Report("", DEFAULT_TARGETS, (), findings, (), (), 0, 0, ()), node)

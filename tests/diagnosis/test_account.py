@@ -7,13 +7,13 @@ from pathlib import Path
 import pytest
 
 from hadoctor.cli import main
-from hadoctor.collect.inputs.snapshot import load
+from hadoctor.collect.inputs.snapshot import load_facts
 from hadoctor.collect.snapshots import Roster, local_snapshots
 from hadoctor.diagnosis.account import with_incidents
 from hadoctor.engine import Cause
 from hadoctor.facts.logs.incidents import History, Incident, Trigger
 from hadoctor.facts.node.services import Service, Services
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 from .recorded import recorded
 from .test_cause import found
@@ -84,9 +84,11 @@ def test_a_survivor_that_is_not_the_dc_knows_that_the_loss_came_first(run, name,
 
 def after_an_orderly_stop(*others, result="success"):
     """The causes on n3, where corosync is down. systemd reports `result` for its last start."""
-    node = load(json.dumps(recorded("stopped-with-cib")["n3"]).encode())
+    node = load_facts(json.dumps(recorded("stopped-with-cib")["n3"]).encode())
     services = Services((Service("corosync", result=result),))
-    snapshots = local_snapshots(node._replace(facts={**node.facts, Services: services}), DEFAULTS)
+    snapshots = local_snapshots(
+        node._replace(facts={**node.facts, Services: services}), DEFAULT_TARGETS
+    )
     stop = Incident(
         Trigger.SHUT_DOWN, "n3 was stopped", "n3", 0, 1, (), lost=("n3",), absent=("n3",)
     )

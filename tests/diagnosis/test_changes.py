@@ -21,7 +21,7 @@ from hadoctor.facts.node.changes import (
 )
 from hadoctor.facts.node.host import ClockOffset
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.diagnosis.test_cause import found
 
 T = 1_000_000
@@ -38,7 +38,7 @@ RESTART = Change(
     "corosync was restarted",
     "corosync",
     ChangeTopic.COROSYNC,
-    applies=True,
+    applies_edits=True,
 )
 
 
@@ -56,7 +56,7 @@ def node(*changes, onsets=ONSETS, ahead=0):
 
 
 def leads(cause, *changes, onsets=ONSETS):
-    (made,) = with_changes([cause], local_snapshots(node(*changes, onsets=onsets), DEFAULTS))
+    (made,) = with_changes([cause], local_snapshots(node(*changes, onsets=onsets), DEFAULT_TARGETS))
     return [one.text for one in made.leads]
 
 
@@ -87,18 +87,27 @@ def test_an_old_edit_counts_if_a_restart_has_just_applied_it():
 def test_a_restart_after_which_the_cluster_worked_is_no_suspect():
     restart, old = RESTART._replace(time=T - 60), edit("/etc/corosync/corosync.conf", 7200)
     assert leads(MISSING, old, restart)
-    assert not leads(MISSING, old, restart, onsets=(ONSETS[0]._replace(worked=T - 55),))
+    assert not leads(MISSING, old, restart, onsets=(ONSETS[0]._replace(working_since=T - 55),))
 
 
 def test_a_boot_does_not_apply_an_edit_that_corosync_has_already_worked_with():
     boot = Change(
-        NodeChangeKind.BOOT, T - 3, "the host was booted", topic=ChangeTopic.HOST, applies=True
+        NodeChangeKind.BOOT,
+        T - 3,
+        "the host was booted",
+        topic=ChangeTopic.HOST,
+        applies_edits=True,
     )
     reload = Change(
-        NodeChangeKind.UNIT, T - 19, "it was loaded", "nftables", ChangeTopic.FIREWALL, applies=True
+        NodeChangeKind.UNIT,
+        T - 19,
+        "it was loaded",
+        "nftables",
+        ChangeTopic.FIREWALL,
+        applies_edits=True,
     )
     every = edit("/usr/sbin/corosync", 15_000), edit("/etc/nftables.conf", 20), reload, boot
-    onsets = (ONSETS[0]._replace(worked=T - 36),)
+    onsets = (ONSETS[0]._replace(working_since=T - 36),)
     assert leads(BLOCKED, *every, RESTART._replace(time=T - 39), onsets=onsets) == [
         "/etc/nftables.conf was edited 20 s before n2 went missing, and it was loaded in between",
         "the host was booted 3 s before n2 went missing",
@@ -162,7 +171,7 @@ def test_commands_that_only_read_are_left_out():
 
 def test_a_change_on_a_node_whose_clock_is_ahead():
     other = node(edit("/etc/hosts", 30 - 500), edit("/etc/ufw/x", -600), onsets=(), ahead=500)
-    members = make_member("n1", node(), DEFAULTS), make_member("n3", other, DEFAULTS)
+    members = make_member("n1", node(), DEFAULT_TARGETS), make_member("n3", other, DEFAULT_TARGETS)
     (made,) = with_changes([MISSING], Snapshots(members))
     assert [(one.node, one.text, one.time) for one in made.leads] == [
         ("n3", "/etc/hosts was edited 30 s before n2 went missing", T - 30)
@@ -172,14 +181,18 @@ def test_a_change_on_a_node_whose_clock_is_ahead():
 def test_a_daemon_is_not_said_to_stop_before_it_stopped():
     down = Cause(found("RUN017", thing.daemon("corosync")))
     onsets = (Onset(ProblemKind.COROSYNC, "", T, "corosync failed"),)
-    stop = RESTART._replace(text="corosync was stopped", applies=False)
+    stop = RESTART._replace(text="corosync was stopped", applies_edits=False)
     assert leads(down, RESTART, onsets=onsets) == []
     assert leads(down, stop, onsets=onsets) == ["corosync was stopped 5 min ago"]
 
 
 def test_a_boot_does_not_make_suspects_of_the_files_of_an_installation():
     boot = Change(
-        NodeChangeKind.BOOT, T - 9, "the host was booted", topic=ChangeTopic.HOST, applies=True
+        NodeChangeKind.BOOT,
+        T - 9,
+        "the host was booted",
+        topic=ChangeTopic.HOST,
+        applies_edits=True,
     )
     files = [edit(f"/etc/ufw/{number}", 4000) for number in range(10)]
     assert leads(MISSING, boot, files[0])[0].startswith("/etc/ufw/0 was edited")
@@ -202,27 +215,34 @@ def test_a_node_that_never_was_a_member_did_not_go_missing():
             {"nodelist.node.0.nodeid": "4", "nodelist.node.0.name": "n4"}
         )
         cause = Cause(found("RUN029", thing.node("n3"), thing.node("n4")))
-        return [one.text for one in with_changes([cause], local_snapshots(here, DEFAULTS))[0].leads]
+        return [
+            one.text
+            for one in with_changes([cause], local_snapshots(here, DEFAULT_TARGETS))[0].leads
+        ]
 
     retired = Onset(ProblemKind.NODE, "n4", T - 60, "n4 went missing")
     assert said(retired) == ["the host was booted 2 s before the first ring without n4"]
     assert said(retired, Onset(ProblemKind.NODE, "n3", T, "n3 went missing", T - 59)) == []
     # The log shows it as a member before the boot.
-    assert said(retired._replace(worked=T - 900)) == [
+    assert said(retired._replace(working_since=T - 900)) == [
         "the host was booted 2 s before n4 went missing"
     ]
 
 
 def test_a_boot_after_which_all_nodes_were_members_is_no_suspect():
     boot = Change(
-        NodeChangeKind.BOOT, T - 9, "the host was booted", topic=ChangeTopic.HOST, applies=True
+        NodeChangeKind.BOOT,
+        T - 9,
+        "the host was booted",
+        topic=ChangeTopic.HOST,
+        applies_edits=True,
     )
     keys = {"nodelist.node.0.name": "n2", "nodelist.node.0.nodeid": "2"}
 
     def hints(keys):
         snapshot = node(boot)
         snapshot = snapshot._replace(facts={**snapshot.facts, RunningMap: RunningMap(keys)})
-        return with_changes([MISSING], local_snapshots(snapshot, DEFAULTS))[0].leads
+        return with_changes([MISSING], local_snapshots(snapshot, DEFAULT_TARGETS))[0].leads
 
     assert hints(keys)
     assert not hints(keys | {"runtime.members.2.status": "left"})
@@ -234,6 +254,6 @@ def test_the_users_of_corosync_do_not_separate_nodes():
 
 def test_an_old_edit_with_which_the_resource_has_worked_is_no_suspect():
     old = edit("/etc/db.conf", 15_000, "db")
-    assert not leads(FAILED, old, onsets=(ONSETS[1]._replace(worked=T - 15),))
-    assert leads(FAILED, old, onsets=(ONSETS[1]._replace(worked=T - 2),))
-    assert leads(FAILED, old, onsets=(ONSETS[1]._replace(worked=T - 20_000),))
+    assert not leads(FAILED, old, onsets=(ONSETS[1]._replace(working_since=T - 15),))
+    assert leads(FAILED, old, onsets=(ONSETS[1]._replace(working_since=T - 2),))
+    assert leads(FAILED, old, onsets=(ONSETS[1]._replace(working_since=T - 20_000),))

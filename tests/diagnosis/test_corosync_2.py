@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import installed_targets, subjects
+from hadoctor.collect.inputs.snapshot import installed_targets, node_subjects
 from hadoctor.collect.probe.corosync import ring_addresses
 from hadoctor.collect.probe.node import probe_node
 from hadoctor.engine.pipeline import run
@@ -38,7 +38,7 @@ def found(recorded, *facts):
     node = node._replace(facts={**node.facts, **{type(one): one for one in facts}})
     targets = installed_targets(node)
     assert targets.corosync.name == "2.4"
-    report = run(subjects(node, targets), select_rules((), HOST), targets)
+    report = run(node_subjects(node, targets), select_rules((), HOST), targets)
     assert not report.broken
     return {one.code: one.finding.message for one in report.findings}
 
@@ -70,7 +70,7 @@ def test_another_failure_of_cfgtool_is_not_an_answer():
 def n3_silent_on(*rings, macs=(), otherwise=MAC):
     def ping(ring):
         arp = macs if ring in rings else otherwise
-        return Ping(ring, f"10.10.{ring}.3", 1500, ring not in rings, macs=arp, node="n3")
+        return Ping(ring, f"10.10.{ring}.3", 1500, ring not in rings, answering_macs=arp, node="n3")
 
     return Pings((ping(0), ping(1)))
 

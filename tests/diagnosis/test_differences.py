@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import NodeSnapshot, load, saved_kinds
+from hadoctor.collect.inputs.snapshot import NodeSnapshot, load_facts, saved_kinds
 from hadoctor.diagnosis.changes import MismatchError, compare_with_saved
 from hadoctor.diagnosis.compare import items_of_facts
 from hadoctor.facts.compared import COMPARISON_SPECS
@@ -34,7 +34,7 @@ def leads(nodes, **options):
 
 
 def compared(now, then):
-    saved = {f"{name}.json": load(json.dumps(one).encode()) for name, one in then.items()}
+    saved = {f"{name}.json": load_facts(json.dumps(one).encode()) for name, one in then.items()}
     report, snapshots, _ = diagnosed(now)
     return {one.node: one for one in compare_with_saved(snapshots.members, report.causes, saved)}
 

@@ -9,7 +9,7 @@ from hadoctor.engine.examples.run import run_example
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts.invariants import Invariant, Status
 from hadoctor.finding import Severity
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.thing import links, node, resources
 from tests.diagnosis.recorded import causes, diagnosed, recorded
 from tests.diagnosis.test_cause import found, tree
@@ -34,7 +34,7 @@ def examined(crm=FENCE, instances=(), rules=None, **changes):
     facts = merge_json(merge_json(BASE, {"ClusterState": {"resources": web}}), changes)
     files = {"corosync.conf": load_base("two-nodes").text}
     example = Example(
-        f"{NODES}{crm}{PROPERTIES}", "example.crm", DEFAULTS, files, json.dumps(facts)
+        f"{NODES}{crm}{PROPERTIES}", "example.crm", DEFAULT_TARGETS, files, json.dumps(facts)
     )
     return example, rules or select_rules()
 

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import load
+from hadoctor.collect.inputs.snapshot import load_facts
 from tests.diagnosis.recorded import alone, causes, diagnosed, recorded
 
 NODES = ("n1", "n2", "n3")
@@ -38,7 +38,7 @@ def measured(fault, *pairs, state="healthy"):
 
 
 def of_one(nodes, name="n1"):
-    found = alone(load(json.dumps(nodes[name]).encode())).report.findings
+    found = alone(load_facts(json.dumps(nodes[name]).encode())).report.findings
     return [one for one in found if one.code.startswith("NET34")]
 
 
@@ -103,7 +103,7 @@ def test_a_plain_diagnosis_suggests_the_probe(probed):
     node = recorded("slow")["n1"]
     if not probed:
         del node["facts"]["Pings"]
-    first = alone(load(json.dumps(node).encode())).report.causes[0].finding
+    first = alone(load_facts(json.dumps(node).encode())).report.causes[0].finding
     assert first.code == "RUN074"
     assert ("--probe" in first.finding.fix.title) is not probed
 

@@ -4,13 +4,13 @@
 
 import json
 
-from hadoctor.collect.inputs.snapshot import load
+from hadoctor.collect.inputs.snapshot import load_facts
 from hadoctor.collect.snapshots import Snapshots, make_member
 from hadoctor.diagnosis.run import diagnose
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.finding import Severity
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 from .recorded import FOLDER, alone
 
@@ -25,14 +25,14 @@ def saved(fault):
 
 def on_node(nodes):
     (facts,) = nodes.values()
-    report = alone(load(json.dumps(facts).encode()), RULES).report
+    report = alone(load_facts(json.dumps(facts).encode()), RULES).report
     assert not report.broken
     return report.causes
 
 
 def on_all(nodes):
     members = (
-        make_member(name, load(json.dumps(facts).encode()), DEFAULTS)
+        make_member(name, load_facts(json.dumps(facts).encode()), DEFAULT_TARGETS)
         for name, facts in nodes.items()
     )
     report = diagnose(Snapshots(tuple(members)), RULES, Settings()).report

@@ -7,13 +7,13 @@ import pytest
 
 from hadoctor.cli import main
 from hadoctor.cli.observe import Collector
-from hadoctor.collect.inputs.snapshot import load
+from hadoctor.collect.inputs.snapshot import load_facts
 from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
 from hadoctor.diagnosis.account import describe_recent_incident, main_incident
 from hadoctor.facts.logs.events import Event
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.facts.node.log import Log
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.diagnosis.recorded import recorded
 from tests.report.accounts import DAY, NIGHT, account, fencing
 from tests.report.html.pages import FIXTURES, html
@@ -71,12 +71,16 @@ def test_the_latest_sign_on_live_nodes(members, expected):
 )
 def test_one_line_for_an_incident_that_is_over(state, options, monkeypatch, capsys):
     def run(*events):
-        nodes = {name: load(json.dumps(one).encode()) for name, one in recorded(state).items()}
+        nodes = {
+            name: load_facts(json.dumps(one).encode()) for name, one in recorded(state).items()
+        }
         nodes["n1"].facts[Log] = Log(events=events, now=NIGHT)
-        found = Snapshots(tuple(make_member(*one, DEFAULTS) for one in nodes.items()))
+        found = Snapshots(tuple(make_member(*one, DEFAULT_TARGETS) for one in nodes.items()))
         monkeypatch.setattr(Collector, "_snapshot_all_nodes", lambda *_: found)
         monkeypatch.setattr(
-            Collector, "_snapshot_this_node", lambda *_: local_snapshots(nodes["n1"], DEFAULTS)
+            Collector,
+            "_snapshot_this_node",
+            lambda *_: local_snapshots(nodes["n1"], DEFAULT_TARGETS),
         )
         with pytest.raises(SystemExit) as ended:
             main(["diagnose", "--no-config", *options.split()])

@@ -9,7 +9,7 @@ import pytest
 
 from hadoctor.cli.observe import Collector
 from hadoctor.cli.options import Options
-from hadoctor.collect.inputs.snapshot import load
+from hadoctor.collect.inputs.snapshot import load_facts
 from hadoctor.diagnosis.graph import is_current_problem
 from hadoctor.engine import Cause
 from hadoctor.engine.registry import select_rules
@@ -47,11 +47,11 @@ def of_cluster(name):
 
 
 def of_node(name, node):
-    return alone(load(json.dumps(recorded(name)[node]).encode()))
+    return alone(load_facts(json.dumps(recorded(name)[node]).encode()))
 
 
 def of_saved_node(path):
-    return alone(load(path.read_bytes()))
+    return alone(load_facts(path.read_bytes()))
 
 
 CLUSTERS = sorted(path.stem for path in FOLDER.glob("*.json") if path.stem != "healthy")
@@ -212,7 +212,7 @@ def test_what_is_left_out_is_counted_and_shown_with_verbose():
 
 @pytest.mark.real
 def test_a_live_cib_is_quoted_only_with_verbose():
-    made = alone(load((FIXTURES / "cut-off/n1.json").read_bytes()), select_rules(("CON002",)))
+    made = alone(load_facts((FIXTURES / "cut-off/n1.json").read_bytes()), select_rules(("CON002",)))
     short, whole = ("\n".join(rows(made, verbose=verbose)) for verbose in (False, True))
     assert "cli-ban-web-on-n1" in short
     for text in ("cibadmin --query:", "<rsc_location"):
@@ -220,7 +220,7 @@ def test_a_live_cib_is_quoted_only_with_verbose():
 
 
 def test_a_broken_invariant_has_no_tick_even_if_its_rule_is_ignored():
-    node = load(json.dumps(recorded("cut-off")["n3"]).encode())
+    node = load_facts(json.dumps(recorded("cut-off")["n3"]).encode())
     _, layers, *_, verdict = rows(alone(node, select_rules(ignore=("RUN", "NET"))))
     assert layers.startswith("  ! corosync quorum  ")
     assert verdict.startswith("no findings, but the cluster is not healthy: ")

@@ -23,7 +23,7 @@ from hadoctor.scheduler.plan import PlanOutcome
 from hadoctor.scheduler.plan.stop import Handover
 from hadoctor.scheduler.preview import Situation
 from hadoctor.source import Source
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.scheduler.plan.votes import cluster, conf, device, running, table
 
 YES, MOVES, UNKNOWN, NO = StopAnswer
@@ -42,7 +42,7 @@ def configuration(text):
     properties = [line.removeprefix("property ") for line in lines if line.startswith("property ")]
     others = [line for line in lines if not line.startswith("property ")]
     joined = "\n".join([*others, f"property {' '.join(properties)}", ""])
-    return from_crm(Source("cib.crm", joined.encode()), DEFAULTS)[1]
+    return from_crm(Source("cib.crm", joined.encode()), DEFAULT_TARGETS)[1]
 
 
 def facts_of(known):
@@ -178,7 +178,7 @@ FIVE = cluster(5)
         "a node has left": (YES, with_node(FIVE, "n5", leaving=True, online=False)),
         "no controller": (UNKNOWN, FIVE._replace(dc="")),
         "it starts": (UNKNOWN, FIVE._replace(starting=True)),
-        "it is at work": (UNKNOWN, FIVE._replace(at_work=True)),
+        "it is at work": (UNKNOWN, FIVE._replace(in_transition=True)),
         "it has changed": (UNKNOWN, FIVE._replace(changed=True)),
         "an operation runs": (UNKNOWN, FIVE._replace(pending=("web",))),
         "no quorum": (UNKNOWN, FIVE._replace(quorate=False)),
@@ -191,7 +191,7 @@ def test_the_status_must_be_settled(ask, row):
 @table(
     {
         "it agrees": (YES, FIVE, [FIVE]),
-        "it is busy": (UNKNOWN, FIVE, [FIVE._replace(at_work=True)]),
+        "it is busy": (UNKNOWN, FIVE, [FIVE._replace(in_transition=True)]),
         "it is in another partition": (UNKNOWN, cluster(5, "n5"), [cluster(5, "n1 n2 n3 n4")]),
         "it is stopped": (YES, cluster(5, "n5"), []),
     }
@@ -282,7 +282,7 @@ def test_a_stop_cannot_take_away_a_quorum_that_is_missing(ask):
 
 
 def dlm_unit(active="active"):
-    return Services((Service("dlm", active=active),))
+    return Services((Service("dlm", active_state=active),))
 
 
 def with_resource(state, agent, node):

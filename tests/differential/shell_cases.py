@@ -11,7 +11,7 @@ from hadoctor.model.crm.dump import dump
 from hadoctor.model.crm.load import load
 from hadoctor.source import Source
 from hadoctor.syntax.xml import canonical
-from hadoctor.target import DEFAULTS, Targets
+from hadoctor.target import DEFAULT_TARGETS, Targets
 from tests.shell import generate
 from tests.shell.fixtures import CORPUS
 from tests.shell.mutate import mutated
@@ -54,7 +54,7 @@ def _around(theirs: str, ours: str, side: int) -> str:
     return (theirs, ours)[side][max(0, at - 80) : at + 80]
 
 
-def judged(text: bytes, targets: Targets = DEFAULTS) -> Ours:
+def judged(text: bytes, targets: Targets = DEFAULT_TARGETS) -> Ours:
     loaded = load(Source("cib.crm", text), targets)
     why = tuple(f"{r.stage.value}: {r.message}" for r in loaded.refusals if r.rejects_configuration)
     if not loaded.accepted:
@@ -63,7 +63,9 @@ def judged(text: bytes, targets: Targets = DEFAULTS) -> Ours:
     return Ours(True, canonical(configuration), dump(configuration, targets.crmsh), why)
 
 
-def compare(text: bytes, theirs: Verdict, targets: Targets = DEFAULTS) -> Disagreement | None:
+def compare(
+    text: bytes, theirs: Verdict, targets: Targets = DEFAULT_TARGETS
+) -> Disagreement | None:
     ours = judged(text, targets)
     if theirs.stage == "verify" and AGENTS.search(" ".join(theirs.messages)):
         return None

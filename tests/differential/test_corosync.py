@@ -9,7 +9,7 @@ import pytest
 from hypothesis import HealthCheck, assume, given, settings
 from hypothesis import strategies as st
 
-from hadoctor.target import TARGETS, Target
+from hadoctor.target import COROSYNC_TARGETS, Target
 from tests.daemon import available
 from tests.daemon.addresses import first_local
 from tests.daemon.oracle import Oracle
@@ -42,11 +42,11 @@ def examples(number: int) -> settings:
 def daemon(request: pytest.FixtureRequest) -> Iterator[Daemon]:
     """The system's corosync, and any other builds that the environment names."""
     available.require()
-    if request.param not in TARGETS:
+    if request.param not in COROSYNC_TARGETS:
         pytest.skip("no target of that name")
     prefix = available.prefixes().get(request.param)
     with Oracle(prefix=prefix) as oracle:
-        yield Daemon(TARGETS[request.param], oracle)
+        yield Daemon(COROSYNC_TARGETS[request.param], oracle)
 
 
 @examples(rounds(100))

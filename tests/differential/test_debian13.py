@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from hadoctor.generate.files import generate
-from hadoctor.generate.read import read
-from hadoctor.generate.values import toml
-from hadoctor.target import DEFAULTS
+from hadoctor.generate.read import read_description
+from hadoctor.generate.values import to_toml
+from hadoctor.target import DEFAULT_TARGETS
 from tests.daemon.addresses import first_local
 from tests.daemon.fixtures import CONFS, HOSTS
 from tests.daemon.oracle import Oracle
@@ -36,7 +36,7 @@ def versions():
 
 @pytest.fixture(scope="module")
 def targets(versions):
-    return DEFAULTS.with_found(versions, "node")
+    return DEFAULT_TARGETS.with_found(versions, "node")
 
 
 @pytest.fixture(scope="module")
@@ -74,7 +74,7 @@ def test_the_shell_agrees(path: Path, shell, targets) -> None:
 @pytest.mark.parametrize("seed", range(rounds(2)))
 def test_generated_files_are_accepted(seed: int, oracle, shell, tmp_path: Path) -> None:
     series = {"pacemaker": "3.0", "crmsh": "5"}
-    description = read(toml({**sound(seed), "versions": series}))
+    description = read_description(to_toml({**sound(seed), "versions": series}))
     files = generate(description).files
     tested = oracle.test(files["corosync.conf"], map(str, description.nodes[0].addresses))
     assert tested.accepted, tested

@@ -20,7 +20,7 @@ from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
-from hadoctor.target import TARGETS
+from hadoctor.target import COROSYNC_TARGETS
 from tests.daemon import available
 from tests.daemon.addresses import first_local
 from tests.daemon.fixtures import CONFS, HOSTS
@@ -90,7 +90,7 @@ class Daemon:
         self.check = cache(lambda data: check(data, target=target))
 
     def model(self, data: bytes) -> Corosync:
-        target = TARGETS[self.target]
+        target = COROSYNC_TARGETS[self.target]
         return Corosync(parse(Source("corosync.conf", data), target), target)
 
     def start(self, cases: Iterable[tuple[bytes, bytes]]) -> list[Started]:
@@ -106,7 +106,7 @@ class Daemon:
 def daemon(request: pytest.FixtureRequest) -> Iterator[Daemon]:
     """The system's corosync, and any other builds that the environment names."""
     available.require()
-    if request.param not in TARGETS:
+    if request.param not in COROSYNC_TARGETS:
         pytest.skip("no target of that name")
     with Pool(hosts=HOSTS, prefix=available.prefixes().get(request.param)) as pool:
         yield Daemon(request.param, pool)

@@ -17,7 +17,7 @@ from hadoctor.engine import Report
 from hadoctor.engine.fix import Fixed, fix
 from hadoctor.engine.registry import all_rules
 from hadoctor.finding import Applicability
-from hadoctor.target import DEFAULTS, Targets
+from hadoctor.target import DEFAULT_TARGETS, Targets
 from tests.differential.scheduler import Text
 from tests.examples import check
 from tests.rules.cases import examples
@@ -31,7 +31,7 @@ NODES = b"node 1: alice\nnode 2: bob\n"
 XML_NODES = b'<nodes><node id="1" uname="alice"/><node id="2" uname="bob"/></nodes>'
 SAFE = frozenset({Applicability.SAFE})
 ALL = frozenset({Applicability.SAFE, Applicability.UNSAFE})
-PACEMAKER3 = DEFAULTS.with_("pacemaker", "3.0")
+PACEMAKER3 = DEFAULT_TARGETS.with_("pacemaker", "3.0")
 # Safe fixes without an example on any page.
 MORE = {
     "property twice, the same": (
@@ -41,19 +41,19 @@ MORE = {
         '<cluster_property_set id="own"><nvpair id="p2" name="stonith-action" value="OFF"/>'
         '</cluster_property_set></crm_config><nodes/><resources><primitive id="a" class="ocf"'
         ' provider="heartbeat" type="Dummy"/></resources><constraints/></configuration>',
-        DEFAULTS,
+        DEFAULT_TARGETS,
     ),
     "reboot as the action": (
         "example.crm",
         "primitive fence stonith:fence_virsh params ip=10.0.0.1 action=reboot op monitor interval=60s\n"
         "primitive web apache\n",
-        DEFAULTS,
+        DEFAULT_TARGETS,
     ),
     "old words": (
         "example.crm",
         "primitive web apache\nproperty crmd-integration-timeout=5min stonith-action=poweroff"
         " remove-after-stop=false\n",
-        DEFAULTS,
+        DEFAULT_TARGETS,
     ),
     "old words, for Pacemaker 3": (
         "cib.xml",
@@ -99,7 +99,7 @@ def cases() -> dict[str, Case]:
                     value = (label, example.name, example.targets)
                     found.setdefault(with_nodes(example.text.encode()), value)
     for path in sorted(CORPUS.glob("*.crm")):
-        found.setdefault(path.read_bytes(), (path.stem, "example.crm", DEFAULTS))
+        found.setdefault(path.read_bytes(), (path.stem, "example.crm", DEFAULT_TARGETS))
     known = {label: Case(name, data, targets) for data, (label, name, targets) in found.items()}
     more = {
         k: Case(name, with_nodes(t.encode()), targets) for k, (name, t, targets) in MORE.items()
@@ -161,7 +161,7 @@ def test_the_real_shell_loads_what_was_fixed(
     """A text proves nothing new if the shell has already loaded a fix of each of its rules."""
     wrong, tried, covered = [], set(), 0
     for label, case in CASES.items():
-        if case.name != "example.crm" or case.targets != DEFAULTS:
+        if case.name != "example.crm" or case.targets != DEFAULT_TARGETS:
             continue
         fixed = case.fixed(classes)
         codes = {one.code for one in fixed.applied}

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 import pytest
 
-from hadoctor.target import DEFAULTS, Targets
+from hadoctor.target import DEFAULT_TARGETS, Targets
 from tests.differential.shell_cases import Disagreement, compare, shrunk, texts
 from tests.generated import EXPLORE, rounds
 from tests.shell import available
@@ -33,7 +33,7 @@ def release(request: pytest.FixtureRequest) -> Iterator[Release]:
     """The system's crmsh, and any other releases that the environment names."""
     available.require()
     with Shell(modules=available.releases().get(request.param)) as shell:
-        yield Release(DEFAULTS.with_("crmsh", request.param), shell)
+        yield Release(DEFAULT_TARGETS.with_("crmsh", request.param), shell)
 
 
 @pytest.mark.real

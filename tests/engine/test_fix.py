@@ -15,7 +15,7 @@ from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severi
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.rule import Rule, rule
 from hadoctor.source import Source, Span
-from hadoctor.target import TARGETS
+from hadoctor.target import COROSYNC_TARGETS
 from tests.daemon.fixtures import CORPUS
 from tests.differential.strategies import FILES, configurations
 from tests.examples import check
@@ -55,7 +55,7 @@ def test_comments_survive_safe_fixes(data: bytes, cut: int) -> None:
     assert comments(text) <= comments(fix(text, check, SAFE).data)
 
 
-MUTATED = configurations(TARGETS["3.1"])
+MUTATED = configurations(COROSYNC_TARGETS["3.1"])
 EXAMPLES = settings(deadline=None, max_examples=rounds(25), suppress_health_check=list(HealthCheck))
 
 

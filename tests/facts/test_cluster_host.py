@@ -13,7 +13,7 @@ from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.packets import Host, packets
 from hadoctor.source import Source
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 CONF = b"""totem {
     version: 2
@@ -37,7 +37,7 @@ ROUTES = Routes((Route(0, "10.0.0.1", "10.0.0.2", "eth0"),))
 
 
 def corosync() -> Corosync:
-    subject = from_bytes("corosync.conf", CONF, DEFAULTS)
+    subject = from_bytes("corosync.conf", CONF, DEFAULT_TARGETS)
     assert isinstance(subject, Subject)
     found = subject.facts.get(Corosync)
     assert isinstance(found, Corosync)
@@ -72,7 +72,7 @@ def test_another_host() -> None:
 
 def test_the_server_of_the_quorum_device() -> None:
     device = b"quorum {\n    device {\n        model: net\n        net {\n            host: qnetd\n"
-    subject = from_bytes("corosync.conf", CONF + device + b"        }\n    }\n}\n", DEFAULTS)
+    subject = from_bytes("corosync.conf", CONF + device + b"        }\n    }\n}\n", DEFAULT_TARGETS)
     assert isinstance(subject, Subject)
     conf = subject.facts.get(Corosync)
     assert isinstance(conf, Corosync)

@@ -5,13 +5,13 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.facts.node.links import KnetLinks, LinkState, Ring
-from hadoctor.facts.node.membership import absent
+from hadoctor.facts.node.membership import absent_nodes
 from hadoctor.facts.node.network import Route, Routes, Sockets, UdpSocket
 from hadoctor.facts.node.running import RunningMap, differences
 from hadoctor.model.corosync import Corosync
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
-from hadoctor.target import DEFAULT
+from hadoctor.target import DEFAULT_COROSYNC
 
 NODES = """nodelist {
  node {
@@ -42,14 +42,14 @@ RUNNING = {
 
 def changed(text: str, **keys: str | None) -> list[str]:
     """The changed keys; in arguments, `_` replaces `.`."""
-    document = parse(Source("corosync.conf", text.encode()), DEFAULT)
+    document = parse(Source("corosync.conf", text.encode()), DEFAULT_COROSYNC)
     running = dict(RUNNING)
     for key, value in keys.items():
         if value is None:
             del running[key.replace("_", ".")]
         else:
             running[key.replace("_", ".")] = value
-    return [d.key for d in differences(Corosync(document, DEFAULT), RunningMap(running))]
+    return [d.key for d in differences(Corosync(document, DEFAULT_COROSYNC), RunningMap(running))]
 
 
 def test_differences() -> None:
@@ -73,7 +73,9 @@ def test_keys_of_a_link_that_only_the_daemon_has() -> None:
     udp = knet.replace("version: 2", "version: 2\n transport: udp")
 
     def only_running(text, **keys):
-        corosync = Corosync(parse(Source("corosync.conf", text.encode()), DEFAULT), DEFAULT)
+        corosync = Corosync(
+            parse(Source("corosync.conf", text.encode()), DEFAULT_COROSYNC), DEFAULT_COROSYNC
+        )
         link = {f"totem.interface.0.{key}": value for key, value in keys.items()}
         found = differences(corosync, RunningMap({**RUNNING, **link}))
         return [(d.key.rpartition(".")[2], d.reloadable) for d in found if d.written is None]
@@ -92,7 +94,9 @@ def test_keys_of_a_link_that_only_the_daemon_has() -> None:
 def test_a_reload_stores_a_port_without_using_it(written, bound, differs) -> None:
     section = f" interface {{\n linknumber: 0\n mcastport: {written}\n }}\n" if written else ""
     text = f"totem {{\n version: 2\n{section}}}\n{NODES}"
-    corosync = Corosync(parse(Source("corosync.conf", text.encode()), DEFAULT), DEFAULT)
+    corosync = Corosync(
+        parse(Source("corosync.conf", text.encode()), DEFAULT_COROSYNC), DEFAULT_COROSYNC
+    )
     stored = {"totem.interface.0.mcastport": written} if written else {}
     running = RunningMap({**RUNNING, **stored, "runtime.members.1.ip": "r(0) ip(10.0.0.1) "})
     sockets = Sockets((UdpSocket("10.0.0.1", bound, process="corosync"),))
@@ -109,16 +113,18 @@ def test_the_order_of_nodes_means_nothing() -> None:
 def test_missing_nodes() -> None:
     running = RunningMap({**RUNNING, "runtime.members.2.status": "left"})
     links = KnetLinks((LinkState(2, 0, False), LinkState(2, 1, True)))
-    (gone,) = absent(running, links)
+    (gone,) = absent_nodes(running, links)
     assert (gone.description, gone.details) == (
         "b has left",
         (("knet", "link 1 to b is connected"),),
     )
-    assert not absent(RunningMap({}), None)
-    there = Route(0, "10.0.0.1", "10.0.0.2", "eth0", neighbour="REACHABLE")
+    assert not absent_nodes(RunningMap({}), None)
+    there = Route(0, "10.0.0.1", "10.0.0.2", "eth0", neighbour_state="REACHABLE")
     named = RunningMap({**running.keys, "nodelist.node.1.ring0_addr": "10.0.0.2"})
     ends = [
-        absent(named, None, Routes((there._replace(neighbour=state),)))[0].details[-1][1]
+        absent_nodes(named, None, Routes((there._replace(neighbour_state=state),)))[0].details[-1][
+            1
+        ]
         for state in ("REACHABLE", "FAILED")
     ]
     assert ends == [

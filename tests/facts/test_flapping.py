@@ -24,13 +24,15 @@ def running(joins: int, status: str = "joined") -> RunningMap:
 
 
 def log(last: float) -> Log:
-    return Log(now=10_000.0, downs=(LinkDowns(2, 0, 15, LINE, "log", last),))
+    return Log(now=10_000.0, link_downs=(LinkDowns(2, 0, 15, LINE, "log", last),))
 
 
 def test_a_link_that_loses_packets() -> None:
     (found,) = flapping(running(1), KnetLinks((LOSSY, SOUND)), log(9_990.0))
-    assert (found.name, found.times, found.ago) == ("n2", 15, 10.0)
-    assert found.lost == "138 of 390 pings on it were not answered, and 0 of 390 on link 1"
+    assert (found.name, found.times, found.seconds_ago) == ("n2", 15, 10.0)
+    assert (
+        found.lost_pings_text == "138 of 390 pings on it were not answered, and 0 of 390 on link 1"
+    )
 
 
 def test_what_ended_or_cannot_be_dated_is_not_told() -> None:
@@ -47,4 +49,4 @@ def test_a_link_that_went_down_with_its_node() -> None:
 
 def test_of_one_link_alone_it_is_not_known_what_the_node_did_not_answer() -> None:
     (found,) = flapping(running(1), KnetLinks((LOSSY,)), log(9_990.0))
-    assert found.lost == ""
+    assert found.lost_pings_text == ""

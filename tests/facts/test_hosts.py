@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from hadoctor.facts.interfaces import Hosts
-from hadoctor.model.address import Literal
+from hadoctor.model.address import IpLiteral
 from hadoctor.source import Source
 from tests.daemon.addresses import names
 
@@ -102,7 +102,7 @@ def test_never_raises_and_places_are_exact(data: bytes) -> None:
     for word in {*data.split(), b"a"}:
         name = word.decode("latin-1")
         for found in known.mappings(name):
-            assert isinstance(found.literal, Literal)
+            assert isinstance(found.literal, IpLiteral)
             assert data[found.name.start : found.name.end].lower() == word.lower()
             assert data[found.address.start : found.address.end].decode() in repr(data)
         known.resolve(name, SIX_FIRST)

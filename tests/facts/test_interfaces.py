@@ -12,8 +12,8 @@ from hypothesis import strategies as st
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import HostAddress, Interfaces, read_interfaces
-from hadoctor.model.address import Literal, parse
-from hadoctor.model.addresses import BITS, network
+from hadoctor.model.address import IpLiteral, parse
+from hadoctor.model.addresses import ADDRESS_BITS, network
 from hadoctor.source import Source
 
 OUTPUT = """[{"ifindex":1,"ifname":"lo","flags":["LOOPBACK","UP","LOWER_UP"],"addr_info":[
@@ -26,9 +26,9 @@ OUTPUT = """[{"ifindex":1,"ifname":"lo","flags":["LOOPBACK","UP","LOWER_UP"],"ad
 {"ifindex":3,"ifname":"eth1","flags":[],"addr_info":[]}]"""
 
 
-def literal(text: str) -> Literal:
+def literal(text: str) -> IpLiteral:
     found = parse(text)
-    assert isinstance(found, Literal)
+    assert isinstance(found, IpLiteral)
     return found
 
 
@@ -139,8 +139,8 @@ def test_any_bytes(data: bytes) -> None:
 def test_networks_are_those_of_the_library(
     address: ipaddress.IPv4Address | ipaddress.IPv6Address, length: int
 ) -> None:
-    one = literal(str(address)) if address.version == 4 else Literal(6, int(address))
-    length = min(length, BITS[one.family])
+    one = literal(str(address)) if address.version == 4 else IpLiteral(6, int(address))
+    length = min(length, ADDRESS_BITS[one.family])
     ours = network(one, length)
     theirs = ipaddress.ip_network(
         (int(one.value), length) if one.family == 4 else (address, length), False

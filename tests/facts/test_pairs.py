@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.collect.inputs.files import subjects
+from hadoctor.collect.inputs.files import subjects_at_paths
 from hadoctor.facts.groups import pair_configurations
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.rules.fleets import conf
 
 
@@ -65,7 +65,7 @@ def test_partner(case, tmp_path, monkeypatch):
     given = sorted(name for name in files if name[0] not in "-[")
     found = [
         partner.input.path if partner else "-"
-        for partner, cib in pair_configurations(subjects(given, DEFAULTS))
+        for partner, cib in pair_configurations(subjects_at_paths(given, DEFAULT_TARGETS))
         if cib and cib.input.path.endswith("x.crm")
     ]
     assert found == [next(iter(files))]

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import dump, load
+from hadoctor.collect.inputs.snapshot import dump_facts, load_facts
 
 RELEASED = Path(__file__).parents[2] / "fixtures" / "released"
 FOLDERS = {"9e0c8af": RELEASED / "facts", "5dcbf26": RELEASED / "5dcbf26" / "facts"}
@@ -36,7 +36,7 @@ def lost(old: Any, new: Any, at: str = "") -> list[str]:
 @pytest.mark.parametrize("path", FILES, ids=lambda p: str(p.relative_to(RELEASED)))
 def test_nothing_is_lost(path: Path) -> None:
     data = path.read_bytes()
-    assert lost(json.loads(data), json.loads(dump(load(data)))) == []
+    assert lost(json.loads(data), json.loads(dump_facts(load_facts(data)))) == []
 
 
 @pytest.mark.real

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor.facts.node.membership import absent
+from hadoctor.facts.node.membership import absent_nodes
 from hadoctor.facts.node.network import Route, Routes
 from hadoctor.facts.node.running import RunningMap
 
@@ -18,8 +18,10 @@ def said(listed: str, written: str) -> str:
             "runtime.members.1.status": "joined",
         }
     )
-    route = Route(0, "10.0.0.1", "10.0.0.9", "eth0", neighbour="FAILED", written=written)
-    (gone,) = absent(running, None, Routes((route,)))
+    route = Route(
+        0, "10.0.0.1", "10.0.0.9", "eth0", neighbour_state="FAILED", nodelist_text=written
+    )
+    (gone,) = absent_nodes(running, None, Routes((route,)))
     return gone.details[-1][1]
 
 

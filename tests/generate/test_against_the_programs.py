@@ -11,8 +11,8 @@ import pytest
 
 from hadoctor.generate.description import Description
 from hadoctor.generate.files import Generated, generate
-from hadoctor.generate.read import read
-from hadoctor.generate.values import toml
+from hadoctor.generate.read import read_description
+from hadoctor.generate.values import to_toml
 from tests.daemon import available as daemon_available
 from tests.daemon.fixtures import oracle
 from tests.daemon.oracle import Oracle
@@ -37,7 +37,7 @@ EMPTY = (
 
 
 def made(seed: int) -> tuple[Description, Generated]:
-    description = read(toml(sound(seed)))
+    description = read_description(to_toml(sound(seed)))
     return description, generate(description)
 
 
@@ -52,7 +52,7 @@ def test_taken(batch: int, oracle: Oracle, shell: Shell, tmp_path: Path, program
     for seed in range(batch * BATCH, (batch + 1) * BATCH):
         description, generated = made(seed)
         assert generated.blocking_findings == (), (seed, generated.blocking_findings)
-        assert generated.broken == (), seed
+        assert generated.check_errors == (), seed
         conf = generated.files["corosync.conf"]
         for node in description.nodes[:2]:
             tested = oracle.test(conf, [str(a) for a in node.addresses])
@@ -117,14 +117,14 @@ def test_the_scripts_are_shell(seed: int) -> None:
 @pytest.mark.parametrize("versions", [{"corosync": "3.0"}, {"pacemaker": "3.0", "crmsh": "5"}])
 def test_other_releases(versions: dict[str, str]) -> None:
     for seed in range(0, MANY, 5):
-        generated = generate(read(toml({**sound(seed), "versions": versions})))
+        generated = generate(read_description(to_toml({**sound(seed), "versions": versions})))
         assert generated.blocking_findings == (), (seed, generated.blocking_findings)
-        assert generated.broken == (), seed
+        assert generated.check_errors == (), seed
 
 
 def test_corosync_next_needs_knet_and_encryption() -> None:
     for seed in range(0, MANY, 5):
         data = sound(seed)
-        generated = generate(read(toml({**data, "versions": {"corosync": "next"}})))
+        generated = generate(read_description(to_toml({**data, "versions": {"corosync": "next"}})))
         weak = "transport" in data["cluster"] or "encryption" in data["cluster"]
         assert bool(generated.blocking_findings) == weak, (seed, generated.blocking_findings)

@@ -8,8 +8,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from hadoctor.generate.ask import ask_all, upgraded_answers
-from hadoctor.generate.read import read
-from hadoctor.generate.values import toml
+from hadoctor.generate.read import read_description
+from hadoctor.generate.values import to_toml
 from tests.collect.probe.worlds import world
 
 from .test_read import told
@@ -61,7 +61,7 @@ def cluster(**changed: list[str]) -> Script:
 
 
 def described(script: Script, **answers: str):
-    return read(toml(ask_all(script, HOST, answers, {}).description))
+    return read_description(to_toml(ask_all(script, HOST, answers, {}).description))
 
 
 def test_a_cluster() -> None:
@@ -182,4 +182,4 @@ def test_any_answers(answers: list[str]) -> None:
             return "-"
         return "yes" if "without fencing" in question else default
 
-    assert told(toml(ask_all(ask, HOST, {}, {}).description)) != []
+    assert told(to_toml(ask_all(ask, HOST, {}, {}).description)) != []

@@ -5,13 +5,13 @@ import sys
 
 import pytest
 
-from hadoctor.collect.inputs.files import subjects
+from hadoctor.collect.inputs.files import subjects_at_paths
 from hadoctor.generate.ask import ask_all
 from hadoctor.generate.files import generate
-from hadoctor.generate.read import read
-from hadoctor.generate.start_from import start_from
-from hadoctor.generate.values import DescriptionError, toml
-from hadoctor.target import DEFAULTS
+from hadoctor.generate.read import read_description
+from hadoctor.generate.start_from import describe_existing_cluster
+from hadoctor.generate.values import DescriptionError, to_toml
+from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.worlds import world
 from tests.daemon import available
 from tests.daemon.oracle import Oracle
@@ -33,7 +33,7 @@ def for_corosync_2(seed):
         data["cluster"]["encryption"] = False
     for node in data["nodes"]:
         del node["addresses"][2:]
-    return read(toml(data | {"versions": {"corosync": "2.4"}}))
+    return read_description(to_toml(data | {"versions": {"corosync": "2.4"}}))
 
 
 @pytest.mark.parametrize("seed", SEEDS)
@@ -102,7 +102,7 @@ def test_the_folder_passes_check_without_options(tmp_path):
 )
 def test_what_no_release_can_run(distribution, old, new, message):
     with pytest.raises(DescriptionError) as raised:
-        read(text("hana", host={"distribution": distribution}).replace(old, new))
+        read_description(text("hana", host={"distribution": distribution}).replace(old, new))
     (problem,) = raised.value.problems
     assert message in problem.message
 
@@ -128,16 +128,16 @@ def test_the_questions_on_a_host_with_corosync_2():
         return next((one for start, one in answers.items() if question.startswith(start)), default)
 
     host = world({}, {"corosync -v": Constructed("sles").run("corosync", "-v").out})
-    cluster = read(toml(ask_all(ask, host, {}, {}).description))
-    assert (cluster.corosync_2, cluster.transport, cluster.links) == (True, "udpu", 2)
+    cluster = read_description(to_toml(ask_all(ask, host, {}, {}).description))
+    assert (cluster.corosync_2, cluster.transport, cluster.link_count) == (True, "udpu", 2)
 
 
 @pytest.mark.parametrize("transport", ["udpu", "udp"])
 def test_an_existing_cluster_keeps_its_transport(transport, tmp_path):
     conf = differences("sles")["files"]["/etc/corosync/corosync.conf"]
     (tmp_path / "corosync.conf").write_text(conf.replace("udpu", transport))
-    targets = DEFAULTS.with_("corosync", "2.4")
-    found = start_from(subjects([str(tmp_path)], targets), targets.corosync)
+    targets = DEFAULT_TARGETS.with_("corosync", "2.4")
+    found = describe_existing_cluster(subjects_at_paths([str(tmp_path)], targets), targets.corosync)
     assert not [one for one in found.dropped_parts if "transport" in one or "encrypt" in one]
     more = {"fencing": {"agent": "none"}, "versions": {"corosync": "2.4"}}
-    assert read(toml(found.data | more)).transport == transport
+    assert read_description(to_toml(found.data | more)).transport == transport

@@ -6,17 +6,17 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.collect.inputs.corosync import subject
+from hadoctor.collect.inputs.corosync import corosync_subject
 from hadoctor.generate.files import generate
-from hadoctor.generate.read import read
-from hadoctor.generate.values import toml
+from hadoctor.generate.read import read_description
+from hadoctor.generate.values import to_toml
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall import iptables
 from hadoctor.model.firewall.obstacles import Passage, accepted_from_anywhere, judge
 from hadoctor.model.firewall.packets import Host, other_service_packets, packets
 from hadoctor.model.firewall.ruleset import combine_rulesets
 from hadoctor.source import Source
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.generated import rounds
 
 from .descriptions import sound
@@ -29,11 +29,13 @@ pytestmark = pytest.mark.real
 def test_nodes_and_nobody_else(seed: int, pcsd: bool) -> None:
     data = sound(seed)
     data["host"] |= {"firewall": "iptables", "pcsd": pcsd}
-    files = generate(read(toml(data))).files
+    files = generate(read_description(to_toml(data))).files
     rules = combine_rulesets(
         iptables.read(files["rules.v4"].decode(), 4), iptables.read(files["rules.v6"].decode(), 6)
     )
-    found = subject(Source("corosync.conf", files["corosync.conf"]), DEFAULTS.corosync)
+    found = corosync_subject(
+        Source("corosync.conf", files["corosync.conf"]), DEFAULT_TARGETS.corosync
+    )
     corosync = found.facts.get(Corosync)
     assert isinstance(corosync, Corosync)
     for node in corosync.nodes:
@@ -52,7 +54,7 @@ def test_every_manager_has_the_same(manager: str) -> None:
     for seed in range(rounds(3)):
         data = sound(seed)
         data["host"] |= {"firewall": manager, "open": ["tcp/22", "udp/53"]}
-        description = read(toml(data))
+        description = read_description(to_toml(data))
         made = generate(description).files
         names = {"ufw.sh", "firewalld.sh", "nftables.conf", "rules.v4", "rules.v6"} & made.keys()
         text = b"".join(made[name] for name in sorted(names)).decode()

@@ -13,8 +13,8 @@ from typing import Any, NamedTuple
 import pytest
 
 from hadoctor.generate.files import generate
-from hadoctor.generate.read import read
-from hadoctor.generate.values import toml
+from hadoctor.generate.read import read_description
+from hadoctor.generate.values import to_toml
 from tests import required
 from tests.daemon import available as daemon_available
 from tests.lab.persistent import PACKAGES
@@ -102,7 +102,7 @@ def described(firewall: str, **host: Any) -> dict[str, Any]:
 def written(folder: Path, data: dict[str, Any]) -> Path:
     """The install script of the first node."""
     folder.mkdir()
-    for name, text in generate(read(toml(data))).files.items():
+    for name, text in generate(read_description(to_toml(data))).files.items():
         (folder / name).write_bytes(text)
     (folder / "authkey").write_bytes(KEY)
     return folder / "install-n1.sh"

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hadoctor.generate.ask import read_host_defaults
-from hadoctor.target import DEFAULT
+from hadoctor.target import DEFAULT_COROSYNC
 from tests.collect.probe.worlds import ADDRESSES, world
 
 ALL = """\
@@ -24,6 +24,11 @@ def test_a_host() -> None:
 
 def test_nothing_is_known() -> None:
     for said in ("", "no json", "[]"):
-        assert read_host_defaults(world({}, {"ip -j addr": said})) == ("", (), "none", DEFAULT)
+        assert read_host_defaults(world({}, {"ip -j addr": said})) == (
+            "",
+            (),
+            "none",
+            DEFAULT_COROSYNC,
+        )
     assert read_host_defaults(world({}, {"ip -j addr": (1, "", "x")})).addresses == ()
     assert len(read_host_defaults(world({}, {"ip -j addr": ADDRESSES})).addresses) == 1

@@ -11,8 +11,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from hadoctor.generate.files import generate
-from hadoctor.generate.read import read
-from hadoctor.generate.values import DescriptionError, DescriptionProblem, toml
+from hadoctor.generate.read import read_description
+from hadoctor.generate.values import DescriptionError, DescriptionProblem, to_toml
 
 from .descriptions import sound
 
@@ -35,21 +35,21 @@ agent = "none"
 
 def problems(text: str) -> list[DescriptionProblem]:
     with pytest.raises(DescriptionError) as caught:
-        read(text)
+        read_description(text)
     return caught.value.problems
 
 
 def told(text: str) -> list[DescriptionProblem] | None:
     """None for a valid description."""
     try:
-        read(text)
+        read_description(text)
     except DescriptionError as error:
         return error.problems
     return None
 
 
 def test_good() -> None:
-    found = read(GOOD)
+    found = read_description(GOOD)
     assert [str(node.addresses[0]) for node in found.nodes] == ["10.0.0.1", "10.0.0.2"]
 
 
@@ -148,7 +148,7 @@ def test_any_text(text: str) -> None:
 @settings(deadline=None)
 @given(seed=st.integers(0, 10**6), cut=st.integers(0, 10**6))
 def test_damaged_descriptions(seed: int, cut: int) -> None:
-    text = toml(sound(seed))
+    text = to_toml(sound(seed))
     dice = random.Random(cut)
     at = dice.randrange(len(text))
     damaged = (
@@ -183,11 +183,11 @@ def test_odd_values(seed: int, odd: object, dice: random.Random) -> None:
     walk(data)
     where, key = dice.choice(places)
     where[key] = odd
-    text = toml(data)
+    text = to_toml(data)
     found = told(text)
     assert found != []
     if found is None:
-        assert generate(read(text)).broken == ()
+        assert generate(read_description(text)).check_errors == ()
 
 
 @given(st.integers(0, 10**6))
@@ -195,12 +195,12 @@ def test_toml_comes_back(seed: int) -> None:
     from hadoctor.util.compat import tomllib
 
     data = sound(seed)
-    assert tomllib.loads(toml(data)) == data
+    assert tomllib.loads(to_toml(data)) == data
 
 
 def test_the_example_of_the_page() -> None:
     page = (Path(__file__).parents[2] / "docs" / "generate.md").read_text(encoding="utf-8")
     text = page.partition("```toml\n")[2].partition("```")[0]
-    made = generate(read(text))
+    made = generate(read_description(text))
     assert made.blocking_findings == ()
     assert made.accepted_findings == ()

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.generate.files import generate
-from hadoctor.generate.read import read
+from hadoctor.generate.read import read_description
 
 from .test_read import GOOD
 from .workloads import PLATFORMS
@@ -17,7 +17,7 @@ from .workloads import text as description
 
 
 def steps(text: str) -> str:
-    made = generate(read(text))
+    made = generate(read_description(text))
     assert made.blocking_findings == ()
     return made.files["README.md"].decode()
 

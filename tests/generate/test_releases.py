@@ -6,11 +6,11 @@ import re
 
 import pytest
 
-from hadoctor.generate.configuration import defaults, properties
+from hadoctor.generate.configuration import properties, resource_defaults
 from hadoctor.generate.files import generate
-from hadoctor.generate.node_files import commands
-from hadoctor.generate.read import read
-from hadoctor.generate.values import toml
+from hadoctor.generate.node_files import pcs_steps
+from hadoctor.generate.read import read_description
+from hadoctor.generate.values import to_toml
 from hadoctor.model.pacemaker.option import Place
 from hadoctor.model.pacemaker.options import option
 from hadoctor.target import PACEMAKER_TARGETS, Target, release
@@ -37,18 +37,20 @@ def test_every_release_knows_the_names(series: str, number: str, agent: str) -> 
     told = {"ip": "10.9.0.1", "username": "a", "password_script": "/p"}
     fencing = {"agent": agent, "parameters": told if agent != "none" else {}}
     data = {**sound(1), "fencing": fencing, "versions": {"pacemaker": series}}
-    description = read(toml(data))
-    (set_by_pcs,) = [c[2:] for c, *_ in commands(description) if c[:2] == ("property", "set")]
+    description = read_description(to_toml(data))
+    (set_by_pcs,) = [c[2:] for c, *_ in pcs_steps(description) if c[:2] == ("property", "set")]
     written = {*properties(description), *(pair.partition("=")[0] for pair in set_by_pcs)}
     assert [n for n in written if option(Place.PROPERTY, n, target) is None] == []
-    assert [n for n in defaults(description) if option(Place.RESOURCE, n, target) is None] == []
+    assert [
+        n for n in resource_defaults(description) if option(Place.RESOURCE, n, target) is None
+    ] == []
 
 
 def test_fencing_is_off_in_every_release_of_the_series() -> None:
     """3.0.0 and 3.0.1 ignore fencing-enabled: fencing stays on, and nothing starts without a
     device."""
     data = {**sound(1), "fencing": {"agent": "none"}, "versions": {"pacemaker": "3.0"}}
-    made = generate(read(toml(data)))
+    made = generate(read_description(to_toml(data)))
     assert made.blocking_findings == ()
     for name in ("cluster.crm", "cluster.pcs.sh"):
         text = made.files[name].decode()

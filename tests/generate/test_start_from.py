@@ -7,12 +7,12 @@ from typing import Any
 
 import pytest
 
-from hadoctor.collect.inputs.files import subjects
+from hadoctor.collect.inputs.files import subjects_at_paths
 from hadoctor.generate.files import generate
-from hadoctor.generate.read import read
-from hadoctor.generate.start_from import ImportedCluster, start_from
-from hadoctor.generate.values import toml
-from hadoctor.target import DEFAULTS
+from hadoctor.generate.read import read_description
+from hadoctor.generate.start_from import ImportedCluster, describe_existing_cluster
+from hadoctor.generate.values import to_toml
+from hadoctor.target import DEFAULT_TARGETS
 from tests.generated import rounds
 
 from .descriptions import sound
@@ -42,7 +42,7 @@ quorum {
 
 
 def started(folder: Path) -> ImportedCluster:
-    found = start_from(subjects([str(folder)], DEFAULTS))
+    found = describe_existing_cluster(subjects_at_paths([str(folder)], DEFAULT_TARGETS))
     assert isinstance(found, ImportedCluster), found
     return found
 
@@ -65,7 +65,7 @@ def test_what_was_generated_comes_back(seed: int, tmp_path: Path) -> None:
     """A generated folder contains its whole description, except for host settings and deliberate
     choices."""
     data = sound(seed)
-    first = generate(read(toml(data)))
+    first = generate(read_description(to_toml(data)))
     for name, text in first.files.items():
         (tmp_path / name).write_bytes(text)
     found = started(tmp_path)
@@ -73,7 +73,7 @@ def test_what_was_generated_comes_back(seed: int, tmp_path: Path) -> None:
     again.setdefault("fencing", {"agent": "none"})
     for one in again.get("addresses", []):
         one.setdefault("services", [])
-    second = generate(read(toml(again)))
+    second = generate(read_description(to_toml(again)))
     for name in ("corosync.conf", "cluster.crm", "hosts", "cluster.pcs.sh"):
         assert second.files[name] == first.files[name], (seed, name, found.dropped_parts)
 
@@ -127,7 +127,9 @@ def test_what_is_no_floating_address(tmp_path: Path) -> None:
 
 
 def test_nothing_there(tmp_path: Path) -> None:
-    assert isinstance(start_from(subjects([str(tmp_path)], DEFAULTS)), str)
+    assert isinstance(
+        describe_existing_cluster(subjects_at_paths([str(tmp_path)], DEFAULT_TARGETS)), str
+    )
 
 
 def test_addresses_in_one_group(tmp_path: Path) -> None:
@@ -138,7 +140,7 @@ def test_addresses_in_one_group(tmp_path: Path) -> None:
         "primitive web systemd:web\ngroup all four six web\n"
     )
     found = started(tmp_path)
-    made = generate(read(toml({**found.data, "fencing": {"agent": "fence_xvm"}})))
+    made = generate(read_description(to_toml({**found.data, "fencing": {"agent": "fence_xvm"}})))
     assert made.blocking_findings == ()
     assert b"\ngroup all four six web\n" in made.files["cluster.crm"]
     assert b"resource group add all four six web\n" in made.files["cluster.pcs.sh"]
@@ -151,7 +153,9 @@ def test_a_switch_that_is_written_anew(release: str, name: str, tmp_path: Path) 
     """With the name that the release uses for it."""
     (tmp_path / "corosync.conf").write_text(CONF)
     (tmp_path / "web.crm").write_text(f"property {name}=true placement-strategy=balanced\n")
-    found = start_from(subjects([str(tmp_path)], DEFAULTS.with_("pacemaker", release)))
+    found = describe_existing_cluster(
+        subjects_at_paths([str(tmp_path)], DEFAULT_TARGETS.with_("pacemaker", release))
+    )
     assert isinstance(found, ImportedCluster)
     assert [one for one in found.dropped_parts if one.startswith("property")] == [
         "property placement-strategy balanced"

@@ -9,7 +9,7 @@ from typing import Any
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hadoctor.generate.values import Path, TomlPositions, toml
+from hadoctor.generate.values import TomlPath, TomlPositions, to_toml
 from hadoctor.util.compat import tomllib
 
 KEYS = st.sampled_from(["a", "b", "a-b", "with blank", "é", "dot.ted", "1"])
@@ -33,7 +33,7 @@ def inline(value: Any) -> str:
     return json.dumps(value, ensure_ascii=False)
 
 
-def leaves(value: Any, path: Path = ()) -> Iterator[tuple[Path, Any]]:
+def leaves(value: Any, path: TomlPath = ()) -> Iterator[tuple[TomlPath, Any]]:
     if isinstance(value, dict):
         for key, one in value.items():
             yield from leaves(one, (*path, key))
@@ -71,7 +71,7 @@ TABLES = st.recursive(
 
 @given(TABLES)
 def test_tables(data: dict[str, Any]) -> None:
-    text = toml(data)
+    text = to_toml(data)
     assert tomllib.loads(text) == data
     places = TomlPositions(text)
     for path, value in leaves(data):

@@ -13,8 +13,8 @@ from hypothesis import strategies as st
 
 from hadoctor.generate.files import generate
 from hadoctor.generate.node_files import crm_script
-from hadoctor.generate.read import read
-from hadoctor.generate.values import toml
+from hadoctor.generate.read import read_description
+from hadoctor.generate.values import to_toml
 from tests.shell import available
 from tests.shell.fixtures import shell
 from tests.shell.oracle import Shell
@@ -65,7 +65,7 @@ def described(value: str, name: str = "web") -> dict[str, Any]:
 
 
 def stored(shell: Shell, data: dict[str, Any], *, real: bool = False) -> ET.Element:
-    loaded = shell.load(crm_script(read(toml(data))).encode(), real=real)
+    loaded = shell.load(crm_script(read_description(to_toml(data))).encode(), real=real)
     assert loaded.cib is not None, loaded
     return ET.fromstring(loaded.cib)
 
@@ -84,7 +84,7 @@ def test_odd_values(value: str, shell: Shell) -> None:
 @given(st.text(st.characters(exclude_categories=["Cs"]), min_size=1, max_size=20))
 @settings(deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])
 def test_any_value_is_kept_or_refused(shell: Shell, value: str) -> None:
-    refused = told(toml(described(value)))
+    refused = told(to_toml(described(value)))
     if refused is not None:
         assert any("username" in one.message for one in refused)
         return
@@ -94,7 +94,7 @@ def test_any_value_is_kept_or_refused(shell: Shell, value: str) -> None:
 @pytest.mark.parametrize("name", [*KEYWORDS, "cib-bootstrap-options", "fence-n1-elsewhere", "vip"])
 def test_any_name_is_kept_or_refused(name: str, shell: Shell) -> None:
     data = described("x", name)
-    refused = told(toml(data))
+    refused = told(to_toml(data))
     if refused is not None:
         assert f"'{name}'" in refused[0].message
         return
@@ -103,14 +103,19 @@ def test_any_name_is_kept_or_refused(name: str, shell: Shell) -> None:
 
 
 def test_our_rules_read_it_too() -> None:
-    made = generate(read(toml(described("müller"))))
+    made = generate(read_description(to_toml(described("müller"))))
     assert made.blocking_findings == ()
-    assert made.broken == ()
+    assert made.check_errors == ()
 
 
 def test_pcs_stores_the_same(tmp_path: Path) -> None:
     script = tmp_path / "cluster.pcs.sh"
-    lines = generate(read(toml(described("müller")))).files["cluster.pcs.sh"].decode().splitlines()
+    lines = (
+        generate(read_description(to_toml(described("müller"))))
+        .files["cluster.pcs.sh"]
+        .decode()
+        .splitlines()
+    )
     script.write_text("\n".join(f"{one} --force" if " create " in one else one for one in lines))
     sections = "<crm_config/><nodes/><resources/><constraints/>"
     cib = tmp_path / "cib.xml"

@@ -8,8 +8,8 @@ import pytest
 
 from hadoctor.generate.files import generate
 from hadoctor.generate.node_files import crm_script
-from hadoctor.generate.read import read
-from hadoctor.generate.values import DescriptionError, toml
+from hadoctor.generate.read import read_description
+from hadoctor.generate.values import DescriptionError, to_toml
 from hadoctor.util.compat import tomllib
 from tests.generated import rounds
 
@@ -26,7 +26,7 @@ VARIANTS = (
 def files(cluster, *allow):
     made = generate(cluster, allow)
     assert [f"{one.code} {one.finding.message}" for one in made.blocking_findings] == []
-    assert not made.broken
+    assert not made.check_errors
     return {name: data.decode() for name, data in made.files.items()}
 
 
@@ -73,13 +73,13 @@ def web(platform):
 def test_ordinary_addresses_on_a_platform(platform, agent):
     data = web(platform)
     data["cluster"]["platform"] = platform
-    assert agent in files(read(toml(data)))["cluster.crm"]
+    assert agent in files(read_description(to_toml(data)))["cluster.crm"]
 
 
 @pytest.mark.parametrize("platform", PLATFORMS[1:])
 def test_a_description_from_before_platforms_keeps_its_settings(platform):
     data = web(platform) | {"addresses": [{"ip": "10.0.0.9", "prefix": 24, "services": []}]}
-    made = files(read(toml(data)), "RES015")
+    made = files(read_description(to_toml(data)), "RES015")
     assert "token:" not in made["corosync.conf"]
     assert "cidr_netmask=24" in made["cluster.crm"]
 
@@ -126,7 +126,7 @@ def test_a_description_from_before_platforms_keeps_its_settings(platform):
 def test_a_mistake_is_reported_once_at_its_place(kind, platform, old, new, at, message):
     wrong = text(kind, platform).replace(old, new)
     with pytest.raises(DescriptionError) as raised:
-        read(wrong)
+        read_description(wrong)
     (problem,) = raised.value.problems
     assert message in problem.message
     assert wrong.splitlines()[problem.line - 1][problem.column - 1 :].lstrip("[").startswith(at)
@@ -149,7 +149,7 @@ def test_garbled_values_cause_no_crash():
         at = dice.randrange(len(lines))
         lines[at] = f"{lines[at].partition(' =')[0].strip('[]')} = {dice.choice(junk)}"
         try:
-            cluster = read("\n".join(lines))
+            cluster = read_description("\n".join(lines))
         except DescriptionError:
             continue
         assert "rsc_defaults" in crm_script(cluster)

@@ -2,8 +2,8 @@
 
 from pathlib import Path
 
-from hadoctor.generate.read import read
-from hadoctor.generate.values import toml
+from hadoctor.generate.read import read_description
+from hadoctor.generate.values import to_toml
 from hadoctor.util.compat import tomllib
 
 EXAMPLES = Path(__file__).parents[2] / "fixtures" / "descriptions"
@@ -35,8 +35,8 @@ def text(kind, platform="none", **tables):
                 address.update(ip=f"192.168.7.{n + 1}", routing_table="rtb-0a1b2c3d")
             else:
                 address["probe_port"] = 62500 + n
-    return toml(data)
+    return to_toml(data)
 
 
 def described(kind, platform="none", **tables):
-    return read(text(kind, platform, **tables))
+    return read_description(text(kind, platform, **tables))

@@ -14,7 +14,7 @@ from hadoctor.collect.probe.node import probe_node
 from hadoctor.collect.remote import route
 from hadoctor.collect.remote.connection import connect
 from hadoctor.collect.remote.route import PROBE_AGENT, READY, SshRoute
-from hadoctor.collect.remote.world import Remote
+from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.collect.snapshots import local_snapshots
 from hadoctor.diagnosis.run import diagnose
 from hadoctor.repair.plan import plan_node
@@ -50,7 +50,7 @@ def main(code: str, python: str) -> None:
     here = looker.poll()
     (node,) = here.snapshots.members
     with connect(SshRoute(), PROBE_AGENT) as connection:
-        world = Remote(connection)
+        world = RemoteWorld(connection)
         there = diagnose(
             local_snapshots(probe_node(world).node, node.targets), looker.rules, looker.settings
         )
@@ -59,7 +59,7 @@ def main(code: str, python: str) -> None:
     watch(bypassed)
     with connect(SshRoute(), PROBE_AGENT) as connection:
         remote = plan_node(
-            there.report, there.facts, Remote(connection), node.targets, lambda _: True
+            there.report, there.facts, RemoteWorld(connection), node.targets, lambda _: True
         )
     found = {
         "python": world.python,

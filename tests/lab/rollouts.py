@@ -35,7 +35,7 @@ from hadoctor.repair.rollout.actions import (
 from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.status import refuse_any
 from hadoctor.repair.step import FILE_ARG, Disruption
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 from .cluster import CHECKOUT, Cluster
 from .faults import CONF, KEY
@@ -47,7 +47,7 @@ Nodes = tuple[str, ...]
 
 def _edit(nodes: Nodes, conf: bytes, old: bytes, new: bytes) -> Install:
     edited = TextEdit(conf, conf.replace(old, new))
-    return Install(nodes, CONF, edited, conf_test(FILE_ARG, DEFAULTS.corosync))
+    return Install(nodes, CONF, edited, conf_test(FILE_ARG, DEFAULT_TARGETS.corosync))
 
 
 def _harmless(nodes: Nodes, conf: bytes) -> Install:

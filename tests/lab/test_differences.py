@@ -10,7 +10,7 @@ import pytest
 from hadoctor.collect.inputs import snapshot
 from hadoctor.collect.snapshots import make_member
 from hadoctor.diagnosis.compare import differences_between_nodes, flatten, make_anonymizer
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.lab.fixtures import lab
 from tests.lab.polling import until
 
@@ -42,8 +42,10 @@ def save(node):
 
 def between(node):
     """All that differs between the saved facts of n1 and n2."""
-    nodes = [snapshot.load(node.read(f"{GOOD}/{name}.json").encode()) for name in ("n1", "n2")]
-    facts = [make_member(one.name, one, DEFAULTS).facts for one in nodes]
+    nodes = [
+        snapshot.load_facts(node.read(f"{GOOD}/{name}.json").encode()) for name in ("n1", "n2")
+    ]
+    facts = [make_member(one.name, one, DEFAULT_TARGETS).facts for one in nodes]
     return differences_between_nodes(*map(flatten, facts), make_anonymizer(facts))
 
 

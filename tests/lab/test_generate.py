@@ -16,12 +16,12 @@ from typing import Any
 
 import pytest
 
-from hadoctor.collect.inputs.files import subjects
+from hadoctor.collect.inputs.files import subjects_at_paths
 from hadoctor.generate.files import generate
-from hadoctor.generate.read import read
-from hadoctor.generate.start_from import ImportedCluster, start_from
-from hadoctor.generate.values import toml
-from hadoctor.target import DEFAULTS
+from hadoctor.generate.read import read_description
+from hadoctor.generate.start_from import ImportedCluster, describe_existing_cluster
+from hadoctor.generate.values import to_toml
+from hadoctor.target import DEFAULT_TARGETS
 from tests.tiers import exhaustive
 
 from . import persistent
@@ -65,7 +65,7 @@ def described(cluster: Cluster, transport: str, firewall: str) -> dict[str, Any]
 
 
 def files(data: dict[str, Any]) -> Mapping[str, bytes]:
-    generated = generate(read(toml(data)))
+    generated = generate(read_description(to_toml(data)))
     assert generated.blocking_findings == ()
     return generated.files
 
@@ -254,7 +254,7 @@ def copied(cluster: Cluster, folder: Path) -> None:
 def test_the_tutorial_becomes_sound(lab: Lab, tmp_path: Path) -> None:
     folder = tmp_path / "tutorial"
     in_the_lab(folder)
-    started = start_from(subjects([str(folder)], DEFAULTS))
+    started = describe_existing_cluster(subjects_at_paths([str(folder)], DEFAULT_TARGETS))
     assert isinstance(started, ImportedCluster)
     data = started.data
     data["addresses"][0]["services"] = [{"name": "service", "agent": "ocf:heartbeat:Dummy"}]

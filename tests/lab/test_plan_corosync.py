@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from hadoctor.collect.inputs.corosync import subject
+from hadoctor.collect.inputs.corosync import corosync_subject
 from hadoctor.model.option import Kind
 from hadoctor.model.options import schema_for
 from hadoctor.model.reload import Requires
@@ -15,7 +15,7 @@ from hadoctor.repair.distribute import why_rejected
 from hadoctor.scheduler.plan import CurrentConfiguration
 from hadoctor.scheduler.plan.corosync import CorosyncAction, predict
 from hadoctor.source import Source
-from hadoctor.target import DEFAULT
+from hadoctor.target import DEFAULT_COROSYNC
 
 from .cluster_files import corosync_conf
 from .faults import CONF
@@ -32,7 +32,9 @@ def case(*values, name, typical=False):
 
 
 def predicted(old, new):
-    before, after = (subject(Source(CONF, text.encode()), DEFAULT) for text in (old, new))
+    before, after = (
+        corosync_subject(Source(CONF, text.encode()), DEFAULT_COROSYNC) for text in (old, new)
+    )
     return predict(after, CurrentConfiguration(CONF, (before,)), why_rejected)
 
 
@@ -119,7 +121,7 @@ def values(option):
 
 def options():
     sections = ("totem", "totem.interface", "quorum", "system", "logging")
-    return [one for one in schema_for(DEFAULT).options.values() if one.section in sections]
+    return [one for one in schema_for(DEFAULT_COROSYNC).options.values() if one.section in sections]
 
 
 @pytest.mark.exhaustive

@@ -15,7 +15,7 @@ from hadoctor.repair.planners.corosync_conf import KEY_MODE
 from hadoctor.repair.planners.script import activate, restart_each, script
 from hadoctor.repair.planners.site import ClusterContext
 from hadoctor.repair.rollout.actions import Action, Install, NewKey
-from hadoctor.target import DEFAULT
+from hadoctor.target import DEFAULT_COROSYNC
 
 from .cluster import Cluster
 from .faults import CONF, KEY
@@ -69,7 +69,7 @@ def followed(cluster: Cluster, site: ClusterContext, *actions: Action) -> None:
 
 def new_conf(cluster: Cluster, needs: Requires, comment: str) -> tuple[Action, ...]:
     before = cluster["n1"].read(CONF)
-    change = ConfChange(before.encode(), f"{before}# {comment}\n".encode(), needs, DEFAULT)
+    change = ConfChange(before.encode(), f"{before}# {comment}\n".encode(), needs, DEFAULT_COROSYNC)
     return activate(SITE, needs, change.as_install(SITE))
 
 

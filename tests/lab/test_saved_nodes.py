@@ -10,8 +10,8 @@ from typing import Any, NamedTuple
 import pytest
 
 from hadoctor.cli.exit import Exit
-from hadoctor.collect.inputs.files import subjects
-from hadoctor.collect.inputs.snapshot import load
+from hadoctor.collect.inputs.files import subjects_at_paths
+from hadoctor.collect.inputs.snapshot import load_facts
 from hadoctor.collect.probe.routes import read_networks
 from hadoctor.engine import Report
 from hadoctor.engine.pipeline import run
@@ -22,7 +22,7 @@ from hadoctor.model.pacemaker.agent_info import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source
 from hadoctor.syntax.xml import parse
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from rules.resources._vip_network import find_vip_fault
 
 from .cluster import Cluster
@@ -57,7 +57,7 @@ def together(folder: Path, *texts: str) -> Report:
         file = folder / f"n{number}.json"
         file.write_text(text)
         files.append(str(file))
-    report = run(subjects(files, DEFAULTS), select_rules())
+    report = run(subjects_at_paths(files, DEFAULT_TARGETS), select_rules())
     assert not report.broken
     assert not report.unreadable
     return report
@@ -87,7 +87,7 @@ def test_no_key_is_in_it(cluster: Cluster, healthy: list[str]) -> None:
     text = healthy[0]
     assert key[:24] not in text
     assert whole not in text
-    assert load(text.encode()).name == "n1"
+    assert load_facts(text.encode()).name == "n1"
 
 
 class Fault(NamedTuple):
@@ -179,7 +179,7 @@ def test_the_same_node_twice(cluster: Cluster, tmp_path: Path) -> None:
     files = [tmp_path / name for name in ("a.json", "b.json")]
     for file in files:
         file.write_text(saved(one))
-    report = run(subjects([str(f) for f in files], DEFAULTS), select_rules())
+    report = run(subjects_at_paths([str(f) for f in files], DEFAULT_TARGETS), select_rules())
     assert [i.path for i in report.unreadable] == [str(files[1])]
     assert not codes(report)
 
@@ -249,7 +249,9 @@ def test_the_agent_finds_its_interface_or_not(cluster: Cluster) -> None:
         )
         document = parse(Source("cib.xml", text.encode()))
         assert document.root is not None
-        (vip,) = floating_addresses(Pacemaker(document.root, DEFAULTS.pacemaker, notation="cib"))
+        (vip,) = floating_addresses(
+            Pacemaker(document.root, DEFAULT_TARGETS.pacemaker, notation="cib")
+        )
         environment = {f"OCF_RESKEY_{name}": value for name, value in parameters.items()}
         environment |= {"OCF_ROOT": "/usr/lib/ocf", "OCF_RESOURCE_INSTANCE": "v"}
         real = one.run(AGENT, "validate-all", env=environment)

@@ -12,7 +12,7 @@ import pytest
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
 from hadoctor.model.corosync import Corosync, effective_crypto
-from hadoctor.target import TARGETS, Targets
+from hadoctor.target import COROSYNC_TARGETS, Targets
 from tests.daemon.fixtures import CORPUS, pool
 from tests.daemon.pool import Pool
 from tests.model.test_votes import VERDICTS
@@ -36,7 +36,7 @@ def recorded() -> list[Any]:
 @pytest.mark.parametrize(("target", "row"), recorded())
 def test_recorded_verdict(target: str, row: dict[str, Any]) -> None:
     data = (CORPUS / row["file"]).read_bytes()
-    subject = from_bytes("corosync.conf", data, Targets(TARGETS[target]))
+    subject = from_bytes("corosync.conf", data, Targets(COROSYNC_TARGETS[target]))
     assert isinstance(subject, Subject)
     corosync = subject.facts.get(Corosync)
     if not isinstance(corosync, Corosync):
@@ -49,12 +49,12 @@ def test_recorded_verdict(target: str, row: dict[str, Any]) -> None:
     if REQUIRED in told:
         assert "none" in (crypto.cipher, crypto.hash)
     if ONLY_KNET in told or any(text in told for text in READS_KEY):
-        assert crypto.on
+        assert crypto.is_enabled
     if row["accepted"]:
         assert crypto.has_valid_names
         assert not without_hash
         if target in ("3.0", "3.1"):
-            assert not crypto.on or corosync.transport == "knet"
+            assert not crypto.is_enabled or corosync.transport == "knet"
         if target == "next":
             assert "none" not in (crypto.cipher, crypto.hash)
 
@@ -85,12 +85,12 @@ def test_daemon_reads_its_key_exactly_when_encryption_is_on(pool: Pool) -> None:
     ]
     verdicts = pool.test_many([((CONFIG % text).encode(), ["10.0.0.1"]) for text in lines])
     for case, verdict in zip(cases, verdicts, strict=True):
-        crypto = effective_crypto(*case, TARGETS["3.1"])
+        crypto = effective_crypto(*case, COROSYNC_TARGETS["3.1"])
         told = " ".join(verdict.messages)
         without_hash = crypto.encrypted and crypto.hash == "none"
         assert (NO_HASH in told) == without_hash, case
-        assert ("/no/such/key" in told) == (crypto.on and not without_hash), case
-        assert verdict.accepted == (not crypto.on), case
+        assert ("/no/such/key" in told) == (crypto.is_enabled and not without_hash), case
+        assert verdict.accepted == (not crypto.is_enabled), case
 
 
 @pytest.mark.parametrize(
@@ -113,11 +113,14 @@ def test_daemon_reads_its_key_exactly_when_encryption_is_on(pool: Pool) -> None:
 def test_defaults_of_the_releases(
     target: str, given: tuple[str | None, str | None, str | None], cipher: str, hash_: str
 ) -> None:
-    crypto = effective_crypto(*given, TARGETS[target])
+    crypto = effective_crypto(*given, COROSYNC_TARGETS[target])
     assert (crypto.cipher, crypto.hash, crypto.has_valid_names) == (cipher, hash_, True)
 
 
 def test_unknown_words_change_nothing() -> None:
-    assert effective_crypto("on", "AES128", None, TARGETS["3.1"])[:2] == ("aes256", "sha256")
-    assert not effective_crypto("on", "AES128", None, TARGETS["3.1"]).has_valid_names
-    assert not effective_crypto(None, "3des", None, TARGETS["3.1"]).has_valid_names
+    assert effective_crypto("on", "AES128", None, COROSYNC_TARGETS["3.1"])[:2] == (
+        "aes256",
+        "sha256",
+    )
+    assert not effective_crypto("on", "AES128", None, COROSYNC_TARGETS["3.1"]).has_valid_names
+    assert not effective_crypto(None, "3des", None, COROSYNC_TARGETS["3.1"]).has_valid_names

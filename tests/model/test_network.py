@@ -7,13 +7,13 @@ from ipaddress import ip_address, ip_network
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.addresses import smallest_common_network
 
 
 @given(st.lists(st.ip_addresses(v=4), min_size=1, max_size=5))
 def test_smallest_network(addresses: list[object]) -> None:
-    literals = [literal for a in addresses if isinstance(literal := parse(str(a)), Literal)]
+    literals = [literal for a in addresses if isinstance(literal := parse(str(a)), IpLiteral)]
     found = smallest_common_network(literals)
     assert found is not None
     network = ip_network(str(found))
@@ -24,4 +24,4 @@ def test_smallest_network(addresses: list[object]) -> None:
 
 def test_none_of_two_families_or_of_nothing() -> None:
     assert smallest_common_network([]) is None
-    assert smallest_common_network([Literal(4, 1), Literal(6, 1)]) is None
+    assert smallest_common_network([IpLiteral(4, 1), IpLiteral(6, 1)]) is None

@@ -8,7 +8,7 @@ import pytest
 
 from hadoctor.model.option import Kind, Option
 from hadoctor.model.options import OPTIONS
-from hadoctor.target import TARGETS, Target, release
+from hadoctor.target import COROSYNC_TARGETS, Target, release
 
 SOURCES = {"pcs(8)", "corosync.conf(5)", "votequorum(5)", "corosync-qdevice(8)", "daemon"}
 TRANSPORTS = {"knet", "udp", "udpu", "iba"}
@@ -21,7 +21,7 @@ def name(row: Option) -> str:
 each_row = pytest.mark.parametrize("row", OPTIONS, ids=name)
 
 
-@pytest.mark.parametrize("target", TARGETS.values(), ids=TARGETS)
+@pytest.mark.parametrize("target", COROSYNC_TARGETS.values(), ids=COROSYNC_TARGETS)
 def test_one_row_per_path(target: Target) -> None:
     paths = Counter(row.path for row in OPTIONS if row.applies_to(target))
     assert [path for path, rows in paths.items() if rows > 1] == []
@@ -56,8 +56,8 @@ def test_texts(row: Option) -> None:
 def test_words(row: Option) -> None:
     assert row.words or row.kind is not Kind.WORD
     assert len(set(row.words)) == len(row.words)
-    assert row.refused_at in ("", "load", "start")
-    assert row.words or not row.refused_at
+    assert row.rejection_stage in ("", "load", "start")
+    assert row.words or not row.rejection_stage
     if row.kind is Kind.WORD and row.default and " " not in row.default:
         assert row.default in row.words
 
@@ -112,7 +112,7 @@ def test_priorities_are_in_lower_case() -> None:
     ],
 )
 def test_kinds_that_changed(target: str, path: str, kind: Kind) -> None:
-    kinds = [o.kind for o in OPTIONS if o.path == path and o.applies_to(TARGETS[target])]
+    kinds = [o.kind for o in OPTIONS if o.path == path and o.applies_to(COROSYNC_TARGETS[target])]
     assert kinds == [kind]
 
 
@@ -131,4 +131,4 @@ def test_kinds_that_changed(target: str, path: str, kind: Kind) -> None:
     ],
 )
 def test_unknown_to_a_release(target: str, path: str) -> None:
-    assert not any(o.path == path and o.applies_to(TARGETS[target]) for o in OPTIONS)
+    assert not any(o.path == path and o.applies_to(COROSYNC_TARGETS[target]) for o in OPTIONS)

@@ -9,7 +9,7 @@ from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.options import Place, option
 from hadoctor.source import Source
 from hadoctor.syntax.xml import render
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 
 def codes(text, **targets):
@@ -28,7 +28,7 @@ def codes(text, **targets):
 )
 def test_what_the_shell_stores(text, before, since, stored):
     source = Source("a.crm", f"{text}\n".encode())
-    old, new = (load(source, DEFAULTS.with_("crmsh", one)) for one in (before, since))
+    old, new = (load(source, DEFAULT_TARGETS.with_("crmsh", one)) for one in (before, since))
     assert stored not in render(old.configuration)
     assert stored in render(new.configuration)
 
@@ -41,8 +41,8 @@ def test_what_the_shell_stores(text, before, since, stored):
     ],
 )
 def test_what_the_shell_rejects(text, before, since):
-    assert load(Source("a.crm", text), DEFAULTS.with_("crmsh", before)).accepted
-    assert not load(Source("a.crm", text), DEFAULTS.with_("crmsh", since)).accepted
+    assert load(Source("a.crm", text), DEFAULT_TARGETS.with_("crmsh", before)).accepted
+    assert not load(Source("a.crm", text), DEFAULT_TARGETS.with_("crmsh", since)).accepted
 
 
 def test_ciphers_that_libknet_lists():
@@ -53,9 +53,9 @@ def test_ciphers_that_libknet_lists():
 
 @pytest.mark.parametrize(("release", "new"), [("2.1.7", False), ("2.1.8", True)])
 def test_what_came_with_2_1_8(release, new):
-    target = DEFAULTS.with_("pacemaker", release).pacemaker
+    target = DEFAULT_TARGETS.with_("pacemaker", release).pacemaker
     assert values.timeout("0", target) == (20_000 if new else 0)
-    assert option(Place.CLONE, "master-max", target).legacy_warns == new
+    assert option(Place.CLONE, "master-max", target).warns_of_old_names == new
 
 
 def test_the_newest_schema_came_with_2_1_8():

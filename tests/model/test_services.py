@@ -17,7 +17,7 @@ from hadoctor.model.pacemaker.services import (
     read_catalogue,
     service_of,
 )
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 SHOP = '[shop]\nagents = ["acme:shop"]\nbinary = ["/opt/shopd"]\ntest = ["{tester}", "-t"]\n'
 
@@ -31,7 +31,7 @@ def service(agent: str, **parameters: str) -> ServiceEntry:
         + f'><instance_attributes id="i">{pairs}</instance_attributes></primitive></resources>'
         "</configuration></cib>"
     )
-    pacemaker = pacemaker_of(NodeText("cib.xml", cib.encode()), DEFAULTS)
+    pacemaker = pacemaker_of(NodeText("cib.xml", cib.encode()), DEFAULT_TARGETS)
     assert pacemaker
     return service_of(pacemaker.primitives[0])
 

@@ -17,7 +17,7 @@ from hadoctor.model.corosync import (
     effective_timers,
     ping_timers,
 )
-from hadoctor.target import TARGETS, Targets
+from hadoctor.target import COROSYNC_TARGETS, Targets
 from tests.daemon.fixtures import CORPUS
 
 VERDICTS = {
@@ -41,7 +41,7 @@ def started() -> list[Any]:
 
 
 def load(data: bytes, target: str) -> Corosync:
-    subject = from_bytes("corosync.conf", data, Targets(TARGETS[target]))
+    subject = from_bytes("corosync.conf", data, Targets(COROSYNC_TARGETS[target]))
     assert isinstance(subject, Subject)
     corosync = subject.facts.get(Corosync)
     assert isinstance(corosync, Corosync)
@@ -54,7 +54,7 @@ def test_recorded_start(target: str, row: dict[str, Any]) -> None:
     model = corosync.timers
     if target == "2.4":
         # A peer whose name does not resolve is left out there, and only the node knows.
-        known = [m for m in corosync.members if not isinstance(m.address, address.Name)]
+        known = [m for m in corosync.members if not isinstance(m.address, address.HostName)]
         if len(known) < len(corosync.members):
             model = effective_timers(corosync.cmap, corosync.target, len(known))
     for field, value in model._asdict().items():

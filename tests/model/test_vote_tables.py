@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.model.corosync import UNKNOWN_ID, count_votes, qnetd_node
+from hadoctor.model.corosync import UNKNOWN_NODE_ID, count_votes, qnetd_node
 from hadoctor.model.votes import tie_breaker_ids
-from hadoctor.target import TARGETS
+from hadoctor.target import COROSYNC_TARGETS
 from tests.scheduler.plan.votes import conf, device, read, table
 
 TWO_NODE, TIE_BREAKER, WAIT = "two_node: 1", "auto_tie_breaker: 1", "wait_for_all: 1"
@@ -84,7 +84,7 @@ def test_only_votequorum_counts_votes(provider, counts):
 @pytest.mark.parametrize(("target", "counted"), [("2.4", (1, 3)), ("3.0", (2, 4))])
 def test_corosync_2_only_counts_nodes_with_ring0_addr(target, counted):
     text = "nodelist {\nnode {\nring0_addr: a\nquorum_votes: 3\n}\nnode {\nname: b\nring1_addr: c\n}\n}\n"
-    votes = read(text, TARGETS[target]).votes
+    votes = read(text, COROSYNC_TARGETS[target]).votes
     assert (votes.nodes, votes.node_votes) == counted
 
 
@@ -183,7 +183,7 @@ def test_the_tie_breaker(row):
 
 
 def test_a_tie_without_node_ids():
-    assert count_votes(conf(2, TIE_BREAKER, without="nodeid"), 1).tie_breaker == UNKNOWN_ID
+    assert count_votes(conf(2, TIE_BREAKER, without="nodeid"), 1).tie_breaker == UNKNOWN_NODE_ID
 
 
 @table(
@@ -208,7 +208,7 @@ def test_a_tie_without_node_ids():
 )
 def test_two_votes_after_a_reload(row):
     counted, started, reloaded = row
-    assert count_votes(conf(*reloaded), 2, started=conf(*started))[1:] == counted
+    assert count_votes(conf(*reloaded), 2, started_with=conf(*started))[1:] == counted
 
 
 @pytest.mark.parametrize(

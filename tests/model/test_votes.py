@@ -12,7 +12,7 @@ from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.votes import Votes, read_votes, tie_breaker_ids
-from hadoctor.target import TARGETS, Targets
+from hadoctor.target import COROSYNC_TARGETS, Targets
 from tests.daemon.fixtures import CORPUS
 
 VERDICTS = {
@@ -35,11 +35,11 @@ def started() -> list[Any]:
 
 
 def load(data: bytes, target: str) -> tuple[Corosync, Votes]:
-    subject = from_bytes("corosync.conf", data, Targets(TARGETS[target]))
+    subject = from_bytes("corosync.conf", data, Targets(COROSYNC_TARGETS[target]))
     assert isinstance(subject, Subject)
     corosync = subject.facts.get(Corosync)
     assert isinstance(corosync, Corosync)
-    return corosync, read_votes(corosync.cmap, corosync.nodes, TARGETS[target])
+    return corosync, read_votes(corosync.cmap, corosync.nodes, COROSYNC_TARGETS[target])
 
 
 @pytest.mark.parametrize(("target", "row"), started())
@@ -50,9 +50,9 @@ def test_recorded_start(target: str, row: dict[str, Any]) -> None:
     if not model.uses_votequorum:
         return
     own = _own_votes(corosync)
-    expected = max(model.expected, own + _device_votes(model))
+    expected = max(model.expected_at_startup, own + _device_votes(model))
     assert effective["runtime.votequorum.two_node"] == model.two_node_in_force
-    assert effective["runtime.votequorum.ev_barrier"] == model.expected
+    assert effective["runtime.votequorum.ev_barrier"] == model.expected_at_startup
     assert bool(effective.get("runtime.votequorum.qdevice_can_operate")) == bool(model.device)
     assert bool(effective.get("runtime.votequorum.atb_type")) == model.tie_breaking
     assert int(tool["Expected votes"]) == expected
@@ -74,7 +74,7 @@ def _own_votes(corosync: Corosync) -> int:
         own = corosync.number("quorum.votes")
         return 1 if own is None else own
     # If there are only host names, the recording host was the first node.
-    return (corosync.local or corosync.nodes[0]).votes
+    return (corosync.assumed_local_node or corosync.nodes[0]).votes
 
 
 def _device_votes(model: Votes) -> int:
@@ -130,7 +130,7 @@ def test_what_the_device_leaves(expected: int, device: int, starved: bool) -> No
 
 
 def test_device_without_votes() -> None:
-    assert quorum("device {; model: net; }").expected == 3
+    assert quorum("device {; model: net; }").expected_at_startup == 3
     assert quorum("device {; model: net; votes: 4294967295; }").device_votes is None
     assert quorum("device {; votes: 1; }").device is None
     assert quorum("device {; model:; }").device is None
@@ -152,9 +152,9 @@ def test_tie_breaker_with_odd_votes_needs_wait_for_all() -> None:
 
 
 def test_tracking_sets_expected_votes_aside() -> None:
-    assert quorum("expected_votes: 9").expected == 9
-    assert quorum("expected_votes: 9; expected_votes_tracking: 1").expected == 2
-    assert quorum("expected_votes: 9; allow_downscale: 1").expected == 2
+    assert quorum("expected_votes: 9").expected_at_startup == 9
+    assert quorum("expected_votes: 9; expected_votes_tracking: 1").expected_at_startup == 2
+    assert quorum("expected_votes: 9; allow_downscale: 1").expected_at_startup == 2
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,7 @@ from hadoctor import check_text
 from hadoctor.collect.inputs.pacemaker import from_output
 from hadoctor.source import Source
 from hadoctor.syntax.xml import canonical
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.pcs.oracle import NAMED
 
 LISTS = ("instance_attributes", "meta_attributes", "utilization", "cluster_property_set")
@@ -20,7 +20,7 @@ SPELLINGS |= dict.fromkeys(("true", "yes", "on"), "1") | dict.fromkeys(("false",
 
 
 def read(text):
-    return from_output(Source("output.txt", text.encode()), DEFAULTS)
+    return from_output(Source("output.txt", text.encode()), DEFAULT_TARGETS)
 
 
 def model(text):

@@ -6,7 +6,7 @@ import pytest
 
 from hadoctor.model.pcs.load import load
 from hadoctor.source import Source
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 from .constraint_commands import SETUP, START, script
 from .test_resources_against_pcs import assert_same
@@ -44,7 +44,7 @@ def test_old_forms_are_those_that_pcs_rejects(pcs):
         "stonith level clear n1",
     ]
     ran = pcs.run([*SETUP[:6], *commands], START)
-    targets = DEFAULTS.with_("pcs", pcs.release)
+    targets = DEFAULT_TARGETS.with_("pcs", pcs.release)
     for line, result in zip(commands, ran.results[6:], strict=True):
         old = load(Source("commands", f"pcs {line}".encode()), targets).old_forms
         assert bool(old) == bool(result.code), (line, result.stderr)

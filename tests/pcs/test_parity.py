@@ -13,7 +13,7 @@ from hadoctor.facts.subject import COROSYNC
 from hadoctor.generate.convert import configurations, convert
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 ROOT = Path(__file__).parents[2]
 RULES = select_rules()
@@ -51,7 +51,7 @@ def _texts():
                         yield f"{rule.code} {heading} {number}", one.text, one.name, one.targets
     for path in sorted(ROOT.glob("fixtures/**/*")):
         if path.suffix in (".crm", ".xml") and path.stat().st_size < 20_000:
-            yield str(path.relative_to(ROOT)), path.read_text("latin-1"), path.name, DEFAULTS
+            yield str(path.relative_to(ROOT)), path.read_text("latin-1"), path.name, DEFAULT_TARGETS
 
 
 @cache

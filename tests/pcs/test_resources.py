@@ -7,7 +7,7 @@ import pytest
 import hadoctor
 from hadoctor.model.pcs.load import load
 from hadoctor.source import Source
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.generated import rounds
 
 from .resource_commands import Script
@@ -20,7 +20,7 @@ DEVICE = "stonith create f fence_scsi devices=/dev/b"
 
 def loaded(*commands, pcs="0.11"):
     text = "".join(f"pcs {command}\n" for command in commands)
-    return load(Source("commands", text.encode()), DEFAULTS.with_("pcs", pcs))
+    return load(Source("commands", text.encode()), DEFAULT_TARGETS.with_("pcs", pcs))
 
 
 def element(found, id_):

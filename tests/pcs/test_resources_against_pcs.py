@@ -8,7 +8,7 @@ import pytest
 
 from hadoctor.model.pcs.load import load
 from hadoctor.source import Source
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 from .oracle import difference
 from .resource_commands import Script
@@ -28,7 +28,7 @@ def assert_same(pcs, ran):
     """For the commands that pcs accepted."""
     lines = [shlex.join(("pcs", *one.argv)) for one in ran.results if not one.code]
     text = "\n".join(lines)
-    targets = DEFAULTS.with_("pcs", pcs.release).with_("pacemaker", PACEMAKER[pcs.release])
+    targets = DEFAULT_TARGETS.with_("pcs", pcs.release).with_("pacemaker", PACEMAKER[pcs.release])
     loaded = load(Source("commands", text.encode()), targets)
     assert not (*loaded.not_understood, *loaded.refusals), text
     ours = ElementTree.tostring(tree(loaded.configuration), encoding="unicode")

@@ -27,7 +27,7 @@ def script(*commands):
 def written(*commands):
     loaded = load(Source("setup.pcs", script(*commands).encode()))
     assert not loaded.not_understood
-    return loaded.confs[-1].text().data.decode()
+    return loaded.corosync_confs[-1].text().data.decode()
 
 
 def settings(text):
@@ -210,5 +210,5 @@ def test_any_words_can_be_read():
             " ".join([rng.choice(names), *rng.choices(words, k=rng.randrange(7))]) for _ in "abc"
         )
         data = script(TWO, *lines).encode("utf-8", "surrogateescape")
-        for conf in load(Source("setup.pcs", data)).confs:
+        for conf in load(Source("setup.pcs", data)).corosync_confs:
             assert parse(conf.text()).has_balanced_braces, data

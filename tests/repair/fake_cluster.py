@@ -20,7 +20,7 @@ from hadoctor.repair.gate import Gate
 from hadoctor.repair.planners.conf_change import parse_conf
 from hadoctor.repair.rollout.actions import CONF, COROSYNC, PACEMAKER
 from hadoctor.repair.status import ClusterStatus, NodeAccess, poll
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 KEY, OTHER_KEY = bytes(range(256)), bytes(reversed(range(256)))
 SYSTEMD = "/run/systemd/system"
@@ -193,7 +193,7 @@ class Cluster:
 
     @property
     def access(self) -> NodeAccess:
-        routes, targets = dict.fromkeys(self.nodes), dict.fromkeys(self.nodes, DEFAULTS)
+        routes, targets = dict.fromkeys(self.nodes), dict.fromkeys(self.nodes, DEFAULT_TARGETS)
         return NodeAccess(self.nodes.__getitem__, routes, targets)
 
     @property
@@ -221,7 +221,9 @@ def _update(target: object, changes: Mapping[str, object]) -> None:
 
 @cache
 def _settings(text: bytes) -> dict[str, str]:
-    return {key: entry.text for key, entry in parse_conf(text, DEFAULTS).cmap.entries.items()}
+    return {
+        key: entry.text for key, entry in parse_conf(text, DEFAULT_TARGETS).cmap.entries.items()
+    }
 
 
 def _cmap(node: Node) -> str:

@@ -334,7 +334,7 @@ def test_the_timer_takes_back_what_nobody_confirms(
             time.sleep(0.1)
         return ""
 
-    done = apply(journal, repair._replace(cuts_off=True), hang, TIMER, 1)
+    done = apply(journal, repair._replace(may_disconnect=True), hang, TIMER, 1)
     assert (done.entry.state, done.entry.why) == (EntryState.UNDONE, "nobody confirmed it in time")
     assert seen(files) == before
 
@@ -350,7 +350,7 @@ def test_a_watched_repair_does_not_outlive_its_process(
             os.kill(os.getpid(), signal.SIGKILL)
             return ""
 
-        apply(journal, repair._replace(cuts_off=True), die, TIMER, 3600)
+        apply(journal, repair._replace(may_disconnect=True), die, TIMER, 3600)
 
     os.waitpid(_child(work), 0)
     deadline = time.monotonic() + 20
@@ -363,7 +363,7 @@ def test_a_watched_repair_does_not_outlive_its_process(
 
 @pytest.mark.real
 def test_what_is_confirmed_stays(journal: Journal, files: Path, repair: Repair) -> None:
-    done = apply(journal, repair._replace(cuts_off=True), fine, TIMER, 1)
+    done = apply(journal, repair._replace(may_disconnect=True), fine, TIMER, 1)
     after = seen(files)
     time.sleep(1.5)
     assert done.kept
@@ -373,7 +373,9 @@ def test_what_is_confirmed_stays(journal: Journal, files: Path, repair: Repair) 
 @pytest.mark.real
 def test_no_answer_takes_it_back(journal: Journal, files: Path, repair: Repair) -> None:
     before = seen(files)
-    done = apply(journal, repair._replace(cuts_off=True), lambda: "nobody confirmed it", TIMER)
+    done = apply(
+        journal, repair._replace(may_disconnect=True), lambda: "nobody confirmed it", TIMER
+    )
     assert not done.kept
     assert "confirmed" in done.why
     assert seen(files) == before

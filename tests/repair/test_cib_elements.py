@@ -108,13 +108,13 @@ def without(text: str, *identities: str) -> str:
 
 def there_and_back(path: Path, before: str, after: str) -> None:
     file, run = File(path, before), patch(before, after)
-    assert file.run(run.done) != 0
+    assert file.run(run.done_query) != 0
     assert file.run(run.do) == 0
     assert file.elements() == elements(after)
-    assert file.run(run.done) == 0
+    assert file.run(run.done_query) == 0
     assert file.run(run.undo) == 0
     assert file.elements() == elements(before)
-    assert file.run(run.done) != 0
+    assert file.run(run.done_query) != 0
 
 
 @pytest.mark.real

@@ -71,7 +71,7 @@ def test_one_that_was_given_up() -> None:
 @pytest.mark.real
 def test_one_that_refuses_its_file_is_not_started() -> None:
     why = "Invalid directive at line 6 in file /etc/chrony/chrony.conf"
-    refusing = TimeDaemon("chrony", "chrony", False, True, failed=True, refuses=why)
+    refusing = TimeDaemon("chrony", "chrony", False, True, failed=True, config_error=why)
     found = planned(NOTHING, Clock((refusing,)))
     assert found.repairs == ()
     assert why in found.procedures[0].why

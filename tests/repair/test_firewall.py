@@ -59,8 +59,8 @@ class TestUfw:
         (step,) = repair.steps
         assert isinstance(step, Run)
         assert " ".join(step.do).startswith("ufw prepend allow in on eth1 proto udp from 10.0.0.2")
-        assert step.touches == ("/etc/ufw/user.rules", "/etc/ufw/user6.rules")
-        assert repair.cuts_off
+        assert step.written_files == ("/etc/ufw/user.rules", "/etc/ufw/user6.rules")
+        assert repair.may_disconnect
         assert repair.risk == ""
 
     @pytest.mark.parametrize("action", ["allow", "deny"])
@@ -130,12 +130,12 @@ class TestFirewalld:
     def test_now_and_later(self) -> None:
         repair = only(plan(self.CLOSED))
         later, now = (step for step in repair.steps if isinstance(step, Run))
-        assert later.touches == (
+        assert later.written_files == (
             "/etc/firewalld/zones/internal.xml",
             "/etc/firewalld/zones/internal.xml.old",
         )
-        assert now.touches == ()
-        assert all(step.done for step in (later, now))
+        assert now.written_files == ()
+        assert all(step.done_query for step in (later, now))
 
     def test_what_is_permanent_already_is_not_added(self) -> None:
         (command,) = commands(only(plan(self.CLOSED, world(commands={self.ASK: "yes\n"}))))
@@ -146,7 +146,7 @@ class TestFirewalld:
         (step,) = only(planned(NOTHING, units, conf=CONF)).steps
         assert isinstance(step, Run)
         assert step.do == ("firewall-cmd", "--permanent", "--zone=dmz", "--add-port=5405/udp")
-        assert step.done[-1] == "--query-port=5405/udp"
+        assert step.done_query[-1] == "--query-port=5405/udp"
 
     @pytest.mark.real
     def test_what_is_permanent_alone_is_a_question(self) -> None:

@@ -9,7 +9,7 @@ from hadoctor.facts import Facts
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
 from hadoctor.repair import plan as module
 from hadoctor.repair.plan import Plan, all_planners, plan_node
-from hadoctor.repair.procedure import KEYS, Context, PlanRule, Repairs
+from hadoctor.repair.procedure import KEYS, Context, Planner, Repairs
 from hadoctor.repair.rollout.actions import CONF
 from hadoctor.repair.step import Access, Run, SetAccess, Step, WriteFile
 from hadoctor.source import Source
@@ -20,7 +20,7 @@ MAKERS = tuple(all_planners())
 OWN = "/etc/default/corosync"
 WRITES: tuple[Step, ...] = (
     *(WriteFile(path, b"old\n", b"new\n") for path in (CONF, "/etc/corosync/../corosync/authkey")),
-    *(Run(("systemctl", "start", "x"), touches=(path,)) for path in (CONF, *KEYS)),
+    *(Run(("systemctl", "start", "x"), written_files=(path,)) for path in (CONF, *KEYS)),
     WriteFile("/etc/pve/corosync.conf", b"old\n", b"new\n"),
 )
 OWN_MATTERS: tuple[Step, ...] = (
@@ -30,7 +30,7 @@ OWN_MATTERS: tuple[Step, ...] = (
 
 
 def planned_by(
-    maker: PlanRule,
+    maker: Planner,
     monkeypatch: pytest.MonkeyPatch,
     step: Step,
     severity: Severity,
@@ -58,7 +58,7 @@ def planned_by(
 
 @pytest.mark.parametrize("maker", MAKERS, ids=lambda m: m.make.__name__)
 def test_files_of_all_nodes_are_for_a_human(
-    maker: PlanRule, monkeypatch: pytest.MonkeyPatch
+    maker: Planner, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for step in WRITES:
         made = planned_by(maker, monkeypatch, step, Severity.ERROR, infos=True)
@@ -70,7 +70,7 @@ def test_files_of_all_nodes_are_for_a_human(
 
 
 @pytest.mark.parametrize("maker", MAKERS, ids=lambda m: m.make.__name__)
-def test_nothing_for_what_was_not_shown(maker: PlanRule, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_nothing_for_what_was_not_shown(maker: Planner, monkeypatch: pytest.MonkeyPatch) -> None:
     step = WriteFile(OWN, b"", b"x")
     hidden = planned_by(maker, monkeypatch, step, Severity.INFO, infos=False)
     assert (hidden.repairs, hidden.procedures) == ((), ())
@@ -79,7 +79,7 @@ def test_nothing_for_what_was_not_shown(maker: PlanRule, monkeypatch: pytest.Mon
 
 
 @pytest.mark.parametrize("maker", MAKERS, ids=lambda m: m.make.__name__)
-def test_nothing_for_a_consequence(maker: PlanRule, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_nothing_for_a_consequence(maker: Planner, monkeypatch: pytest.MonkeyPatch) -> None:
     step = WriteFile(OWN, b"", b"x")
     made = planned_by(maker, monkeypatch, step, Severity.ERROR, infos=True, cause="FW001")
     assert (made.repairs, made.procedures) == ((), ())

@@ -152,7 +152,7 @@ def test_a_replica_is_asked_if_its_agent_always_offers_it(is_linked, expected):
     def redis(*, linked: bool) -> Cluster:
         cluster = running(DATABASE._replace(agent="ocf:heartbeat:redis")).on("2", uname="b")
         cluster.nodes["n1"].on_node = lambda *_: primary
-        cluster.nodes["n2"].on_node = lambda *_: primary._replace(primary=False, linked=linked)
+        cluster.nodes["n2"].on_node = lambda *_: primary._replace(is_primary=False, linked=linked)
         return cluster
 
     assert summary(lost(redis(linked=True), redis(linked=is_linked))) == expected

@@ -23,7 +23,7 @@ def folder(path: str, mode: int, owner: str, group: str) -> FileState:
 
 def test_missing_folders_are_one_repair() -> None:
     missing = ("/var/lib/pacemaker/cores", "/var/lib/corosync")
-    found = planned(NOTHING, ClusterFiles(missing=missing, users=ACCOUNT))
+    found = planned(NOTHING, ClusterFiles(missing=missing, accounts=ACCOUNT))
     assert only(found).steps == (
         MakeFolder("/var/lib/pacemaker/cores", Access(0o750, "hacluster", "haclient")),
         MakeFolder("/var/lib/corosync", Access(0o755)),
@@ -34,18 +34,18 @@ def test_the_stored_configuration() -> None:
     path = "/var/lib/pacemaker/cib/cib.xml"
     for owner, group, mode in (("root", "root", 0o600), ("root", "haclient", 0o600)):
         state = FileState(path, "file", mode, owner, group)
-        found = planned(NOTHING, ClusterFiles((state,), users=ACCOUNT))
+        found = planned(NOTHING, ClusterFiles((state,), accounts=ACCOUNT))
         after = Access(0o600, "hacluster", "haclient")
         assert only(found).steps == (SetAccess(path, Access(mode, owner, group), after),)
     for owner, group, mode in (("hacluster", "root", 0o600), ("root", "haclient", 0o660)):
         state = FileState(path, "file", mode, owner, group)
-        assert planned(NOTHING, ClusterFiles((state,), users=ACCOUNT)).repairs == ()
+        assert planned(NOTHING, ClusterFiles((state,), accounts=ACCOUNT)).repairs == ()
 
 
 def test_folders_outside_that_pacemaker_writes_to() -> None:
     logs = folder("/var/log/pacemaker", 0o700, "root", "root")
     shared = folder("/dev/shm", 0o755, "root", "root")
-    found = planned(NOTHING, ClusterFiles((logs,), users=ACCOUNT, shared=shared))
+    found = planned(NOTHING, ClusterFiles((logs,), accounts=ACCOUNT, shared_memory=shared))
     steps = [step for repair in found.repairs for step in repair.steps]
     assert steps == [
         SetAccess(logs.path, Access(0o700), Access(0o770, "hacluster", "haclient")),
@@ -72,7 +72,7 @@ def test_without_the_account_nothing_is_given_to_it() -> None:
 )
 def test_who_may_change(path: str, before: Access, after: Access | None) -> None:
     """Below /var, the daemons own their files."""
-    found = planned(NOTHING, ClusterFiles((folder(path, *before),), users=ACCOUNT))
+    found = planned(NOTHING, ClusterFiles((folder(path, *before),), accounts=ACCOUNT))
     wanted = after or before._replace(mode=0o775)
     assert only(found).steps == (SetAccess(path, before, wanted),)
 
@@ -92,7 +92,7 @@ def test_the_journal_is_kept() -> None:
         ("systemctl", "restart", "systemd-journald.service"),
         ("journalctl", "--flush"),
     ]
-    assert planned(NOTHING, LogStorage("volatile", other=("rsyslogd",))).repairs == ()
+    assert planned(NOTHING, LogStorage("volatile", other_logs=("rsyslogd",))).repairs == ()
 
 
 @pytest.mark.real

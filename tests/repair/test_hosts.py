@@ -41,7 +41,7 @@ def plan(
 
 def after(found: Plan) -> str:
     repair = only(found)
-    assert repair.cuts_off
+    assert repair.may_disconnect
     (step,) = repair.steps
     assert isinstance(step, WriteFile)
     assert step.path == HOSTS

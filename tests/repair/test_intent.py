@@ -26,7 +26,7 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.services import Process, Service, Services, Stack
 from hadoctor.finding import HintKind
 from hadoctor.repair.plan import intent_of_finding, intent_of_stop
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.diagnosis.recorded import alone
 
 RECORDED = Path(__file__).parents[2] / "fixtures" / "nodes" / "cib-versions"
@@ -119,13 +119,13 @@ def test_without_evidence_the_report_says_so(folder):
 def test_the_node_that_saw_the_change_is_quoted(folder):
     witness = stored(folder, 900, 600, 420, 300, 180)
     late = stored(folder, None, None, None, None, 60)
-    members = make_member("n1", late, DEFAULTS), make_member("n2", witness, DEFAULTS)
+    members = make_member("n1", late, DEFAULT_TARGETS), make_member("n2", witness, DEFAULT_TARGETS)
     diagnosis = diagnose(Snapshots(members), select_rules(), Settings())
     assert shown(diagnosis, "RES022") == ["'web' stopped since TIME (3 min ago), set by root on n1"]
 
 
 def test_a_fault_is_not_intent():
-    failed = Services((Service("corosync", active="failed", result="signal"),))
+    failed = Services((Service("corosync", active_state="failed", result="signal"),))
     node = NodeSnapshot("n1", NOW, {}, {Stack: Stack(), Services: failed})
     assert phrases(node, ["RUN017"]) == [""]
 
@@ -204,7 +204,7 @@ def test_which_stops_are_orderly(lines, expected):
 
 
 def test_the_failed_stop_of_a_masked_unit_is_orderly():
-    masked = Service("corosync", state="masked", active="failed")
+    masked = Service("corosync", unit_file_state="masked", active_state="failed")
     assert intent_of_stop(stopped([RING, STOP, FAILED], masked).facts) == ORDERLY
     assert intent_of_stop(stopped([RING, FAILED], masked).facts) == ""
 
@@ -212,9 +212,9 @@ def test_the_failed_stop_of_a_masked_unit_is_orderly():
 def test_a_stop_does_not_count_after_a_day_a_boot_or_a_failure():
     assert not intent_of_stop(stopped([STOP], age=DAY + 60).facts)
     assert not intent_of_stop(stopped([STOP], boot=NOW - 60).facts)
-    assert not intent_of_stop(stopped([STOP], Service("pacemaker", active="failed")).facts)
+    assert not intent_of_stop(stopped([STOP], Service("pacemaker", active_state="failed")).facts)
     assert not intent_of_stop(
-        stopped([STOP], Service("pacemaker", active="inactive", status=100)).facts
+        stopped([STOP], Service("pacemaker", active_state="inactive", exit_status=100)).facts
     )
     assert not intent_of_stop(stopped([STOP], processes=(Process("corosync", 31),)).facts)
 
@@ -233,7 +233,7 @@ def test_sudo_shows_who_stopped_pacemaker():
 
 def test_a_stop_may_be_intended_if_the_logs_took_too_long():
     facts = {
-        Services: Services((Service("pacemaker", active="inactive"),)),
+        Services: Services((Service("pacemaker", active_state="inactive"),)),
         Changes: Unknown("no answer within 10 s", Missing.NO_ANSWER),
     }
     assert intent_of_stop(alone(NodeSnapshot("n1", NOW, {}, facts)).facts).startswith(

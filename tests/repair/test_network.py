@@ -53,9 +53,9 @@ def test_a_leased_address() -> None:
 @pytest.mark.parametrize(
     ("route", "line"),
     [
-        (Route(0, "10.0.0.1", "10.0.0.2", why="network is unreachable"), "via GATEWAY"),
-        (Route(0, "10.0.0.1", "10.0.0.2", "tun 0;", expected="eth1"), "dev 'tun 0;'"),
-        (Route(0, "fd00::1", "fd00::2", why="no route"), "ip -6 route add fd00::2"),
+        (Route(0, "10.0.0.1", "10.0.0.2", why_unreachable="network is unreachable"), "via GATEWAY"),
+        (Route(0, "10.0.0.1", "10.0.0.2", "tun 0;", expected_interface="eth1"), "dev 'tun 0;'"),
+        (Route(0, "fd00::1", "fd00::2", why_unreachable="no route"), "ip -6 route add fd00::2"),
     ],
 )
 def test_routes(route: Route, line: str) -> None:

@@ -24,7 +24,7 @@ from hadoctor.repair.planners.script import restart_all, script
 from hadoctor.repair.planners.site import ClusterContext
 from hadoctor.repair.procedure import Context, Procedure
 from hadoctor.repair.rollout.actions import Need, Require
-from hadoctor.target import DEFAULT, DEFAULTS, TARGETS
+from hadoctor.target import COROSYNC_TARGETS, DEFAULT_COROSYNC, DEFAULT_TARGETS
 from tests.collect.probe.frozen import Frozen
 from tests.commands.renamed import check_names
 
@@ -52,9 +52,9 @@ QUORUM = QuorumState(True, total=2, quorum=1)
 TEXTS = b"totem {\n}\n", b"totem {\n    token: 5000\n}\n"
 
 
-def printed(site: ClusterContext, needs: Requires, target=DEFAULT) -> tuple[str, ...]:
+def printed(site: ClusterContext, needs: Requires, target=DEFAULT_COROSYNC) -> tuple[str, ...]:
     parts = change_online(site, ConfChange(*TEXTS, needs, target))
-    return Context((), (), Frozen({}), DEFAULTS).procedure("", "", *parts).lines
+    return Context((), (), Frozen({}), DEFAULT_TARGETS).procedure("", "", *parts).lines
 
 
 def commands(procedure: Procedure) -> list[str]:
@@ -118,17 +118,17 @@ def test_names_are_no_commands(needs: Requires) -> None:
 def test_the_path_of_the_key_is_no_command(maker) -> None:
     def renamed(rename):
         text = f"totem {{\n keyfile: {rename('/srv/key')}\n}}\n".encode()
-        corosync = parse_conf(text, DEFAULTS)
+        corosync = parse_conf(text, DEFAULT_TARGETS)
         facts = {Corosync: corosync, Stack: Stack(), ClusterContext: SITE}
         given = {name: facts[kind] for name, kind in maker.needs.items()}
-        made = maker.make(Context((), (), Frozen({}), DEFAULTS), **given) if corosync else ()
+        made = maker.make(Context((), (), Frozen({}), DEFAULT_TARGETS), **given) if corosync else ()
         return [line for one in made for line in one.lines]
 
     check_names(renamed, ["/srv/key"])
 
 
 def test_who_stops_corosync_starts_the_quorum_device_again() -> None:
-    down = change_offline(SITE, ConfChange(*TEXTS, Requires.FULL_STOP, DEFAULT))
+    down = change_offline(SITE, ConfChange(*TEXTS, Requires.FULL_STOP, DEFAULT_COROSYNC))
     for lines in (printed(SITE, Requires.FULL_STOP), down.lines):
         assert "systemctl start corosync corosync-qdevice pacemaker" in "\n".join(lines)
 
@@ -146,8 +146,8 @@ NAMED = b"nodelist {\n node {\n name: n1\n }\n node {\n name: n2\n }\n}\n"
 
 
 def for_a_pair(site: ClusterContext, needs: Requires, after: bytes = NAMED + b"# new\n") -> str:
-    parts = change_online(site, ConfChange(NAMED, after, needs, DEFAULT))
-    return "\n".join(Context((), (), Frozen({}), DEFAULTS).procedure("", "", *parts).lines)
+    parts = change_online(site, ConfChange(NAMED, after, needs, DEFAULT_COROSYNC))
+    return "\n".join(Context((), (), Frozen({}), DEFAULT_TARGETS).procedure("", "", *parts).lines)
 
 
 @pytest.mark.parametrize("needs", [Requires.RELOAD, Requires.ROLLING_RESTART, Requires.FULL_STOP])
@@ -207,7 +207,7 @@ def test_maintenance_mode_that_was_on_stays_on() -> None:
 
 
 def test_corosync_2_has_no_option_for_a_file() -> None:
-    text = "\n".join(printed(SITE, Requires.RELOAD, TARGETS["2.4"]))
+    text = "\n".join(printed(SITE, Requires.RELOAD, COROSYNC_TARGETS["2.4"]))
     assert "env COROSYNC_MAIN_CONFIG_FILE=$f.new corosync -t;" in text
     assert "corosync -t -c" not in text
 

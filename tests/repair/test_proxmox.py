@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.facts.node.files import CONF as SHARED
+from hadoctor.facts.node.files import PROXMOX_CONF as SHARED
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.services import Process, Stack

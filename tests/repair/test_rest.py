@@ -12,7 +12,7 @@ from hadoctor.repair.step import Repair
 from tests.collect.probe.frozen import Frozen
 
 NODES = {"nodelist.node.0.nodeid": "1", "nodelist.node.1.nodeid": "2"}
-OPENED = Repair("open it", (), (), cuts_off=True)
+OPENED = Repair("open it", (), (), may_disconnect=True)
 
 
 @pytest.mark.parametrize(
@@ -29,4 +29,4 @@ def test_nodes_that_are_apart(status: str, connected: bool, cuts_off: bool, wait
     # Earlier outages of the link are no reason to wait.
     link = LinkState(2, 0, connected, ups=9, downs=9)
     facts = Facts({RunningMap: RunningMap(NODES | members), KnetLinks: KnetLinks((link,))})
-    assert is_reacting(OPENED._replace(cuts_off=cuts_off), facts, Frozen({})) is waits
+    assert is_reacting(OPENED._replace(may_disconnect=cuts_off), facts, Frozen({})) is waits

@@ -27,9 +27,9 @@ from hadoctor.repair.rollout.actions import (
     violations,
 )
 from hadoctor.repair.step import Disruption
-from hadoctor.report.repairs import steps
+from hadoctor.report.repairs import rollout_steps
 from hadoctor.source import Source
-from hadoctor.target import DEFAULT, DEFAULTS
+from hadoctor.target import DEFAULT_COROSYNC, DEFAULT_TARGETS
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 
 from .planned import planned
@@ -49,7 +49,8 @@ DISK = SbdDisk("/dev/a", "", "7e", 15, 2, 1, 20, (SbdSlot("alpha", "clear"),))
 
 def written(site: ClusterContext, needs: Requires, after: bytes = b"b\n"):
     return script(
-        site, *activate(site, needs, ConfChange(b"a\n", after, needs, DEFAULT).as_install(site))
+        site,
+        *activate(site, needs, ConfChange(b"a\n", after, needs, DEFAULT_COROSYNC).as_install(site)),
     )
 
 
@@ -106,7 +107,7 @@ def test_none_on_proxmox_or_after_a_decision() -> None:
 
 def test_steps_show_the_difference_without_secrets() -> None:
     rollout = written(SITE, Requires.FULL_STOP, b"totem {\n key: 0123456789abcdef\n}\n").rollout
-    told = steps(rollout)
+    told = rollout_steps(rollout)
     assert [one.text for one in told[1:4]] == [
         "stop pacemaker and corosync on all nodes",
         "change /etc/corosync/corosync.conf on all nodes",
@@ -247,7 +248,9 @@ def test_the_shorter_watchdog_timeout_is_raised() -> None:
     texts = {"n1": b"SBD_WATCHDOG_TIMEOUT='20'\n", "n2": b"", "n3": b"SBD_WATCHDOG_TIMEOUT=20\n"}
     files = {node: read_sbd_config(Source(f"{node}:{SBD}", text)) for node, text in texts.items()}
     cib = b"<cib><configuration><crm_config/></configuration></cib>"
-    pacemaker = pacemaker_subject(Source("cib.xml", cib), "cib", DEFAULTS).facts.get(Pacemaker)
+    pacemaker = pacemaker_subject(Source("cib.xml", cib), "cib", DEFAULT_TARGETS).facts.get(
+        Pacemaker
+    )
     _, file, restart = align_timeouts(SITE._replace(needs_running_corosync=True), pacemaker, files)
     assert (file.nodes, file.content.after, restart.node) == (("n2",), texts["n3"], "n2")
     assert file.path == SBD

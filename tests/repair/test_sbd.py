@@ -29,7 +29,7 @@ CIB = (
 )
 BY_SBD, BY_BOARD = CIB.replace(b"AGENT", b"fence_sbd"), CIB.replace(b"AGENT", b"fence_ipmilan")
 COROSYNC, OFF = Service("corosync", True, "enabled"), Service("sbd", False, "disabled")
-DOG = Watchdogs((Watchdog("watchdog0", "iTCO_wdt", longest=613),))
+DOG = Watchdogs((Watchdog("watchdog0", "iTCO_wdt", max_timeout=613),))
 SOFT = Watchdogs((Watchdog("watchdog0", "Software Watchdog"),))
 DISK = SbdDisk("/dev/a", "", "7e", 15, 2, 1, 30, (SbdSlot("n1", "clear"),))
 
@@ -44,9 +44,14 @@ def test_sbd_is_enabled_where_it_can_start() -> None:
 @pytest.mark.parametrize(
     ("sbd", "dogs", "disks", "why"),
     [
-        (OFF._replace(state="masked"), DOG, SbdDisks((DISK,)), "masked"),
+        (OFF._replace(unit_file_state="masked"), DOG, SbdDisks((DISK,)), "masked"),
         (OFF, Watchdogs(), SbdDisks((DISK,)), "without a watchdog"),
-        (OFF, DOG, SbdDisks((DISK._replace(trouble="it cannot be opened"),)), "cannot be opened"),
+        (
+            OFF,
+            DOG,
+            SbdDisks((DISK._replace(why_unusable="it cannot be opened"),)),
+            "cannot be opened",
+        ),
         (OFF, DOG, SbdDisks(), "nothing resets this node"),
     ],
 )
@@ -112,7 +117,7 @@ def test_softdog() -> None:
 def test_softdog_that_needs_no_file(softdog: Softdog) -> None:
     found = planned(NOTHING, ON, SOFT, softdog, cib=BY_SBD, sbd=SETTINGS)
     assert found.repairs == ()
-    assert len(found.procedures) == bool(softdog.denied)
+    assert len(found.procedures) == bool(softdog.denied_by)
 
 
 def test_no_watchdog_is_opened() -> None:
@@ -138,7 +143,7 @@ def test_the_power_key() -> None:
 
 
 def test_what_the_file_says_and_nobody_has_read() -> None:
-    stale = PowerKey("ignore", "/etc/systemd/logind.conf", "", running="poweroff")
+    stale = PowerKey("ignore", "/etc/systemd/logind.conf", "", running_action="poweroff")
     repair = only(planned(NOTHING, stale, METAL, cib=BY_BOARD))
     assert repair.steps == (Run(AGAIN),)
     assert commands(repair) == [AGAIN]

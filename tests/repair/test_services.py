@@ -33,7 +33,7 @@ OVERRIDDEN = Service(
 def test_pacemaker_at_boot() -> None:
     pacemaker = Service("pacemaker", False, "disabled", "active")
     assert only(planned(NOTHING, Services((COROSYNC, pacemaker)))).steps == (enable("pacemaker"),)
-    found = planned(NOTHING, Services((COROSYNC, pacemaker._replace(state="masked"))))
+    found = planned(NOTHING, Services((COROSYNC, pacemaker._replace(unit_file_state="masked"))))
     assert found.repairs == ()
     assert found.procedures[0].lines[-1].startswith("  (set -e; systemctl unmask pacemaker;")
 
@@ -56,7 +56,7 @@ def test_a_unit_of_the_administrator_is_left() -> None:
 
 
 def test_what_systemd_has_not_read_yet_is_read_first() -> None:
-    stale = Services((OVERRIDDEN._replace(stale=True),))
+    stale = Services((OVERRIDDEN._replace(needs_daemon_reload=True),))
     assert only(planned(world({DROP_IN: TEXT}), stale)).steps == (Run(RELOAD, limit=60.0),)
 
 

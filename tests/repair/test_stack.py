@@ -7,12 +7,12 @@ import pytest
 from hadoctor.facts.node.services import Process, Service, Services, Stack
 from hadoctor.repair.planners import conf_change
 from hadoctor.repair.step import Disruption
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.worlds import CONF, world
 
 from .planned import commands, only, planned
 
-TEST = "\0".join(conf_change.quiet_check_command(DEFAULTS.corosync))
+TEST = "\0".join(conf_change.quiet_check_command(DEFAULT_TARGETS.corosync))
 FINE = world({}, {TEST: ""})
 QUORATE = CONF + "quorum {\n    provider: corosync_votequorum\n    two_node: 1\n}\n"
 COROSYNC = Process("corosync", 7)
@@ -60,7 +60,7 @@ def test_after_too_many_starts() -> None:
 
 SBD = Service("sbd", True, "enabled", "inactive")
 MASKED = Services((Service("corosync", False, "masked", "inactive"), services().services[1]))
-REFUSED = Services((Service("corosync", True, active="inactive", refused=True),))
+REFUSED = Services((Service("corosync", True, active_state="inactive", has_bad_setting=True),))
 ALONE = QUORATE.replace("two_node: 1", "two_node: 1\n    wait_for_all: 0")
 
 

@@ -9,7 +9,7 @@ from hadoctor.finding import Edit, Finding, Fix, Reported, Severity
 from hadoctor.repair.health import why_unresolved
 from hadoctor.repair.step import CuredSymptom
 from hadoctor.source import Source
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.thing import file
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import assert_reason, table
@@ -23,7 +23,7 @@ def found(code="SEC003", path="/a", message=CURE.message, severity=Severity.ERRO
 
 
 def report(*findings: Reported) -> Report:
-    return Report("", DEFAULTS, (), findings, (), (), 0, 0, (), frozenset({"SEC003"}))
+    return Report("", DEFAULT_TARGETS, (), findings, (), (), 0, 0, (), frozenset({"SEC003"}))
 
 
 OPEN = found()

@@ -35,7 +35,7 @@ def fencing(start=NIGHT, node="node3", pause=9.9, resource="db"):
         tuple(
             Outage(one, start, start + 15, start + 24, node, "node2") for one in (resource, "ip")
         ),
-        unknown=("why corosync did not run",),
+        open_questions=("why corosync did not run",),
         advice=(f"check the hypervisor of {node}",),
         fenced=(node,),
     )

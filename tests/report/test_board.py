@@ -12,7 +12,15 @@ import pytest
 from hadoctor.cli import main
 from hadoctor.cli.exit_code import exit_code
 from hadoctor.cli.options import Options
-from hadoctor.collect.inputs.snapshot import CIB, CONF, NodeSnapshot, NodeText, dump, load, subjects
+from hadoctor.collect.inputs.snapshot import (
+    CIB,
+    CONF,
+    NodeSnapshot,
+    NodeText,
+    dump_facts,
+    load_facts,
+    node_subjects,
+)
 from hadoctor.engine import Report, Skipped
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
@@ -30,7 +38,7 @@ from hadoctor.report.json import document as machine
 from hadoctor.report.terminal import wrapped, write_terminal
 from hadoctor.report.text import shortened, width
 from hadoctor.rule import LAYERS
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.test_cluster_worlds import FOUND
 from tests.collect.probe.test_cluster_worlds import report as recorded
 from tests.diagnosis.recorded import with_causes
@@ -65,7 +73,7 @@ def without(*kinds: type, why: Unknown) -> NodeSnapshot:
 
 def judged(snapshot: NodeSnapshot) -> Report:
     """Based only on the observed state; no rule is run."""
-    return run(subjects(snapshot, DEFAULTS), select_rules(("SEC003",)), DEFAULTS)
+    return run(node_subjects(snapshot, DEFAULT_TARGETS), select_rules(("SEC003",)), DEFAULT_TARGETS)
 
 
 def diagnosed(report: Report) -> Report:
@@ -90,7 +98,9 @@ def test_a_node_is_healthy_where_all_that_matters_was_seen() -> None:
     ("snapshot", "last"),
     [
         (
-            node(NO_FILE)._replace(facts={Stack: Stack(configured=False, pacemaker_used=False)}),
+            node(NO_FILE)._replace(
+                facts={Stack: Stack(has_corosync_conf=False, pacemaker_used=False)}
+            ),
             "not a cluster node: no /etc/corosync/corosync.conf",
         ),
         (
@@ -117,7 +127,7 @@ def test_a_node_is_healthy_where_all_that_matters_was_seen() -> None:
     ids="no-file rights hanging tool fencing starting conf-rights no-texts no-facts".split(),
 )
 def test_no_all_clear_for_what_was_not_seen(snapshot: NodeSnapshot, last: str | None) -> None:
-    for one in (snapshot, load(dump(snapshot).encode())):
+    for one in (snapshot, load_facts(dump_facts(snapshot).encode())):
         report = judged(one)
         *before, said = lines(report)
         assert said == last or (last is None and said.startswith("not checked: "))
@@ -137,7 +147,7 @@ def test_a_cluster_can_do_without_pacemaker() -> None:
 
 
 def test_a_remote_node_has_no_corosync() -> None:
-    remote = {**HEALTHY, Stack: Stack(configured=False, pacemaker_used=False)}
+    remote = {**HEALTHY, Stack: Stack(has_corosync_conf=False, pacemaker_used=False)}
     assert judged(node(NO_FILE)._replace(facts=remote)).unseen == ()
 
 
@@ -145,13 +155,13 @@ def test_selected_rules_say_nothing_about_the_rest() -> None:
     report = judged(without(QuorumState, why=DENIED))
     assert exit_code(report, Options(select=("SEC003",))) == 0
     assert "the selected rules found no problems" in lines(
-        report, shown=BoardInfo("n1", selected=True)
+        report, shown=BoardInfo("n1", only_some_rules=True)
     )
 
 
 def test_a_layer_is_healthy_only_if_its_question_was_answered() -> None:
     def line(skipped: tuple[Skipped, ...], checked: frozenset[str], layer: str = "firewall") -> str:
-        report = Report("0", DEFAULTS, (), (), skipped, (), 1, 0, (), checked)
+        report = Report("0", DEFAULT_TARGETS, (), (), skipped, (), 1, 0, (), checked)
         row = next(text for text in lines(report, verbose=True) if layer in text).strip()
         assert (
             layer in lines(report)[1].partition("not checked:")[2].partition("✓")[0]
@@ -198,7 +208,7 @@ def test_messages_are_cut_between_words() -> None:
 
 
 def test_the_state_of_a_healthy_cluster() -> None:
-    facts = list(subjects(node(), DEFAULTS))[-1].facts
+    facts = list(node_subjects(node(), DEFAULT_TARGETS))[-1].facts
     assert describe_state(facts) == "0 of 0 nodes online, quorate, no resources configured"
     assert unused_layers(facts) == ()
 
@@ -207,7 +217,7 @@ def test_formats_without_words_for_it_say_it_on_standard_error(
     tmp_path: Path, capfd: pytest.CaptureFixture[str]
 ) -> None:
     saved = tmp_path / "n1.json"
-    saved.write_text(dump(without(QuorumState, why=DENIED)), encoding="utf-8")
+    saved.write_text(dump_facts(without(QuorumState, why=DENIED)), encoding="utf-8")
     for name in ("brief", "github"):
         with pytest.raises(SystemExit):
             main(["check", "--format", name, str(saved)])
@@ -217,8 +227,8 @@ def test_formats_without_words_for_it_say_it_on_standard_error(
 
 def test_a_harmless_mistake_is_named_on_the_board() -> None:
     text = b"totem {\nversion: 2\n}\nnodelist {\nnode {\nnodeid: 1\nring0_addr: 10.0.0.1\n}\n}\n"
-    inputs = subjects(node(NodeText("/etc/corosync/corosync.conf", text)), DEFAULTS)
-    report = run(inputs, select_rules(("COR024",)), DEFAULTS)
+    inputs = node_subjects(node(NodeText("/etc/corosync/corosync.conf", text)), DEFAULT_TARGETS)
+    report = run(inputs, select_rules(("COR024",)), DEFAULT_TARGETS)
     said = lines(report, N1._replace(is_local_only=True))
     assert said[said.index("for information:") + 1].startswith("info COR024 ")
     assert any(
@@ -228,7 +238,7 @@ def test_a_harmless_mistake_is_named_on_the_board() -> None:
 
 
 def test_the_last_line_offers_the_repair() -> None:
-    report = run(subjects(node(), DEFAULTS), select_rules(("SEC001",)), DEFAULTS)
+    report = run(node_subjects(node(), DEFAULT_TARGETS), select_rules(("SEC001",)), DEFAULT_TARGETS)
     plan = Plan((Repair("encrypt", symptoms_of(report.findings), ()),), ())
     last = lines(report, N1._replace(plan=plan))[-1]
     assert last == "1 warning; hadoctor diagnose --fix has 1 repair for this"

@@ -69,7 +69,7 @@ def test_repeats_are_counted_and_the_latest_is_in_full():
 
 def test_a_long_chain_keeps_its_ends_and_its_cause():
     one = fencing()
-    steps = [one.steps[1]._replace(text=f"step {n}", decisive=n == 30) for n in range(50)]
+    steps = [one.steps[1]._replace(text=f"step {n}", shows_cause=n == 30) for n in range(50)]
     text = told("human", account(one._replace(steps=tuple(steps))))
     assert [n for n in range(50) if f"step {n}\n" in text] == [*range(12), 30, *range(46, 50)]
     assert "-v shows 18 more steps" in text

@@ -13,7 +13,7 @@ from jsonschema import Draft202012Validator
 
 from hadoctor.cli import main
 from hadoctor.cli.all_nodes import NoNodeAnswers
-from hadoctor.collect.inputs.snapshot import load
+from hadoctor.collect.inputs.snapshot import load_facts
 from hadoctor.diagnosis.monitoring import survival
 from hadoctor.engine import PlannedState
 from hadoctor.facts import Unknown
@@ -37,7 +37,7 @@ from tests.scheduler.verdict import available
 from .promtool import ALERTS, promtool, samples
 from .test_json import SCHEMA
 
-NODE = load((Path(__file__).parents[2] / "fixtures/monitoring/postgresql.json").read_bytes())
+NODE = load_facts((Path(__file__).parents[2] / "fixtures/monitoring/postgresql.json").read_bytes())
 STATE = NODE.facts[ClusterState]
 BOOTING = NoNodeAnswers([Unreachable("n1", ConnectionFailure.REFUSED, "ssh is refused")])
 
@@ -118,7 +118,7 @@ def test_a_score_counts_only_after_a_whole_monitor_interval(wait):
         (answered(CopyState.CATCHING_UP), 1, "replicas"),
         (scored("-1000"), 1, "replicas"),
         (scored("1"), 3, "replicas"),
-        (STATE._replace(at_work=True), 1, "idle"),
+        (STATE._replace(in_transition=True), 1, "idle"),
         (STATE._replace(maintenance=True), 1, "resources"),
         (with_n3(pending=True), 1, "members"),
     ],
@@ -164,7 +164,7 @@ def test_survival_needs_evidence():
     needs_both = asked._replace(required=(RequiredReplicas("pgsqld", 2),))
     assert survival(diagnosis(needs_both))["n2"] is False
     assert set(survival(diagnosis(asked, unknown=FenceHistory)).values()) == {None}
-    assert set(survival(diagnosis(asked, STATE._replace(at_work=True))).values()) == {None}
+    assert set(survival(diagnosis(asked, STATE._replace(in_transition=True))).values()) == {None}
     without_device = NODE.facts[QuorumState]._replace(expected=5, quorum=3)
     assert set(survival(diagnosis(without_device)).values()) == {False}
     fencer = NODE.facts[FenceDevices]

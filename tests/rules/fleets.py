@@ -11,7 +11,7 @@ from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.report import human
-from hadoctor.target import TARGETS, Targets
+from hadoctor.target import COROSYNC_TARGETS, Targets
 
 ACROSS = ("CLU001", "CLU003", "CLU014", "CLU015", "CLU016")
 TEXT = """\
@@ -42,10 +42,10 @@ def conf(
 
 def report_on(*texts: str, target: str = "3.1", settings: Settings | None = None) -> Report:
     given = [
-        from_bytes(f"{n}/corosync.conf", text.encode(), Targets(TARGETS[target]))
+        from_bytes(f"{n}/corosync.conf", text.encode(), Targets(COROSYNC_TARGETS[target]))
         for n, text in enumerate(texts)
     ]
-    report = run(given, select_rules(), Targets(TARGETS[target]), settings or Settings())
+    report = run(given, select_rules(), Targets(COROSYNC_TARGETS[target]), settings or Settings())
     assert not report.broken
     return report
 

@@ -12,7 +12,7 @@ from hadoctor.finding import Finding
 from hadoctor.model.crm.objects import deep_copy
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.syntax.element import Element, Value
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.rules.cases import examples
 from tests.shell.fixtures import CORPUS
 
@@ -27,7 +27,7 @@ def subjects() -> Iterator[Subject]:
     for rule in EVERY:
         texts += [(one.name, one.text.encode()) for one in examples(rule, "Bad")]
     for name, data in texts:
-        for one in subjects_in_text(name, data, DEFAULTS):
+        for one in subjects_in_text(name, data, DEFAULT_TARGETS):
             if isinstance(one, Subject) and isinstance(one.facts.get(Pacemaker), Pacemaker):
                 yield one
 

@@ -33,7 +33,7 @@ def test_a_ring_needs_time_to_form(age, early):
 def test_a_key_that_was_corrected_is_not_blamed(link_down, blamed):
     running = RunningMap({**RUNNING.keys, "runtime.members.2.status": "left"})
     rejected = Symptom("key-differs", 9, "Unable to decrypt packet", "log", last=110)
-    log = Log((rejected,), now=140, downs=(LinkDowns(2, 0, 1, "", "log", link_down),))
+    log = Log((rejected,), now=140, link_downs=(LinkDowns(2, 0, 1, "", "log", link_down),))
     assert ("RUN010" in {one.code for one in found(running, log)}) is blamed
 
 
@@ -43,6 +43,6 @@ def test_a_key_that_was_corrected_is_not_blamed(link_down, blamed):
 def test_fencing_explains_a_missing_node_unless_it_was_back_since(since, link_down, named):
     running = RunningMap({**RUNNING.keys, "runtime.members.2.status": "left"})
     event = FenceEvent(running.name(2), "off", "success", completed="1970-01-01 00:01:00Z")
-    log = Log(since=since, now=300, downs=(LinkDowns(2, 0, 1, "", "log", link_down),))
+    log = Log(since=since, now=300, link_downs=(LinkDowns(2, 0, 1, "", "log", link_down),))
     (missing,) = found(running, log, FenceHistory((event,)))
     assert ("has fenced" in missing.finding.why) is named

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from hadoctor.finding import Severity
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.examples import check
 
 DISKS = json.dumps({"SbdDisks": {"disks": [{"path": "/dev/a", "watchdog": 15, "msgwait": 30}]}})
@@ -29,5 +29,7 @@ def test_against_msgwait(value: str, release: str, wanted: list[Severity]) -> No
         f"node a\nnode b\nprimitive f stonith:fence_sbd params pcmk_reboot_timeout={value}\n"
         "property stonith-enabled=true\n"
     )
-    report = check(text, name="a.crm", facts=DISKS, targets=DEFAULTS.with_("pacemaker", release))
+    report = check(
+        text, name="a.crm", facts=DISKS, targets=DEFAULT_TARGETS.with_("pacemaker", release)
+    )
     assert [shown.severity for shown in report.findings if shown.code == "FEN017"] == wanted

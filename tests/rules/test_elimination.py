@@ -37,13 +37,15 @@ TRAILS = st.builds(
     answered=st.booleans(),
 )
 PINGS = st.builds(
-    lambda received, macs: Ping(0, PEER, 1500, received > 0, False, 20, received, macs=macs),
+    lambda received, macs: Ping(
+        0, PEER, 1500, received > 0, False, 20, received, answering_macs=macs
+    ),
     st.sampled_from((0, 10, 20)),
     st.sampled_from((None, (), ("a",), ("a", "b"))),
 )
 GONE = st.builds(
     lambda state, one_way, up: Absent(
-        "n2", "", "", (ROUTE._replace(neighbour=state),), one_way, up
+        "n2", "", "", (ROUTE._replace(neighbour_state=state),), one_way, up
     ),
     st.sampled_from(("", "REACHABLE", "STALE", "FAILED")),
     st.booleans(),
@@ -71,7 +73,7 @@ def test_no_guess_contradicts_the_evidence(gone, trail, ping, keys):
     both_ways = gone.connected or seen.answered
     accepted = both_ways or gone.one_way or seen.accepted
     runs = accepted or seen.arrived
-    alive = runs or seen.refusal or (ping and (ping.answered or ping.macs))
+    alive = runs or seen.refusal or (ping and (ping.answered or ping.answering_macs))
     nobody = not alive and gone.routes[0].is_next_hop_unresolved
     contradicted = {
         "is off": alive,
@@ -83,7 +85,7 @@ def test_no_guess_contradicts_the_evidence(gone, trail, ping, keys):
         "a firewall on n2": both_ways or nobody,
         "a switch": not keys or nobody,
         "loses packets": ping and ping.received == ping.sent,
-        "the address of n2": ping and ping.macs == ("a",),
+        "the address of n2": ping and ping.answering_macs == ("a",),
         "--probe": ping,
     }
     for words, impossible in contradicted.items():
@@ -97,7 +99,7 @@ def test_no_guess_contradicts_the_evidence(gone, trail, ping, keys):
 
 
 def test_the_likeliest_cause_comes_first():
-    gone, trail = Absent("n2", "", "", (ROUTE,), False), Trail("n2", 2, ROUTE, 5405, left=5)
+    gone, trail = Absent("n2", "", "", (ROUTE,), False), Trail("n2", 2, ROUTE, 5405, left_host=5)
     silent = trail._replace(silent=True)
     up = Ping(0, PEER, 1500, answered=True, sent=20, received=20)
     assert reason(gone, silent._replace(refusal=REFUSED)).why.startswith(
@@ -112,7 +114,7 @@ def test_the_likeliest_cause_comes_first():
 
 
 def peer(number, neighbour="REACHABLE", *, connected=False, mac="", **trail):
-    route = Route(0, "10.0.0.1", f"10.0.0.{number}", "eth0", neighbour=neighbour, mac=mac)
+    route = Route(0, "10.0.0.1", f"10.0.0.{number}", "eth0", neighbour_state=neighbour, mac=mac)
     gone = Absent(f"n{number}", "", "", (route,), False, connected)
     return gone, Trail(gone.name, number, route, 5405, **trail)
 
@@ -178,19 +180,20 @@ def test_an_arp_entry_counts_only_if_it_is_newer_than_the_loss(seconds, counts):
     log = (
         ABSENT
         if seconds is None
-        else Log(now=4000, downs=(LinkDowns(2, 0, 1, "", "", 4000 - seconds),))
+        else Log(now=4000, link_downs=(LinkDowns(2, 0, 1, "", "", 4000 - seconds),))
     )
     routes = without_old_answers(
-        Routes((ROUTE._replace(neighbour="REACHABLE"),)), RunningMap(keys), log
+        Routes((ROUTE._replace(neighbour_state="REACHABLE"),)), RunningMap(keys), log
     )
-    silent = Trail("n2", 2, ROUTE, 5405, left=5, silent=True)
+    silent = Trail("n2", 2, ROUTE, 5405, left_host=5, silent=True)
     found = reason(Absent("n2", "", "", routes.routes, False), silent)
     assert found.guess.startswith("ARP replies arrive from n2") == counts
 
 
 def test_a_host_that_only_answers_arp_is_not_said_to_have_a_firewall():
     found = reason(
-        *peer(2, left=5, silent=True), Ping(0, PEER, 1500, False, False, 20, 0, macs=("a",))
+        *peer(2, left=5, silent=True),
+        Ping(0, PEER, 1500, False, False, 20, 0, answering_macs=("a",)),
     )
     assert "firewall" not in found.guess
     assert "a firewall on n2" in found.why
@@ -200,7 +203,7 @@ def test_a_host_that_only_answers_arp_is_not_said_to_have_a_firewall():
 
 def test_clean_pings_do_not_rule_out_a_loss_of_udp():
     gone = Absent("n2", "", "", (ROUTE,), False, False)
-    trail = Trail("n2", 2, ROUTE, 5405, arrived=5, passed=5, accepted=5, answered=True)
+    trail = Trail("n2", 2, ROUTE, 5405, arrived=5, passed_firewall=5, accepted=5, answered=True)
     found = reason(gone, trail, Ping(0, PEER, 1500, True, False, 20, 20))
     assert found.why.startswith("the evidence suggests that a filter or rate limit")
     assert "a stopped corosync" in excluded(found)

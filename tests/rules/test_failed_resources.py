@@ -9,7 +9,7 @@ from hadoctor.facts.node.fencing import Coverage, FenceDevices, FenceEvent, Fenc
 from hadoctor.finding import Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 from .test_runtime import WEB, found, resources
 
@@ -41,7 +41,7 @@ def test_a_message_names_the_node_once(code, failure, count):
 def test_a_resource_whose_start_has_just_failed_does_not_count_as_running():
     obstacle = StartObstacle("web", "a", Need(NeedKind.FILE, "/etc/web.env", "unit", "is missing"))
     cluster = resources(WEB._replace(failed=True), failures=(Failure("web", "start", "a", 1),))
-    reported = found(cluster, Takeovers("a", restarts=(obstacle,)))
+    reported = found(cluster, Takeovers("a", restart_obstacles=(obstacle,)))
     (cause,) = (entry for entry in reported if entry.code == "RUN444")
     assert cause.finding.message == "'web' cannot start on a: /etc/web.env is missing"
     assert cause.severity is Severity.ERROR
@@ -61,7 +61,7 @@ def test_a_banned_fence_device_names_the_node_once():
 def test_a_failed_fencing_names_the_port_of_the_node():
     crm = b'primitive pdu stonith:fence_apc params pcmk_host_map="a:3;b:4"'
     reported = found(
-        pacemaker_subject(Source("cib.crm", crm), "crm", DEFAULTS).facts.get(Pacemaker),
+        pacemaker_subject(Source("cib.crm", crm), "crm", DEFAULT_TARGETS).facts.get(Pacemaker),
         resources(WEB),
         FenceDevices(("pdu",), (Coverage("b", ("pdu",)),)),
         FenceHistory((FenceEvent("b", "reboot", "failed"),)),

@@ -11,7 +11,7 @@ import pytest
 from jsonschema import Draft202012Validator
 
 import hadoctor
-from hadoctor.collect.inputs.files import subjects
+from hadoctor.collect.inputs.files import subjects_at_paths
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
@@ -24,7 +24,7 @@ from hadoctor.report import json as as_json
 from hadoctor.report.fold import fold
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
-from hadoctor.target import DEFAULTS, TARGETS
+from hadoctor.target import COROSYNC_TARGETS, DEFAULT_TARGETS
 from tests.rules.fleets import (
     NET,
     NODE,
@@ -117,7 +117,7 @@ def test_a_thousand_clusters(tmp_path: Path) -> None:
         text = conf(f"c{number}", f"10.1.{number // 250}.{number % 250 + 1}")
         (place / "corosync.conf").write_text(text)
     (tmp_path / "c500" / "corosync.conf").write_text(conf("c500", "10.1.0.8"))
-    report = run(subjects([str(tmp_path)], DEFAULTS), select_rules())
+    report = run(subjects_at_paths([str(tmp_path)], DEFAULT_TARGETS), select_rules())
     assert not report.broken
     assert len(report.clusters) == 1000
     assert [code for code, _, _ in found(report)] == ["CLU014"]
@@ -168,7 +168,10 @@ def test_the_same_said_otherwise(one: str, two: str) -> None:
     if "secauth" in one:
         pair = [conf("shop", "10.0.0.1", totem=t) for t in (one, two)]
         ours = [
-            Corosync(parse(Source("x", t.encode()), TARGETS["3.1"]), TARGETS["3.1"]) for t in pair
+            Corosync(
+                parse(Source("x", t.encode()), COROSYNC_TARGETS["3.1"]), COROSYNC_TARGETS["3.1"]
+            )
+            for t in pair
         ]
         two = f"crypto_cipher: {ours[0].crypto.cipher}\n crypto_hash: {ours[0].crypto.hash}"
     texts = [conf("shop", "10.0.0.1", totem=t) for t in (one, two)]
@@ -252,7 +255,9 @@ def test_files_without_names_are_told_apart_by_their_addresses() -> None:
 
 def test_the_same_cluster_after_a_change_of_nodes() -> None:
     fleet = Fleet(
-        Corosync(parse(Source(name, text.encode()), TARGETS["3.1"]), TARGETS["3.1"])
+        Corosync(
+            parse(Source(name, text.encode()), COROSYNC_TARGETS["3.1"]), COROSYNC_TARGETS["3.1"]
+        )
         for name, text in (
             ("a", SHOP),
             ("b", conf("shop", "10.0.0.2", "10.0.0.3", prefix="new")),

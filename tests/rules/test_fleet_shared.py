@@ -9,7 +9,7 @@ from hadoctor.model.clusters import derived_mcastaddr, is_globally_unique, multi
 from hadoctor.model.corosync import Corosync
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
-from hadoctor.target import TARGETS
+from hadoctor.target import COROSYNC_TARGETS
 from tests.daemon.fixtures import CORPUS
 from tests.rules.fleets import NET, conf, found, report_on
 from tests.test_corpus import VERDICTS, recorded
@@ -54,7 +54,9 @@ def test_derived_addresses_are_those_of_the_daemon() -> None:
                 if path.startswith("totem.interface.") and path.endswith(".mcastaddr")
             }
             data = (CORPUS / row["file"]).read_bytes()
-            file = Corosync(parse(Source(row["file"], data), TARGETS[target]), TARGETS[target])
+            file = Corosync(
+                parse(Source(row["file"], data), COROSYNC_TARGETS[target]), COROSYNC_TARGETS[target]
+            )
             if row["started"] and file.transport == "udp":
                 looked += 1
                 assert {(str(g.address), g.port) for g in multicast_groups(file)} == theirs, row[
@@ -123,10 +125,10 @@ def test_the_same_hosts_in_two_clusters() -> None:
 
 
 def test_what_is_private() -> None:
-    from hadoctor.model.address import Literal
+    from hadoctor.model.address import IpLiteral
     from hadoctor.model.address import parse as read
 
     for text, is_unique in (("172.32.0.1", True), ("172.31.0.1", False), ("2001:db9::1", True)):
         parsed = read(text)
-        assert isinstance(parsed, Literal)
+        assert isinstance(parsed, IpLiteral)
         assert is_globally_unique(parsed) is is_unique

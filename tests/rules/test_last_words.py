@@ -12,7 +12,7 @@ LINES = ("emerg: Shutting down: stonith-watchdog-timeout (5) too short (must be 
 
 
 def test_the_last_lines_of_a_daemon_are_explained():
-    unit = Service("pacemaker", enabled=True, active="failed", last_lines=LINES)
+    unit = Service("pacemaker", enabled=True, active_state="failed", last_lines=LINES)
     (down,) = found(Stack((Process("corosync", 7),)), Services((unit,)))
     reason, other = (one.text for one in down.finding.notes)
     assert "raise the property to about twice that, 10 s" in reason
@@ -20,26 +20,26 @@ def test_the_last_lines_of_a_daemon_are_explained():
 
 
 def test_they_do_not_count_once_it_runs():
-    unit = Service("pacemaker", enabled=True, active="active", last_lines=LINES)
+    unit = Service("pacemaker", enabled=True, active_state="active", last_lines=LINES)
     assert not found(Stack(tuple(Process(name, 7) for name in WHOLE)), Services((unit,)))
 
 
 def test_the_headline_quotes_an_error_in_any_wording():
     lines = ("pacemaker-based:  error: the moon is full", "bye")
-    unit = Service("pacemaker", enabled=True, active="failed", last_lines=lines)
+    unit = Service("pacemaker", enabled=True, active_state="failed", last_lines=lines)
     (down,) = found(Stack((Process("corosync", 7),)), Services((unit,)))
     assert down.finding.message.endswith('; it logged "the moon is full"')
 
 
 def test_a_daemon_that_runs_but_does_not_work_is_quoted_too():
-    unit = Service("corosync-qdevice", active="active", last_lines=("cannot reach the moon",))
+    unit = Service("corosync-qdevice", active_state="active", last_lines=("cannot reach the moon",))
     (lost,) = found(QdeviceState("Net", "Connect failed", "q:5403"), RUNNING, Services((unit,)))
     assert lost.finding.message.endswith('; it logged "cannot reach the moon"')
 
 
 def test_a_queued_start_is_not_answered_with_another_start():
     awaited = (Blocker("network-online.target", "start"), Blocker("wait.service", "start"))
-    unit = Service("corosync", True, active="inactive", queued=True, blockers=awaited)
+    unit = Service("corosync", True, active_state="inactive", queued=True, blockers=awaited)
     (down,) = found(Stack(), Services((unit,)))
     assert "waits for wait.service (through network-online.target)" in down.finding.message
     assert down.finding.fix.title.endswith("systemctl status wait.service")
@@ -59,7 +59,9 @@ def test_an_error_of_the_system_is_kept_although_vaguer_lines_follow_it():
     def down(lines):
         records = (Record(5.0, f"corosync: {line}", "corosync", "7", 0, "") for line in lines)
         events = tuple(read_events("corosync.log", records, 0))
-        (reported,) = found(Stack(), Log(events=events, now=9.0, running=False).summarized())
+        (reported,) = found(
+            Stack(), Log(events=events, now=9.0, corosync_running=False).summarized()
+        )
         return reported.finding
 
     finding = down(messages)

@@ -101,7 +101,7 @@ def test_what_knet_writes_of_is_known_before_its_number() -> None:
     lossy = KnetLinks((LinkState(2, 0, True, mtu=885, downs=9),))
     downs = (LinkDowns(2, 0, 8, "link: host: 2 link: 0 is down", "log", 990.0),)
     assert not list(
-        find_narrow_links(running, interfaces(1500), lossy, None, log._replace(downs=downs))
+        find_narrow_links(running, interfaces(1500), lossy, None, log._replace(link_downs=downs))
     )
     later = log._replace(now=9000.0)
     assert not list(find_narrow_links(running, interfaces(1500), links(1397), None, later))

@@ -7,7 +7,7 @@ import pytest
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Facts
-from hadoctor.facts.node.files import CONF, ClusterFiles, FileState, Proxmox
+from hadoctor.facts.node.files import PROXMOX_CONF, ClusterFiles, FileState, Proxmox
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Finding
 from hadoctor.model.corosync import Corosync
@@ -17,7 +17,7 @@ from tests.examples import check, codes
 from tests.rules.cases import load_base
 
 TEXT = (TWO_NODES + "quorum {\n    provider: corosync_votequorum\n}\n").encode()
-FILE = FileState(CONF, "file", 0o640, "root", "www-data")
+FILE = FileState(PROXMOX_CONF, "file", 0o640, "root", "www-data")
 
 
 def findings(path: str, files: ClusterFiles) -> list[Finding]:
@@ -34,8 +34,8 @@ def findings(path: str, files: ClusterFiles) -> list[Finding]:
     [
         ("corosync.conf", ClusterFiles(), True),
         ("corosync.conf", ClusterFiles((FILE,)), False),
-        (CONF, ClusterFiles(), False),
-        (f"backup{CONF}", ClusterFiles(), False),
+        (PROXMOX_CONF, ClusterFiles(), False),
+        (f"backup{PROXMOX_CONF}", ClusterFiles(), False),
     ],
 )
 def test_two_nodes(path: str, files: ClusterFiles, edits: bool) -> None:
@@ -84,7 +84,7 @@ def test_edits_that_only_proxmox_minds(old, new, code) -> None:
 def test_no_missing_line_brings_advice_for_pacemaker() -> None:
     lines = load_base("proxmox").text.splitlines(keepends=True)
     for number in range(len(lines)):
-        for one in check("".join(lines[:number] + lines[number + 1 :]), name=CONF).findings:
+        for one in check("".join(lines[:number] + lines[number + 1 :]), name=PROXMOX_CONF).findings:
             found = one.finding
             assert "pacemaker" not in f"{found.why} {found.fix and found.fix.title}".lower()
 
@@ -104,6 +104,6 @@ def test_large_clusters_and_the_watchdog(nodes: int, setting: str, advice: str |
         f"  node {{\n    name: n{n}\n    nodeid: {n}\n    quorum_votes: 1\n    ring0_addr: 10.0.0.{n}\n  }}\n"
         for n in range(100 + text.count("nodeid"), 100 + nodes)
     )
-    report = check(text.replace("nodelist {\n", f"nodelist {{\n{more}"), name=CONF)
+    report = check(text.replace("nodelist {\n", f"nodelist {{\n{more}"), name=PROXMOX_CONF)
     found = [one.finding.fix.title for one in report.findings if one.code == "TOT130"]
     assert found == ([advice] if advice else [])

@@ -16,7 +16,7 @@ from hadoctor.facts.subject import NODE, Input, Subject
 from hadoctor.finding import Reported
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 WHOLE = (
     "corosync pacemakerd pacemaker-based pacemaker-fence pacemaker-execd pacemaker-attrd"
@@ -66,16 +66,16 @@ def test_missing_daemons() -> None:
     assert [thing.name for thing in partly.finding.about] == ["pacemaker-controld"]
     # 1.1 has daemons of other names.
     assert codes(stack("corosync", "pacemakerd")) == []
-    sbd = Service("sbd", enabled=True, active="failed")
+    sbd = Service("sbd", enabled=True, active_state="failed")
     assert codes(stack(*WHOLE), Services((sbd,))) == ["RUN020"]
-    by_hand = Service("corosync", active="inactive")
+    by_hand = Service("corosync", active_state="inactive")
     assert codes(stack(*WHOLE), Services((by_hand,))) == ["RUN026"]
 
 
 def test_pacemaker_only_where_it_is_used() -> None:
     gone = stack("corosync", pacemaker_installed=False)
     assert codes(gone) == []
-    boots = Services((Service("pacemaker", enabled=True, active="failed"),))
+    boots = Services((Service("pacemaker", enabled=True, active_state="failed"),))
     assert codes(gone, boots) == ["RUN018"]
     assert codes(stack("corosync", pacemaker_used=False)) == []
 
@@ -200,7 +200,9 @@ def test_a_resource_that_is_active_twice() -> None:
     lost = (ONLINE[0], ONLINE[1]._replace(online=False, unclean=True))
     assert "RUN043" not in codes(resources(twice, nodes=lost))
     assert codes(resources(twice._replace(role="Migrating"))) == []
-    copies = [WEB._replace(id=f"p:{n}", around="clone", nodes=(on,)) for n, on in enumerate("ab")]
+    copies = [
+        WEB._replace(id=f"p:{n}", parent_kind="clone", nodes=(on,)) for n, on in enumerate("ab")
+    ]
     assert codes(resources(*copies)) == []
 
 
@@ -214,7 +216,9 @@ PLAIN = """<cib validate-with="pacemaker-3.9" crm_feature_set="3.16.1"><configur
 
 
 def configured(constraints: str = "") -> Pacemaker:
-    found = pacemaker_subject(Source("cib.xml", (PLAIN % constraints).encode()), "cib", DEFAULTS)
+    found = pacemaker_subject(
+        Source("cib.xml", (PLAIN % constraints).encode()), "cib", DEFAULT_TARGETS
+    )
     assert isinstance(found, Subject)
     pacemaker = found.facts.get(Pacemaker)
     assert isinstance(pacemaker, Pacemaker)
@@ -341,7 +345,9 @@ def test_resources_that_wait_for_fencing() -> None:
     assert waiting(there, nodes=ONLINE) == []
     assert waiting(WEB) == []
     # The copies of a clone on the other nodes still run.
-    copies = [WEB._replace(id=f"p:{n}", around="clone", nodes=(on,)) for n, on in enumerate("ab")]
+    copies = [
+        WEB._replace(id=f"p:{n}", parent_kind="clone", nodes=(on,)) for n, on in enumerate("ab")
+    ]
     assert waiting(*copies) == []
     assert waiting(there._replace(agent="stonith:fence_x")) == []
 
@@ -355,7 +361,7 @@ def test_an_unhealthy_node_is_reported_with_its_attribute() -> None:
     <status><node_state id="1" uname="a"><transient_attributes id="1"><instance_attributes id="t">
     <nvpair id="c" name="#health-cpu" value="green"/><nvpair id="d" name="#health-disk" value="red"/>
     </instance_attributes></transient_attributes></node_state></status></cib>"""
-    subject = pacemaker_subject(Source("cib.xml", cib), "cib", DEFAULTS)
+    subject = pacemaker_subject(Source("cib.xml", cib), "cib", DEFAULT_TARGETS)
     assert isinstance(subject, Subject)
     state = resources(nodes=(ONLINE[0]._replace(health="red"), ONLINE[1]._replace(standby=True)))
     reported = found(state, subject.facts.get(Pacemaker), subject.facts.get(PacemakerFile))
@@ -370,7 +376,7 @@ def test_an_unhealthy_node_is_reported_with_its_attribute() -> None:
 
 def test_a_resource_must_be_managed_before_it_can_be_restarted() -> None:
     text = b"primitive vip IPaddr2 params ip=10.0.0.100 op monitor interval=10s\n"
-    subject = pacemaker_subject(Source("a.crm", text), "crm", DEFAULTS)
+    subject = pacemaker_subject(Source("a.crm", text), "crm", DEFAULT_TARGETS)
     assert isinstance(subject, Subject)
     vip = ResourceState("vip", "ocf:heartbeat:IPaddr2", "Started", ("a",), managed=False)
     addresses = read_interfaces(Source("ip.json", b'[{"ifname": "eth0", "addr_info": []}]'))

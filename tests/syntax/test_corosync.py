@@ -14,13 +14,13 @@ from hadoctor.source import Source
 from hadoctor.syntax import parser_for, tokenize
 from hadoctor.syntax.corosync import parse
 from hadoctor.syntax.tree import Comment, Document, Junk, Node, Pair, Section, SyntaxProblemKind
-from hadoctor.target import DEFAULT, TARGETS, Target
+from hadoctor.target import COROSYNC_TARGETS, DEFAULT_COROSYNC, Target
 
 GRAMMAR = parser_for("corosync")
 PARTS = [b"totem", b"node", b"{", b"}", b":", b"#", b" ", b"\t", b"\n", b"\r", b"\0", b"\xa0", b"a"]
 LINES = st.lists(st.sampled_from(PARTS), max_size=60).map(b"".join)
 TEXTS = st.one_of(st.binary(max_size=200), LINES, LINES.map(lambda data: data * 40))
-ALL_TARGETS = st.sampled_from(list(TARGETS.values()))
+ALL_TARGETS = st.sampled_from(list(COROSYNC_TARGETS.values()))
 
 
 def nodes(root: Section) -> Iterator[Node]:
@@ -108,7 +108,7 @@ def test_loading_never_fails(data: bytes, target: Target) -> None:
 
 
 def tree(text: str, target: str = "3.1") -> Document:
-    return parse(Source("x", text.encode()), TARGETS[target])
+    return parse(Source("x", text.encode()), COROSYNC_TARGETS[target])
 
 
 def kinds(text: str, target: str = "3.1") -> list[tuple[SyntaxProblemKind, int]]:
@@ -198,8 +198,8 @@ def test_a_stray_brace_names_the_section_that_ended_too_early() -> None:
     text = "totem {\n    interface {\n        ttl: 1\n}\n    token: 5\n}\n}\n"
     (problem,) = [p for p in tree(text).problems if p.kind is SyntaxProblemKind.STRAY_CLOSE]
     assert problem.at.line == 7
-    assert problem.other is not None
-    assert problem.other.text == "interface {"
+    assert problem.cause_at is not None
+    assert problem.cause_at.text == "interface {"
 
 
 def test_name_on_the_line_above_the_brace() -> None:
@@ -230,9 +230,9 @@ MANY = 50_000
 @pytest.mark.parametrize("target", ["2.4", "3.1"])
 def test_large_and_deep_input_is_no_problem(data: bytes, target: str) -> None:
     """Releases since 3.0 read lines in the same way."""
-    document = parse(Source("x", data), TARGETS[target])
-    load(document, TARGETS[target])
+    document = parse(Source("x", data), COROSYNC_TARGETS[target])
+    load(document, COROSYNC_TARGETS[target])
 
 
 def test_empty() -> None:
-    assert parse(Source("x", b""), DEFAULT).root.children == []
+    assert parse(Source("x", b""), DEFAULT_COROSYNC).root.children == []

@@ -10,7 +10,7 @@ from hadoctor.syntax.derived import (
     Piece,
     added_piece,
     copied_piece,
-    origin,
+    original_span,
     relocate_finding,
 )
 
@@ -37,9 +37,9 @@ def fixed(span, text):
 
 def test_places():
     assert TEXT.data == b"set ip=10.0.0.9 mask=24\n"
-    assert origin(at("mask")) == at("mask", FILE)
-    assert origin(at("0.0")) == at("$VIP", FILE)
-    assert origin(at("ip=10.0.0.9 mask")) == at("ip=$VIP mask", FILE)
+    assert original_span(at("mask")) == at("mask", FILE)
+    assert original_span(at("0.0")) == at("$VIP", FILE)
+    assert original_span(at("ip=10.0.0.9 mask")) == at("ip=$VIP mask", FILE)
 
 
 def test_only_copied_words_are_edited():
@@ -58,7 +58,7 @@ def test_an_edit_changes_the_same_bytes_in_the_file(ranges, outer, inner):
     first = DerivedSource(FILE, [copied_piece(FILE, *one) for one in ranges])
     second = DerivedSource(first, [copied_piece(first, *(min(n, len(first.data)) for n in outer))])
     span = second.span(*(min(n, len(second.data)) for n in inner))
-    place = origin(span)
+    place = original_span(span)
     assert place.source is FILE
     assert 0 <= place.start <= place.end <= len(FILE.data)
     assert all(edit.span.text == span.text for edit in fixed(span, "x").edits)

@@ -93,7 +93,7 @@ def test_places_of_elements() -> None:
     assert (b.span.text, b.whole.text) == ("<b y='>'>", "<b y='>'> </b >")
     assert (c.span.text, c.whole.text) == ("<c/>", "<c/>")
     (comment,) = a.comments
-    assert (comment.text, comment.before) == (" note ", 1)
+    assert (comment.text, comment.next_child_index) == (" note ", 1)
     assert text[comment.start : comment.end] == "<!-- note -->"
     assert b.span.first == (2, 3)
 

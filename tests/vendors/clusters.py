@@ -7,7 +7,7 @@ from pathlib import Path
 import hadoctor
 from hadoctor.finding import Severity
 from hadoctor.scheduler.start import build_initial_cib
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.differential.scheduler import Text
 
 FIXTURES = Path(__file__).parents[2] / "fixtures" / "vendors"
@@ -35,7 +35,7 @@ class Simulation:
     def __init__(self, text, folder, stack):
         self.stack = stack
         self.cib, self.graph = folder / "cib.xml", folder / "graph.xml"
-        read = Text("cluster.crm", text.encode(), DEFAULTS)
+        read = Text("cluster.crm", text.encode(), DEFAULT_TARGETS)
         self.cib.write_bytes(build_initial_cib(read.pacemaker, None, None).cib(read.schema))
         self.output = ""
 

@@ -33,7 +33,7 @@ from hadoctor.cli.lsp.document import (
     required_field,
     setup_of,
 )
-from hadoctor.collect.inputs.embedded import container, has_markup
+from hadoctor.collect.inputs.embedded import container_kind, has_markup
 from hadoctor.collect.inputs.language import CIB, CONF, CRM, too_large
 from hadoctor.engine.apply_rule import describe_exception
 from hadoctor.engine.registry import rule_of
@@ -289,9 +289,9 @@ def _slot_at(open_document: OpenDocument, offset: int) -> Slot | None:
     if not language or too_large(language, open_document.data):
         return None
     setup, _ = setup_of(open_document)
-    # `container` recognises scripts, documents and playbooks. They may have pcs commands even if their
+    # `container_kind` recognises scripts, documents and playbooks. They may have pcs commands even if their
     # language, which is that of their first configuration, is another one.
-    slot = cursor.pcs_slot_at(source, offset, setup.targets) if container(source) else None
+    slot = cursor.pcs_slot_at(source, offset, setup.targets) if container_kind(source) else None
     if slot or language not in _SLOT_FINDERS or has_markup(source):
         return slot
     return _SLOT_FINDERS[language](source, offset, setup.targets)

@@ -222,7 +222,7 @@ class Vocabulary(NamedTuple):
                 yield parameter.name, summarize_parameter(parameter)
         names = options.names(self.place, self.release) if self.place else ()
         for option in filter(None, map(self._option, sorted(set(names) - set(declared)))):
-            if not option.generated and not option.deprecated_for(self.release):
+            if not option.is_set_by_cluster and not option.deprecated_for(self.release):
                 yield option.name, option.meaning
 
 
@@ -413,7 +413,9 @@ def pcs_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
 def _pcs_words_before(source: Source, offset: int) -> list[str]:
     """Returns the arguments of pcs up to an offset, without options. The last one is the beginning of the
     word at the offset, and may be empty. Outside a pcs command, the result is one empty word."""
-    typed = re.sub(r"\\\r?\n", "", source.text[max(0, offset - _MAX_PCS_COMMAND_LENGTH) : offset])
+    typed = re.sub(
+        r"\\\r?\n", "", source.text[max(0, offset - _MAX_PCS_COMMAND_LENGTH) : offset]
+    )
     command = re.split(r"(?<![\w.-])pcs[ \t]", typed.rpartition("\n")[2])[1:]
     if not command:
         return [""]

@@ -60,7 +60,9 @@ def recorded_firewall(node: CollectedNode) -> Firewall | Unknown:
         if any(f"*{table}\n" not in saved for table in legacy):
             gaps.append(f"the rules of {family}tables-legacy are not in the bundle")
     try:
-        return Firewall(nft_text_to_json(nft_text or ""), ipv4_rules, ipv6_rules, blind=tuple(gaps))
+        return Firewall(
+            nft_text_to_json(nft_text or ""), ipv4_rules, ipv6_rules, why_unreadable=tuple(gaps)
+        )
     except (ValueError, IndexError):
         return Unknown("the output of nft in the bundle cannot be read")
 

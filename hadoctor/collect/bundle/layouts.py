@@ -14,9 +14,9 @@ from hadoctor.collect.bundle.tree import (
     CONF_FILE,
     COROSYNC_LOG,
     PACEMAKER_LOG,
+    BundleFile,
     CollectedNode,
-    File,
-    Tree,
+    FileTree,
     command_name,
     condense_log,
     is_cleaned,
@@ -27,7 +27,7 @@ from hadoctor.collect.bundle.tree import (
 from hadoctor.collect.inputs.archive import UnpackError
 from hadoctor.collect.inputs.restore import Alteration
 from hadoctor.collect.probe.file_history import SCHEDULER_INPUTS
-from hadoctor.collect.probe.gather import Recorded, declared
+from hadoctor.collect.probe.gather import BundledCommand, declared
 from hadoctor.collect.probe.query import field_value
 from hadoctor.facts.logs.records import infer_zone, stated_zone, wall_time
 
@@ -69,7 +69,7 @@ _COMMAND_HEADINGS = (
 command."""
 
 
-def read_cluster_report(tree: Tree, folder: str) -> CollectedNode:
+def read_cluster_report(tree: FileTree, folder: str) -> CollectedNode:
     """Reads the data of one node from a crm report or crm_report. `folder` is the node's folder in
     `tree`."""
 
@@ -87,7 +87,7 @@ def read_cluster_report(tree: Tree, folder: str) -> CollectedNode:
     if not tree.get(f"{folder}/STOPPED") and "<node_state" in text("cib.xml"):
         outputs.setdefault("cibadmin_-Q", text("cib.xml"))
     copies = ((path, tree.get(f"{folder}/{name}")) for name, path in _NODE_PATH_BY_FILE.items())
-    files = {path: File(file.data) for path, file in copies if file and file.data}
+    files = {path: BundleFile(file.data) for path, file in copies if file and file.data}
     # The scheduler's inputs get their paths on the node. `[1:]` drops the leading slash.
     inputs = tree.below(f"{folder}/pengine").files
     files.update((f"{SCHEDULER_INPUTS[1:]}/{name}", file) for name, file in inputs.items())
@@ -96,7 +96,7 @@ def read_cluster_report(tree: Tree, folder: str) -> CollectedNode:
         if is_crmsh
         else text("corosync.conf")
     ):
-        files[CONF_FILE] = File(conf.encode())
+        files[CONF_FILE] = BundleFile(conf.encode())
     if is_crmsh:
         outputs["sysinfo"] = _restore_linked_file(tree, folder, "sysinfo.txt")
         outputs["crm_mon"] = _restore_linked_file(tree, folder, "crm_mon.txt")
@@ -106,13 +106,13 @@ def read_cluster_report(tree: Tree, folder: str) -> CollectedNode:
         (outputs.get("uname_-n") or outputs.get("hostname") or folder).strip(),
         "crm report" if is_crmsh else "crm_report",
         *_collection_time_and_zone(tree, folder, journal),
-        Tree(files),
+        FileTree(files),
         outputs,
         journal,
     )
 
 
-def _collection_time_and_zone(tree: Tree, folder: str, journal: str) -> tuple[float, int]:
+def _collection_time_and_zone(tree: FileTree, folder: str, journal: str) -> tuple[float, int]:
     """Returns when the node's data was collected, and the node's time zone in seconds east of UTC.
 
     The modification times of files are the last resort, because copying changes them."""
@@ -134,7 +134,7 @@ def _collection_time_and_zone(tree: Tree, folder: str, journal: str) -> tuple[fl
     return (local_time - zone if local_time else end or modified), zone
 
 
-def _uptime_zone(sysstats: File | None, modified: float) -> int:
+def _uptime_zone(sysstats: BundleFile | None, modified: float) -> int:
     """Returns the time zone by comparing the time of day that `uptime` printed in sysstats.txt with
     the modification time of that file. This is for a stopped node, whose other outputs have no
     date."""
@@ -147,7 +147,7 @@ def _uptime_zone(sysstats: File | None, modified: float) -> int:
     return infer_zone(modified + ahead, modified)
 
 
-def _restore_linked_file(tree: Tree, folder: str, name: str) -> str:
+def _restore_linked_file(tree: FileTree, folder: str, name: str) -> str:
     """Returns a node's own version of a file in a crm report, or an empty string if it cannot be restored.
 
     crmsh replaces files with links to the first node's file even if they differ. The differences are in
@@ -156,7 +156,7 @@ def _restore_linked_file(tree: Tree, folder: str, name: str) -> str:
     text = tree.text(path)
     # A report with a single node folder has no other node's file that the link could point to.
     if (
-        not tree.files.get(path, File()).link
+        not tree.files.get(path, BundleFile()).link
         # This counts the folders at the top of the report.
         or sum(map(bool, map(tree.names, tree.names("")))) == 1
     ):
@@ -199,10 +199,10 @@ _OUTPUT_PREFIXES = (
 ).split()
 """Patterns for the start of the names of the command outputs that this package reads itself."""
 # Each module of probes declares in `READS` what it reads on a node. The paths among these entries, and the
-# commands whose output bundles contain (`Recorded`), must be kept from a sos report.
+# commands whose output bundles contain (`BundledCommand`), must be kept from a sos report.
 _READS = declared("READS")
 _RECORDED_OUTPUTS = [
-    name for read in _READS if isinstance(read, Recorded) for name in output_names(read)
+    name for read in _READS if isinstance(read, BundledCommand) for name in output_names(read)
 ]
 SOS_FILES = (
     rf"sos_commands/\w+/(?:{'|'.join(_OUTPUT_PREFIXES + _RECORDED_OUTPUTS)})[^/]*",
@@ -221,7 +221,7 @@ _ALTERNATIVE_LOG_PATHS = {
 }
 
 
-def read_sos(tree: Tree, archive_and_folder: str) -> CollectedNode:
+def read_sos(tree: FileTree, archive_and_folder: str) -> CollectedNode:
     """Reads the node in a sos report. Its names show whether `sos clean` has processed it."""
     outputs = {
         path.partition("/")[2]: tree.text(f"sos_commands/{path}")
@@ -265,14 +265,14 @@ def read_sos(tree: Tree, archive_and_folder: str) -> CollectedNode:
         "sos report",
         collected_at,
         zone,
-        Tree({**cluster_report.files.files, **moved, **files}),
+        FileTree({**cluster_report.files.files, **moved, **files}),
         {**cluster_report.outputs, **outputs},
         journal,
     )
     return repair_cleaned_report(node) if is_cleaned(node, archive_and_folder) else node
 
 
-def _best_system_log(tree: Tree, outputs: dict[str, str]) -> str:
+def _best_system_log(tree: FileTree, outputs: dict[str, str]) -> str:
     """Returns the journal or system log that has the most lines of corosync."""
     journals = {name: text for name, text in outputs.items() if name.startswith("journalctl")}
     # In reverse order, the previous boot (`--boot_-1`) comes before the current one.
@@ -335,8 +335,8 @@ def _number_sections(content: Iterable[bytes]) -> Iterator[tuple[int, bytes]]:
     yield number, partial_line
 
 
-def read_supportconfig(tree: Tree) -> CollectedNode:
-    files: dict[str, File] = {}
+def read_supportconfig(tree: FileTree) -> CollectedNode:
+    files: dict[str, BundleFile] = {}
     outputs: dict[str, str] = {}
     for topic in _TOPICS:
         for kind, section in sections(tree.text(f"{topic}.txt"), r"#==\[ (\w+) .*"):
@@ -346,11 +346,11 @@ def read_supportconfig(tree: Tree) -> CollectedNode:
             if kind == "Command" and not body.startswith("ERROR: Command not found"):
                 outputs.setdefault(command_name(title), body)
             elif kind in ("Configuration", "Log") and "not found" not in remark:
-                files.setdefault(path.lstrip("/"), File(body.encode()))
+                files.setdefault(path.lstrip("/"), BundleFile(body.encode()))
     for name, value in re.findall(r"(?m)^(net\.\S+) = (.*)", outputs.get("sysctl_-a", "")):
         # A sysctl's name has dots where its path has slashes, and the other way round (as in the VLAN
         # `eth0.5`).
-        files[f"proc/sys/{name.translate(str.maketrans('./', '/.'))}"] = File(value.encode())
+        files[f"proc/sys/{name.translate(str.maketrans('./', '/.'))}"] = BundleFile(value.encode())
     journal = tree.text("messages.txt")
     status = outputs.get("timedatectl") or outputs.get("timedatectl_--no-pager_status", "")
     zone = stated_zone(status, journal) or 0
@@ -361,7 +361,7 @@ def read_supportconfig(tree: Tree) -> CollectedNode:
         "supportconfig",
         local_time - zone if local_time else 0,
         zone,
-        Tree(files),
+        FileTree(files),
         outputs,
         journal,
     )
@@ -375,7 +375,7 @@ SAME_STATE_SECONDS = 900
 """Seconds within which two bundles are taken to show the same state."""
 
 
-def find_nodes(tree: Tree, path: str) -> Iterator[CollectedNode]:
+def find_nodes(tree: FileTree, path: str) -> Iterator[CollectedNode]:
     """Yields the data of each node in the tree. `path` is where the tree was read from."""
     sos_folders, supportconfig_folders, report_folders = set(), set(), set()
     for name in tree.paths:

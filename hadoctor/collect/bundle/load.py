@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from itertools import count
 
 from hadoctor.collect.bundle import layouts
-from hadoctor.collect.bundle.tree import LINKS_MAX, File, Tree, condense_log
+from hadoctor.collect.bundle.tree import LINKS_MAX, BundleFile, FileTree, condense_log
 from hadoctor.collect.inputs.archive import (
     MIB,
     SUFFIXES,
@@ -52,7 +52,7 @@ _FILES, _LOGS, _SUPPORTCONFIG_FILES = (
 )
 
 
-def load(path: str) -> tuple[Tree, list[str]]:
+def load(path: str) -> tuple[FileTree, list[str]]:
     """Returns the useful files of an archive or folder, and messages about what could not be read.
 
     Raises UnpackError and OSError."""
@@ -77,18 +77,20 @@ def load(path: str) -> tuple[Tree, list[str]]:
             elif size <= FILE_MAX:
                 # A single file may hold saved facts. `diagnosis.bundles` looks for those in files that end
                 # with `.json`.
-                kept.files[".json"] = File(file.read(FILE_MAX))
+                kept.files[".json"] = BundleFile(file.read(FILE_MAX))
     kept.add_size(_max_link_growth(kept.files))
-    return Tree(kept.files | {name: file for _, name, file in kept.scheduler_inputs}), kept.problems
+    return FileTree(
+        kept.files | {name: file for _, name, file in kept.scheduler_inputs}
+    ), kept.problems
 
 
 class _KeptFiles:
     """The files that were kept so far, within the limits on their size."""
 
     def __init__(self) -> None:
-        self.files: dict[str, File] = {}
+        self.files: dict[str, BundleFile] = {}
         self.problems: list[str] = []
-        self.scheduler_inputs: list[tuple[tuple[float, int, int], str, File]] = []
+        self.scheduler_inputs: list[tuple[tuple[float, int, int], str, BundleFile]] = []
         """A heap of the scheduler's inputs, the oldest on top. Each is (sort key, path, file), and the key
         is (modification time, number in the name, order of arrival)."""
         self._order = count()
@@ -130,12 +132,12 @@ class _KeptFiles:
         wanted = _LOGS.search(path) or _FILES.search(path) or _SAVED_FACTS.fullmatch(entry.name)
         if not wanted or entry.kind == "folder":
             return
-        file: File | None
+        file: BundleFile | None
         alterations: set[Alteration] = set()
         if entry.kind == "hard link":
             file = self.files.get(prefix + safe_entry_name(entry.target))
         elif entry.kind == "link":
-            file = File(link=entry.target)
+            file = BundleFile(link=entry.target)
         elif (data := _read_content(entry, alterations)) is None:
             self.problems.append(f"{entry.name} is larger than {FILE_MAX // MIB} MiB")
             return
@@ -165,9 +167,9 @@ class _KeptFiles:
             raise UnpackError(f"has more than {KEPT_MAX // MIB} MiB of cluster data")
 
 
-def _make_file(entry: ArchiveEntry, data: bytes) -> File:
+def _make_file(entry: ArchiveEntry, data: bytes) -> BundleFile:
     file_stat = FileStat("file", entry.mode, entry.owner, entry.group, entry.size, entry.modified)
-    return File(data, file_stat)
+    return BundleFile(data, file_stat)
 
 
 def _read_content(entry: ArchiveEntry, alterations: set[Alteration]) -> bytes | None:
@@ -185,7 +187,7 @@ def _read_content(entry: ArchiveEntry, alterations: set[Alteration]) -> bytes | 
     return bytes(data)
 
 
-def _max_link_growth(files: dict[str, File]) -> int:
+def _max_link_growth(files: dict[str, BundleFile]) -> int:
     """Returns an upper bound for the bytes that following all links can add. Each link counts as a copy of
     the largest file that has the same base name as its target."""
     sizes: Counter[str] = Counter()

@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.collect.probe.pacemaker import UNFIT_CODES
+from hadoctor.collect.probe.pacemaker import FAILED_PROBE_CODES
 from hadoctor.facts.node.cluster import (
     EXIT_CODE_NAMES,
     Attribute,
@@ -40,7 +40,7 @@ class CibStatus:
 
     def __init__(self, cib: Element, pacemaker: Pacemaker) -> None:
         self._cib, self._pacemaker = cib, pacemaker
-        self._fencing = pacemaker.fencing is not False
+        self._fencing = pacemaker.is_fencing_enabled is not False
         self._states = {
             state.get("uname") or state.id: state
             for state in _descendants(cib, "status", "node_state")
@@ -112,10 +112,10 @@ class CibStatus:
             next((node.name for node in nodes if node.id == self._cib.get("dc-uuid")), ""),
             quorate=bool(boolean(self._cib.get("have-quorum") or "")),
             # The nodes run different releases of Pacemaker.
-            mixed=len({node.feature_set for node in nodes if node.online} - {""}) > 1,
+            has_mixed_releases=len({node.feature_set for node in nodes if node.online} - {""}) > 1,
             maintenance=bool(boolean(self._property("maintenance-mode"))),
-            fencing=self._fencing,
-            stopped=bool(boolean(self._property("stop-all-resources"))),
+            fencing_enabled=self._fencing,
+            stop_all_resources=bool(boolean(self._property("stop-all-resources"))),
             no_quorum_policy=self._property("no-quorum-policy") or "stop",
             nodes=nodes,
             resources=resources,
@@ -129,9 +129,11 @@ class CibStatus:
                 if (node := constraint.get("node"))
                 and (score(constraint.get("score") or "") or 0) < 0
             ),
-            pending=pending,
-            unfit=tuple(failure for _, history in histories for failure in history.failed_probes),
-            at_work=bool(pending) and not all(resource.active for resource in resources),
+            pending_resources=pending,
+            failed_probes=tuple(
+                failure for _, history in histories for failure in history.failed_probes
+            ),
+            in_transition=bool(pending) and not all(resource.active for resource in resources),
             attributes=relevant_attributes(
                 Attribute(node.name, *pair)
                 for node in nodes
@@ -261,7 +263,7 @@ class CibStatus:
             target_role=_meta(resource, "target-role"),
             managed=boolean(_meta(resource, "is-managed")) is not False
             and not any(map(boolean, maintenance)),
-            around=ancestors[-1].kind.replace("master", "clone") if ancestors else "",
+            parent_kind=ancestors[-1].kind.replace("master", "clone") if ancestors else "",
             parents=tuple(parent.id for parent in ancestors),
             disabled=any(_meta(parent, "target-role").lower() == "stopped" for parent in ancestors),
         )
@@ -384,7 +386,7 @@ class ResourceHistory(NamedTuple):
     """The latest failures, including those from which the resource has recovered."""
     failed_probes: tuple[Failure, ...] = ()
     """The failed probe that keeps the resource off this node, if there is one. Its return code is one of
-    `UNFIT_CODES`: "invalid parameter" or "not installed"."""
+    `FAILED_PROBE_CODES`: "invalid parameter" or "not installed"."""
     pending: bool = False
     """Whether an operation has no result yet."""
 
@@ -432,7 +434,7 @@ def _apply_result(state: ResourceHistory, result: Failure, expected: int) -> Res
     that Pacemaker expected."""
     monitor = result.task == "monitor"
     probe = monitor and not result.interval
-    if probe and result.code in UNFIT_CODES:
+    if probe and result.code in FAILED_PROBE_CODES:
         failed_probe = Failure(result.resource, "probe", result.node, result.code, result.meaning)
         return state._replace(role="Stopped", failed_probes=(failed_probe,))
     good_codes = (OK, NOT_RUNNING, PROMOTED) if probe else (expected,)

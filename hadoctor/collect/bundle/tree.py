@@ -11,7 +11,7 @@ from typing import NamedTuple
 from hadoctor.collect.inputs.archive import MIB
 from hadoctor.collect.inputs.restore import Alteration, restored_stream
 from hadoctor.collect.probe.file_history import SCHEDULER_INPUTS
-from hadoctor.collect.probe.gather import Recorded
+from hadoctor.collect.probe.gather import BundledCommand
 from hadoctor.collect.probe.tasks import TAIL_BYTES
 from hadoctor.collect.probe.world import FileStat
 from hadoctor.facts import Unknown
@@ -22,7 +22,7 @@ from hadoctor.facts.logs.records import LINE_MAX, Record, read_text_log
 LINKS_MAX = 16
 
 
-class File(NamedTuple):
+class BundleFile(NamedTuple):
     """A file in memory. `link` is the target if it is a symbolic link."""
 
     data: bytes = b""
@@ -30,19 +30,19 @@ class File(NamedTuple):
     link: str = ""
 
 
-class Tree:
+class FileTree:
     """Files in memory, by their relative paths."""
 
-    def __init__(self, files: Mapping[str, File]) -> None:
+    def __init__(self, files: Mapping[str, BundleFile]) -> None:
         self.files = files
         self.paths = sorted(files)
 
-    def below(self, folder: str) -> Tree:
+    def below(self, folder: str) -> FileTree:
         """Returns a folder as a tree of its own."""
         prefix = f"{folder}/" if folder else ""
-        return Tree({name: self.files[prefix + name] for name in self._inside(folder)})
+        return FileTree({name: self.files[prefix + name] for name in self._inside(folder)})
 
-    def get(self, path: str) -> File | None:
+    def get(self, path: str) -> BundleFile | None:
         return self.files.get(self._real(path) or "")
 
     def text(self, path: str) -> str:
@@ -78,7 +78,7 @@ class Tree:
                 resolved.pop()
             elif part not in ("", "."):
                 resolved.append(part)
-                if link := self.files.get("/".join(resolved), File()).link:
+                if link := self.files.get("/".join(resolved), BundleFile()).link:
                     links += 1
                     resolved = [] if link.startswith("/") else resolved[:-1]
                     todo += link.split("/")[::-1]
@@ -100,7 +100,7 @@ class CollectedNode(NamedTuple):
     collected_at: float
     zone: int
     """The node's time zone, in seconds east of UTC."""
-    files: Tree
+    files: FileTree
     """The files by their paths on the node. Only files with their original owner and mode have a `stat`."""
     outputs: Mapping[str, str]
     """The output of each command, by the name that `command_name` gives it."""
@@ -144,7 +144,7 @@ def command_name(command: str) -> str:
     return re.sub(r"[^\w./-]+", "_", command).replace("/", ".").strip("._-")
 
 
-def output_names(command: Recorded) -> tuple[str, ...]:
+def output_names(command: BundledCommand) -> tuple[str, ...]:
     """Returns patterns for the names under which bundles have a command's output. If they only have the
     program's plain text, the name that follows from the command line does not apply."""
     if command.is_plain_text:
@@ -186,7 +186,9 @@ def repair_cleaned_report(node: CollectedNode) -> CollectedNode:
     outputs = {}
     for name, text in node.outputs.items():
         if re.match(r"nft|ip6?tables", name):
-            outputs[name] = re.sub(rf"(?!0\.0\.0\.0/0|127\.)(?:{_ADDRESS})", "obfuscated", text)
+            outputs[name] = re.sub(
+                rf"(?!0\.0\.0\.0/0|127\.)(?:{_ADDRESS})", "obfuscated", text
+            )
         elif not name.startswith("ip_"):
             outputs[name] = _WITH_LENGTH.sub(r"\1", text)
     texts = {path: _WITH_LENGTH.sub(r"\1", node.files.text(path)) for path in _FILES_WITH_ADDRESSES}
@@ -198,7 +200,7 @@ def repair_cleaned_report(node: CollectedNode) -> CollectedNode:
         "127.0.0.1"
     }:
         outputs["ip_-d_address"] = addresses
-    files = {path: File(text.encode()) for path, text in texts.items() if text}
+    files = {path: BundleFile(text.encode()) for path, text in texts.items() if text}
     # The scheduler's inputs are dropped, because they still have the real names and addresses.
     # `probe.changes.cib` would compare them with the cleaned CIB, and report the differences as changes.
     kept = {
@@ -206,7 +208,7 @@ def repair_cleaned_report(node: CollectedNode) -> CollectedNode:
         for path, file in node.files.files.items()
         if not path.startswith(SCHEDULER_INPUTS[1:])
     }
-    return node._replace(files=Tree({**kept, **files}), outputs=outputs, is_obfuscated=True)
+    return node._replace(files=FileTree({**kept, **files}), outputs=outputs, is_obfuscated=True)
 
 
 SEARCHED_MAX = 32 * MIB

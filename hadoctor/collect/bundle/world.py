@@ -21,11 +21,11 @@ from hadoctor.collect.bundle.tree import (
     output_names,
     sections,
 )
-from hadoctor.collect.inputs.archive import UnpackError, decompressed
+from hadoctor.collect.inputs.archive import UnpackError, decompressed_chunks
 from hadoctor.collect.probe import tasks
 from hadoctor.collect.probe.fencing import newest_first, read_history
 from hadoctor.collect.probe.files import mount_of
-from hadoctor.collect.probe.gather import Recorded, declared
+from hadoctor.collect.probe.gather import BundledCommand, declared
 from hadoctor.collect.probe.query import field_value, parse_xml_output
 from hadoctor.collect.probe.routes import IPV4_TABLE, IPV6_TABLE, REJECTING_TYPES, read_main_table
 from hadoctor.collect.probe.systemd import read_show, read_unit_files
@@ -49,8 +49,8 @@ from hadoctor.facts.logs.records import wall_time
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.facts.node.host import Memory
 from hadoctor.facts.node.running import parse_unsigned
-from hadoctor.model.address import Literal, parse
-from hadoctor.model.addresses import BITS, network
+from hadoctor.model.address import IpLiteral, parse
+from hadoctor.model.addresses import ADDRESS_BITS, network
 from hadoctor.source import Source
 
 T = TypeVar("T")
@@ -99,7 +99,7 @@ class BundleWorld(DirectWorld):
         """Yields the decompressed content of a file in pieces. Raises OSError."""
         file = self._node.files.get(path)
         try:
-            yield from decompressed(iter((file.data,) if file else ()))
+            yield from decompressed_chunks(iter((file.data,) if file else ()))
         except UnpackError as error:
             raise OSError(f"{path}: {error}") from error
 
@@ -145,11 +145,11 @@ class BundleWorld(DirectWorld):
         """Returns the result of a command, or only its output if it succeeded, or None if the bundle has no
         answer."""
         node, line = self._node, " ".join(command)
-        # Each module of probes declares in `READS` what it reads. A `Recorded` entry is a command whose
+        # Each module of probes declares in `READS` what it reads. A `BundledCommand` entry is a command whose
         # output bundles contain, so it is simply looked up. The answers to the other commands are derived
         # below.
         for entry in declared("READS"):
-            if isinstance(entry, Recorded) and entry.line == line:
+            if isinstance(entry, BundledCommand) and entry.line == line:
                 text = node.output(*output_names(entry), required_text=entry.required_text)
                 return (
                     PlainOutput(0, text, "") if entry.is_plain_text and text is not None else text
@@ -438,7 +438,7 @@ def answer_route_get(node: CollectedNode, peer: str) -> CommandResult | None:
     """Answers `ip route get` with the line of the routing table that the kernel would choose, or
     with the kernel's error. Returns None if routing rules or several next hops take part."""
     address = parse(peer)
-    if not isinstance(address, Literal):
+    if not isinstance(address, IpLiteral):
         return None
     recorded = IPV4_TABLE if address.family == 4 else IPV6_TABLE
     table = node.output(*recorded.other_names, required_text=recorded.required_text)
@@ -448,7 +448,7 @@ def answer_route_get(node: CollectedNode, peer: str) -> CommandResult | None:
     candidates = []
     for entry in read_main_table(table, address.family):
         start, _, bits = entry.destination.partition("/")
-        base, max_length = parse(start), BITS[address.family]
+        base, max_length = parse(start), ADDRESS_BITS[address.family]
         # The kernel prefers the longest prefix, and then the lowest metric.
         length = (
             0
@@ -457,7 +457,7 @@ def answer_route_get(node: CollectedNode, peer: str) -> CommandResult | None:
             if bits
             else max_length
         )
-        if not isinstance(base, Literal) or network(base, length) == network(address, length):
+        if not isinstance(base, IpLiteral) or network(base, length) == network(address, length):
             candidates.append(((length, -entry.metric), entry))
     if not candidates:
         return CommandResult(2, "", "RTNETLINK answers: Network is unreachable")

@@ -76,7 +76,7 @@ def with_alteration_finding(
         title = _FIX_TITLES.get(harmful[0]) if len(harmful) == 1 else None
         edit = Edit(file.whole, restored.data.decode("latin-1").lstrip("\r\n"))
         fix = Fix(title or "restore the plain text", (edit,))
-    why = _REJECTION_REASONS.get(kind) or f"{NOTATIONS[kind].rejects} the whole file"
+    why = _REJECTION_REASONS.get(kind) or f"{NOTATIONS[kind].rejection_phrase} the whole file"
     if Alteration.CUT in harmful:
         why = "the ends of these lines are missing"
     finding = Finding(
@@ -155,19 +155,19 @@ def without_look_alikes(data: bytes, kind: str, targets: Targets) -> tuple[bytes
     The text is unchanged if the real program accepts it with the look-alikes."""
     text, replacer = data.decode("latin-1"), LookAlikeReplacer()
     if kind == CONF:
-        return replacer.corosync(text).encode("latin-1"), replacer.cause
+        return replacer.corosync(text).encode("latin-1"), replacer.description
     if kind == CIB:
         plain = data if _is_well_formed(data) else replacer.xml(text).encode("latin-1")
-        return plain, replacer.cause
+        return plain, replacer.description
     # A soft hyphen is either a hyphen or nothing: take the text in which the crm shell finds the fewest
     # errors. The original wins a tie.
     candidates = [replacer.crm(text).encode("latin-1")]
-    if not replacer.cause:
+    if not replacer.description:
         return data, ""
     if SOFT_HYPHEN in text:
         candidates.append(LookAlikeReplacer("").crm(text).encode("latin-1"))
     best = min((data, *candidates), key=lambda candidate: _count_crm_errors(candidate, targets))
-    return best, "" if best is data else replacer.cause
+    return best, "" if best is data else replacer.description
 
 
 def _is_well_formed(data: bytes) -> bool:
@@ -215,7 +215,7 @@ class LookAlikeReplacer:
         """The names of the replaced characters, as an ordered set."""
 
     @property
-    def cause(self) -> str:
+    def description(self) -> str:
         """Returns what was replaced, for a message; empty if nothing."""
         return f"{' and '.join(self._names)} in the text" if self._names else ""
 

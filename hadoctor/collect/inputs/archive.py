@@ -49,7 +49,7 @@ def is_compressed(head: bytes) -> bool:
 def decompress(data: bytes, limit: int) -> bytes:
     """Returns the content of a gzip, bzip2 or xz file, or of a zip archive with a single file, up to `limit`
     bytes. Other data is returned as it is."""
-    content, source = io.BytesIO(), decompressed(chunks(io.BytesIO(data).read))
+    content, source = io.BytesIO(), decompressed_chunks(chunks(io.BytesIO(data).read))
     if _is_zipped_file(data):
         source = chain.from_iterable(entry.content for entry in _zipped_files(data))
     for chunk in source:
@@ -74,7 +74,7 @@ def chunks(read: Callable[[int], bytes]) -> Iterator[bytes]:
     return iter(lambda: read(CHUNK), b"")
 
 
-def decompressed(source: Iterator[bytes]) -> Iterator[bytes]:
+def decompressed_chunks(source: Iterator[bytes]) -> Iterator[bytes]:
     """Yields the decompressed data in small chunks, without a size limit. Other data passes through."""
     data = next(source, b"")
     if not is_compressed(data):
@@ -173,7 +173,7 @@ def is_archive(head: bytes) -> bool:
     """Returns whether a file is a tar or zip archive. `head` must be at least its first MiB, as bzip2 only
     decompresses whole blocks."""
     try:
-        start = next(decompressed(iter((head,))), b"")
+        start = next(decompressed_chunks(iter((head,))), b"")
     except UnpackError:
         return False
     # A tar header has its magic word at offset 257.
@@ -191,7 +191,7 @@ def entries(file: IO[bytes], budget: UnpackBudget) -> Iterator[ArchiveEntry]:
 def tar_entries(source: Iterator[bytes], budget: UnpackBudget) -> Iterator[ArchiveEntry]:
     """Yields the entries of a tar archive that is read as a stream, such as the content of another
     entry."""
-    stream = _ForwardOnlyFile(decompressed(source))
+    stream = _ForwardOnlyFile(decompressed_chunks(source))
     with (
         _reporting_damage(),
         tarfile.TarFile(

@@ -11,12 +11,12 @@ from contextlib import suppress
 from glob import escape, glob
 
 from hadoctor.collect.inputs import embedded
-from hadoctor.collect.inputs.folders import COPY_NAME, has_tags, head_of, is_local_file
+from hadoctor.collect.inputs.folders import COPY_NAME, has_template_tags, head_of, is_local_file
 from hadoctor.collect.inputs.foreign import without_comments
 from hadoctor.collect.inputs.language import CIB, CONF, CRM, NOTATIONS, PCS, notation_by_name
 from hadoctor.facts.subject import Certainty
 from hadoctor.source import Source, Span, decode_for_display, suggest
-from hadoctor.syntax.derived import origin
+from hadoctor.syntax.derived import original_span
 
 GAP = r"(?m)^[ \t]*[\[(<]?(?:\.{3,}|\xe2\x80\xa6)[\])>]?[ \t\r]*$"
 """A line with only an ellipsis, which stands for omitted lines."""
@@ -34,13 +34,17 @@ def certainty_of(file: Source, kind: str, search_root: str | None) -> Certainty:
         return Certainty.WHOLE
     if re.search(r"(?i)te?mpl|tpl|\.(?:j2|jinja2?|erb|epp|in)$", name):
         return Certainty.FRAGMENT
-    if embedded.is_script(file) or embedded.has_markup(file) or has_tags(name, kind, file.data):
+    if (
+        embedded.is_script(file)
+        or embedded.has_markup(file)
+        or has_template_tags(name, kind, file.data)
+    ):
         return Certainty.FRAGMENT
     if name.endswith(".html") or (kind in (CONF, CRM) and re.search(GAP, file.text)):
         return Certainty.EXAMPLE
     if not notation_by_name(name) and _is_notes(file, kind):
         return Certainty.EXAMPLE
-    is_printed = kind == CIB or NOTATIONS[kind].output
+    is_printed = kind == CIB or NOTATIONS[kind].is_program_output
     is_usual = notation_by_name(name) or name.endswith(_PLAIN_SUFFIXES) or ".conf" in name
     if kind == CRM and not is_usual:
         return Certainty.EXAMPLE  # Only some of its lines suggest that it is crm text at all.
@@ -157,10 +161,12 @@ def _foreign_lines(source: Source, kind: str, certainty: Certainty) -> Iterator[
     is_document = source.name.lower().endswith(embedded.DOCUMENTS)
     is_example = certainty is Certainty.EXAMPLE
     for line in re.finditer(LOGICAL_LINE, source.text):
-        at = origin(source.span(*line.span(1)))
+        at = original_span(source.span(*line.span(1)))
         written = " ".join(_line(at, n) for n in range(min(at.last.line - at.line + 1, 50)))
         # The reader of a document has removed the markup that belongs to it.
-        code = re.sub(r"\s#(?! *(?:pcs|crm|sudo) ).*", "", line[1] if is_document else written)
+        code = re.sub(
+            r"\s#(?! *(?:pcs|crm|sudo) ).*", "", line[1] if is_document else written
+        )
         if kind == CONF:
             # Only the rest of the line is unknown, as a brace before it still opens or closes a section.
             rest = re.search(rf"{_MARKUP}|\s(?://|<-|<=|->|\(\w+ |[\x80-\xff])", line[1])
@@ -242,12 +248,12 @@ def _replaced_words(source: Source, search_root: str) -> Iterator[Range]:
     if not re.search(r"[A-Z]{2}[A-Z\d_]", re.sub(r"INFINITY|subsys:.*", "", code)):
         return
     scripts, folder = [file.text], os.path.abspath(file.name)
-    for _ in range(0 if embedded.container(file) or is_local_file(file.name) else 3):
+    for _ in range(0 if embedded.container_kind(file) or is_local_file(file.name) else 3):
         folder = os.path.dirname(folder)
         if os.path.join(folder, "").startswith(os.path.join(os.path.abspath(search_root), "")):
             places = (os.path.join(folder, name) for name in ("", "bin", "scripts", "tasks"))
             nearby = (
-                text for place in places for text in other_programs(f"{escape(place)}/*", file)
+                text for place in places for text in other_scripts(f"{escape(place)}/*", file)
             )
             scripts += (text for text in nearby if os.path.basename(file.name) in text)
     words = {word for script in scripts for word in re.findall(_SUBSTITUTION, script)}
@@ -265,20 +271,20 @@ def _temporarily_disabled_fencing(
     if not off or re.search(_ENABLES_FENCING, source.text[off[-1].end() :]):
         return
     file = source.file
-    later = origin(source.span(*off[-1].span())).end
+    later = original_span(source.span(*off[-1].span())).end
     others = [file.text if certainty is Certainty.EXAMPLE else file.text[later:]]
     if search_root is not None:
         folder = os.path.dirname(os.path.abspath(file.name))
         roles = os.path.dirname(os.path.dirname(folder))
         pattern = f"{escape(roles)}/*/*/*" if roles.endswith("/roles") else f"{escape(folder)}/*"
         # A script with `cluster setup` builds another cluster, and is not a later step.
-        others += (text for text in other_programs(pattern, file) if "cluster setup" not in text)
+        others += (text for text in other_scripts(pattern, file) if "cluster setup" not in text)
     has_devices = certainty is Certainty.EXAMPLE and "stonith create " in file.text
     if has_devices or any(re.search(_ENABLES_FENCING, text) for text in others):
         yield off[-1].span(1)
 
 
-def other_programs(
+def other_scripts(
     pattern: str,
     besides: Source,
     suffixes: tuple[str, ...] = _PROGRAM_SUFFIXES,

@@ -13,7 +13,7 @@ from hadoctor.collect.inputs.language import (
     CONF,
     NOTATIONS,
     PCS,
-    TEMPLATES,
+    TEMPLATE_SUFFIXES,
     Recognised,
     may_be_typeset,
     may_have_placeholders,
@@ -145,7 +145,9 @@ def _read_restored(
     if isinstance(subject, Input) or data == recognised.data:
         return subject
     template = subject.facts.get(Template)
-    if isinstance(template, Template) and (template.rendered or recognised.kind == CONF):
+    if isinstance(template, Template) and (
+        template.is_only_loaded_rendered or recognised.kind == CONF
+    ):
         # The tags of a template language may look like alterations, and placeholders are the first thing to
         # fix. So the finding about the alteration is left out.
         return subject
@@ -248,27 +250,34 @@ def _read_embedded(
     """Reads one configuration in a file, and adds what the text around it provides: the `hadoctor:` comments,
     its alternatives, and whether it is an excerpt."""
     subject = _read_part(
-        part.source, part.kind, targets, None if part.example else companion_folder, unknown_ranges
+        part.source,
+        part.kind,
+        targets,
+        None if part.example_key else companion_folder,
+        unknown_ranges,
     )
     if isinstance(subject, Input):
         return subject
     subject = _with_damage(subject, part.shell_syntax_findings)
-    if not (part.alternatives or part.example or part.remarks):
+    if not (part.alternatives or part.example_key or part.suppression_comments):
         return subject
     # Later steps of a guide may add to a configuration that it shows.
-    if part.example and part.kind != CONF:
+    if part.example_key and part.kind != CONF:
         from hadoctor.collect.inputs.pacemaker import as_partial
 
         subject = as_partial(subject, hides_statements=part.kind != PCS)
     first, *others = (
         member._replace(
             alternatives=part.alternatives,
-            excerpt=member.excerpt or part.excerpt,
-            example=part.example,
+            excerpt=member.excerpt or part.is_excerpt,
+            example_key=part.example_key,
         )
         for member in (subject, *subject.parts)
     )
-    return first._replace(parts=tuple(others), remarks=(*first.remarks, *part.remarks))
+    return first._replace(
+        parts=tuple(others),
+        suppression_comments=(*first.suppression_comments, *part.suppression_comments),
+    )
 
 
 def _read_part(
@@ -287,7 +296,7 @@ def _read_part(
     if (
         unknown_ranges
         or may_have_placeholders(source.data, kind)
-        or (not NOTATIONS[kind].output and may_be_blanked(source.data))
+        or (not NOTATIONS[kind].is_program_output and may_be_blanked(source.data))
     ):
         from hadoctor.collect.inputs.templates import subject_of_template
 
@@ -298,9 +307,13 @@ def _read_part(
     is_extracted = source.file is not source
     if isinstance(subject, Input) or not (is_extracted or template):
         return subject
-    from hadoctor.syntax.derived import relocate_remark
+    from hadoctor.syntax.derived import relocate_suppression_comment
 
-    return subject._replace(remarks=tuple(dict.fromkeys(map(relocate_remark, subject.remarks))))
+    return subject._replace(
+        suppression_comments=tuple(
+            dict.fromkeys(map(relocate_suppression_comment, subject.suppression_comments))
+        )
+    )
 
 
 def _read_plain(
@@ -312,7 +325,7 @@ def _read_plain(
 
         # An authkey or hosts file next to a file with another name may belong to something else.
         conf_folder = companion_folder if os.path.basename(source.name).startswith(CONF) else None
-        conf = corosync.subject(source, targets.corosync, conf_folder)
+        conf = corosync.corosync_subject(source, targets.corosync, conf_folder)
         # A chosen distribution means a planned upgrade. Only then is the CIB read, for the node names that
         # COR024 proposes to add.
         if conf_folder is None or not targets.distribution:
@@ -347,7 +360,7 @@ def _with_folder_facts(subject: Subject | Input, folder: str) -> Subject | Input
     # (`may_lack_conf`). `facts/groups.py` then pairs this configuration with the corosync.conf of another
     # folder only if their cluster names agree.
     folder_has_conf = any(
-        os.path.lexists(os.path.join(folder, CONF + end)) for end in ("", *TEMPLATES)
+        os.path.lexists(os.path.join(folder, CONF + end)) for end in ("", *TEMPLATE_SUFFIXES)
     )
     return subject._replace(
         facts=subject.facts.merged(Facts(known)),

@@ -14,9 +14,9 @@ from hadoctor.facts.subject import Input, Subject, Template
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
-from hadoctor.syntax.derived import corosync_remarks
+from hadoctor.syntax.derived import corosync_suppression_comments
 from hadoctor.syntax.tree import Document
-from hadoctor.target import COROSYNC_2, DEFAULT, Target, Targets
+from hadoctor.target import COROSYNC_2, DEFAULT_COROSYNC, Target, Targets
 
 MISSING_FILES = {
     AuthkeyFile: Unknown(
@@ -33,7 +33,9 @@ _AGAINST_PCS_DEFAULTS = ("COR024", "NET008", "TOT015")
 and a single link. They are not reported for a file that pcs writes."""
 
 
-def subject(source: Source, target: Target, companion_folder: str | None = None) -> Subject:
+def corosync_subject(
+    source: Source, target: Target, companion_folder: str | None = None
+) -> Subject:
     """Returns the facts of a corosync.conf. `companion_folder` has the other files that belong to it."""
     document = parse(source, target)
     known: dict[type, object] = {**MISSING_FILES, CorosyncFile: CorosyncFile(document, target)}
@@ -51,7 +53,7 @@ def subject(source: Source, target: Target, companion_folder: str | None = None)
         facts,
         companion_folder,
         source=source,
-        remarks=corosync_remarks(document),
+        suppression_comments=corosync_suppression_comments(document),
     )
 
 
@@ -60,8 +62,8 @@ def written_by_pcs(source: Source, targets: Targets, *, corosync_2: bool) -> Sub
     command tells which corosync release the file is for."""
     target = targets.corosync
     if target.before("3") != corosync_2:
-        target = COROSYNC_2 if corosync_2 else DEFAULT
-    conf = subject(source, target)
+        target = COROSYNC_2 if corosync_2 else DEFAULT_COROSYNC
+    conf = corosync_subject(source, target)
     return conf._replace(
         targets=targets._replace(corosync=target), ignored_rules=_AGAINST_PCS_DEFAULTS
     )
@@ -76,13 +78,17 @@ def changed_by_pcs(source: Source, targets: Targets) -> Subject:
     )
 
 
-def uidgid(source: Source, target: Target) -> Subject:
+def uidgid_subject(source: Source, target: Target) -> Subject:
     """Returns the facts of a file in uidgid.d."""
     document = parse(source, target)
     companions = (AuthkeyFile, DefaultsFile, Hosts, Interfaces, ServiceFiles)
     inapplicable = frozenset((Corosync, CorosyncFile, AlteredConf, Template, *companions))
     facts = Facts({UidgidFile: UidgidFile(document)}, inapplicable)
-    return Subject(Input(source.name, "uidgid.d"), facts, remarks=corosync_remarks(document))
+    return Subject(
+        Input(source.name, "uidgid.d"),
+        facts,
+        suppression_comments=corosync_suppression_comments(document),
+    )
 
 
 def companions_beside(folder: str, target: Target) -> dict[type, object]:
@@ -180,7 +186,7 @@ def _current_folder_name() -> str:
 
 SETTINGS_FOLDERS = ("default", "sysconfig")
 """The folders in /etc in which distributions keep the environment files of services. They repeat
-`Distribution.settings` so that a plain `check` need not import that table; a test compares them."""
+`Distribution.settings_folder` so that a plain `check` need not import that table; a test compares them."""
 
 
 def settings_paths(folder: str, service: str) -> list[str]:

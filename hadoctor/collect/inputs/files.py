@@ -21,7 +21,7 @@ from hadoctor.collect.inputs.folders import (
     SearchOptions,
     Unread,
     classify_file,
-    notations,
+    notations_in,
     skip_reason,
     tracked_files,
     uncounted_notations,
@@ -56,7 +56,7 @@ _PASTED = rb"(?m)^[> \t*]{0,40}(?:[A-Z.\[(<\xe2]|\d|[\w.-]{1,80}@)|\d\d:\d\d:\d\
 configuration has none of them."""
 
 
-def subjects(
+def subjects_at_paths(
     paths: list[str],
     targets: Targets,
     unread: list[Unread] | None = None,
@@ -98,12 +98,12 @@ def subjects_in_text(
     if recognised.kind != FACTS:
         yield read_configuration(name, recognised, targets, companion_folder, search_root)
         return
-    from hadoctor.collect.inputs.snapshot import installed_targets, load
-    from hadoctor.collect.inputs.snapshot import subjects as node_subjects
+    from hadoctor.collect.inputs.snapshot import installed_targets, load_facts
+    from hadoctor.collect.inputs.snapshot import node_subjects as node_subjects
     from hadoctor.facts.serialize import LoadError
 
     try:
-        node = load(recognised.restored)
+        node = load_facts(recognised.restored)
     except LoadError as error:
         yield Input(name, FACTS, str(error))
         return
@@ -141,10 +141,14 @@ def subjects_at_path(
     """Yields what a file contains, or would contain if `data` were saved to it."""
     folder = os.path.dirname(path)
     if os.path.basename(folder) == "uidgid.d":
-        from hadoctor.collect.inputs.corosync import uidgid
+        from hadoctor.collect.inputs.corosync import uidgid_subject
 
         why = too_large(CONF, data)
-        yield Input(path, "uidgid.d", why) if why else uidgid(Source(path, data), targets.corosync)
+        yield (
+            Input(path, "uidgid.d", why)
+            if why
+            else uidgid_subject(Source(path, data), targets.corosync)
+        )
     else:
         yield from subjects_in_text(path, data, targets, folder, search_root)
 
@@ -292,7 +296,7 @@ def _mark_alternative(subject: Subject | Input, chosen: ChosenFile) -> Subject |
     folder, name = os.path.split(chosen.path)
     is_choice = folder.endswith("templates") and chosen.notation == CONF and CONF not in name
     if isinstance(subject, Subject) and is_choice:
-        return subject._replace(example=chosen.path)
+        return subject._replace(example_key=chosen.path)
     return subject
 
 
@@ -323,7 +327,9 @@ def _is_notes(subject: Subject) -> bool:
 
     template = subject.facts.get(Template)
     if isinstance(template, Template) and subject.certainty is Certainty.EXAMPLE:
-        return template.incomplete and len(template.unknown) > 2  # Its prose is unknown text.
+        return (
+            template.incomplete and len(template.placeholder_ranges) > 2
+        )  # Its prose is unknown text.
     # A reading is the template filled in with sample values.
     if isinstance(template, Template) and template.readings:
         subject = template.readings[0].subject
@@ -367,7 +373,7 @@ def _read_optional(
         ):
             unread.append(Unread(chosen.path, "notes with crm text; give it by name to check it"))
         elif isinstance(subject, Subject):
-            yield subject if counts else mark_uncounted(subject, notations(subject))
+            yield subject if counts else mark_uncounted(subject, notations_in(subject))
         elif counts and subject.kind != "unknown":
             yield subject
         elif subject.kind != "unknown" or (

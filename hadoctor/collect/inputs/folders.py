@@ -11,7 +11,7 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from hadoctor.collect.inputs import embedded, foreign, language
-from hadoctor.collect.inputs.language import CIB, CONF, CRM, FACTS, TEMPLATES, os_error_text
+from hadoctor.collect.inputs.language import CIB, CONF, CRM, FACTS, TEMPLATE_SUFFIXES, os_error_text
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.source import Source
 
@@ -21,7 +21,7 @@ CONFIGURATIONS = "configurations"
 """Configurations with an unusual name, or in a notation that release 0.1 did not read."""
 DOCUMENTS = "documents"
 TEMPLATE_FILES = "templates"
-KINDS = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS, DOCUMENTS, TEMPLATE_FILES)
+COUNTABLE_KINDS = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS, DOCUMENTS, TEMPLATE_FILES)
 """The kinds of files that `--count` accepts."""
 COUNTED_IF_ALONE = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS)
 """The kinds that count without `--count` in a folder in which release 0.1 found nothing. That release
@@ -61,7 +61,7 @@ class SearchOptions(NamedTuple):
     """The paths that the user has named. A file among them counts, even if it is also found in a folder."""
 
 
-def notations(subject: Subject) -> frozenset[str]:
+def notations_in(subject: Subject) -> frozenset[str]:
     return frozenset(part.input.kind for part in (subject, *subject.parts))
 
 
@@ -70,7 +70,7 @@ def uncounted_notations(subject: Subject, counted_notation: str) -> frozenset[st
     which release 0.1 read the file. Only a file with embedded configurations has any."""
     if not subject.parts and (subject.source is None or subject.source.file is subject.source):
         return frozenset()
-    return notations(subject) - {counted_notation}
+    return notations_in(subject) - {counted_notation}
 
 
 _HEAD_SIZE = 65536
@@ -161,7 +161,7 @@ class ChosenFile(NamedTuple):
 
     path: str
     optional_kind: str = ""
-    """One of `KINDS` if its findings normally affect the exit code only with `--count`; empty if they always
+    """One of `COUNTABLE_KINDS` if its findings normally affect the exit code only with `--count`; empty if they always
     do."""
     notation: str = ""
     """The notation in which release 0.1 read it, if it did."""
@@ -262,7 +262,7 @@ def _classify_by_name(file: str, name: str) -> ChosenFile | Unread | None:
     if name in _BUNDLE_MARKERS and os.path.lexists(file.removesuffix(name) + _BUNDLE_MARKERS[name]):
         return Unread(file, "part of a support bundle; run: hadoctor diagnose FOLDER")
     if os.path.basename(os.path.dirname(file)) == "uidgid.d":
-        return Unread(file, "a template") if name.endswith(TEMPLATES) else ChosenFile(file)
+        return Unread(file, "a template") if name.endswith(TEMPLATE_SUFFIXES) else ChosenFile(file)
     # A name such as corosync.conf.bak only begins like the real one, and only counts as a likely name.
     notation_of_name = (
         "" if name.startswith(CONF) and name != CONF else language.notation_by_name(name)
@@ -289,7 +289,7 @@ def _classify_by_name(file: str, name: str) -> ChosenFile | Unread | None:
             return ChosenFile(file)
         denied = has_usual_name and isinstance(error, PermissionError)
         return Unread(file, os_error_text(error)) if has_likely_name or denied else None
-    if has_likely_name and name.endswith(TEMPLATES):
+    if has_likely_name and name.endswith(TEMPLATE_SUFFIXES):
         kind = language.notation_by_name(os.path.splitext(name)[0])
         is_foreign = kind and language.is_misnamed(kind, head)
         return Unread(file, _MISNAMED_REASON) if is_foreign else ChosenFile(file, TEMPLATE_FILES)
@@ -310,7 +310,7 @@ def _classify_named(file: str, kind: str, head: bytes) -> ChosenFile | Unread:
         return ChosenFile(file, notation=kind)
     if language.is_misnamed(kind, head):
         return Unread(file, _MISNAMED_REASON)
-    return ChosenFile(file, TEMPLATE_FILES if has_tags(file, kind, head) else "", kind)
+    return ChosenFile(file, TEMPLATE_FILES if has_template_tags(file, kind, head) else "", kind)
 
 
 def _classify_by_content(
@@ -321,8 +321,8 @@ def _classify_by_content(
         return None
     kind = language.certain_kind(name, head[:_HEAD_SIZE]) if has_usual_name else ""
     if was_read_by_0_1(name, kind, head[:_HEAD_SIZE]):
-        return ChosenFile(file, TEMPLATE_FILES if has_tags(file, kind, head) else "", kind)
-    container = embedded.container(Source(name, head))
+        return ChosenFile(file, TEMPLATE_FILES if has_template_tags(file, kind, head) else "", kind)
+    container = embedded.container_kind(Source(name, head))
     if container != "document" and foreign.describe_structured(head[:_HEAD_SIZE].decode("latin-1")):
         return None
     if container in ("document", "playbook") or (container and _CONFIGURES.search(head)):
@@ -342,7 +342,9 @@ def _classify_by_content(
         return Unread(file, _COPY_REASON)
     if kind == language.CIB and embedded.is_script(Source(name, head)):
         return Unread(file, "a script with XML in it; give it by name to check that")
-    if name.endswith(TEMPLATES) or (container in ("", "script") and has_tags(name, kind, head)):
+    if name.endswith(TEMPLATE_SUFFIXES) or (
+        container in ("", "script") and has_template_tags(name, kind, head)
+    ):
         return ChosenFile(file, TEMPLATE_FILES)
     if container:
         category = DOCUMENTS if name.endswith(".html") else _KIND_BY_CONTAINER.get(container)
@@ -357,7 +359,7 @@ def _classify_by_content(
     return ChosenFile(file, CONFIGURATIONS)
 
 
-def has_tags(file: str, kind: str, head: bytes) -> bool:
+def has_template_tags(file: str, kind: str, head: bytes) -> bool:
     """Returns whether a file has Jinja or ERB tags outside comments. Release 0.1 skipped exactly these
     files, so they do not count. In crm text and XML, braces can also be part of a value, such as a
     password."""
@@ -368,7 +370,7 @@ def has_tags(file: str, kind: str, head: bytes) -> bool:
         # Comments match first and leave group 1 empty, which skips them.
         return any(match[1] for match in re.finditer(rb"(?m)^[ \t]*#.*|" + pattern, head))
 
-    if kind == CONF or file.endswith(TEMPLATES):
+    if kind == CONF or file.endswith(TEMPLATE_SUFFIXES):
         return has(rb"(\{\{|\{%|<%)")
     value = rb"(?:passw\w*|secret)=[\"'].*?[\"']|(\{\{ ?\w[^{}\n]*\}\}|<%=)"
     return has(rb"^[ \t]*(\{%|<%)") or has(value)

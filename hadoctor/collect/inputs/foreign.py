@@ -7,7 +7,7 @@ from __future__ import annotations
 import re
 from typing import NamedTuple
 
-UNKNOWN = (
+NOT_RECOGNISED = (
     "not recognised as corosync.conf, crm text, CIB XML or saved facts; the name corosync.conf"
     " (for standard input: --stdin-name corosync.conf) has it checked as one"
 )
@@ -191,7 +191,7 @@ def describe_other_file(base: str, text: str) -> str:
         return "only read together with a configuration next to it; check that, or the folder"
     head = text[:_HEAD_SIZE]
     return describe_recipe(base, head) or next(
-        (what for sign, what in _WEAK_SIGNS if re.search(sign, head, re.MULTILINE)), UNKNOWN
+        (what for sign, what in _WEAK_SIGNS if re.search(sign, head, re.MULTILINE)), NOT_RECOGNISED
     )
 
 

@@ -77,7 +77,7 @@ _ALTERED = (
 _ALTERATION_SIGNS = (b"\0", b"\x1b", b"$\n", b"<pre", b"<code", b"<br", b"\xc2\xa0", b"\xe2\x94")
 """Bytes that suggest an alteration: UTF-16, colour codes, `cat -A`, HTML, no-break spaces, and the frames
 that `bat` draws."""
-TEMPLATES = (".j2", ".jinja", ".jinja2", ".erb", ".epp", ".tmpl", ".tpl")
+TEMPLATE_SUFFIXES = (".j2", ".jinja", ".jinja2", ".erb", ".epp", ".tmpl", ".tpl")
 """The endings of the file names of templates."""
 
 
@@ -88,13 +88,13 @@ class Notation(NamedTuple):
     """Whether a text has something that no other notation has."""
     programs: tuple[str, ...]
     """The programs whose releases decide what the text means."""
-    rejects: str
+    rejection_phrase: str
     """The words with which a report says that the file cannot be loaded, such as `pcs rejects`."""
-    names: tuple[str, ...] = ()
+    file_endings: tuple[str, ...] = ()
     """The endings of file names that only this notation has."""
-    commands: bool = False
+    is_commands: bool = False
     """Whether it is also read from scripts and documents."""
-    output: bool = False
+    is_program_output: bool = False
     """Whether it is the output of a program. Editing such a text would have no effect on the cluster."""
 
 
@@ -125,9 +125,9 @@ def recognise(name: str, data: bytes, kind: str = "") -> Recognised:
         return Recognised("", content)
     if isinstance(content, dict):
         return Recognised(BACKUP, members=tuple(content.items()))
-    return _recognise_unpacked(re.sub(r"\.(?:gz|bz2|xz|zip)$", "", name), content, kind)._replace(
-        compressed=True
-    )
+    return _recognise_unpacked(
+        re.sub(r"\.(?:gz|bz2|xz|zip)$", "", name), content, kind
+    )._replace(compressed=True)
 
 
 def _recognise_unpacked(name: str, data: bytes, kind: str) -> Recognised:
@@ -213,7 +213,7 @@ def may_be_typeset(recognised: Recognised) -> bool:
 def is_template(path: str) -> bool:
     """Returns whether the name of a file says that its placeholders are filled in later."""
     *folders, name = path.split("/")
-    named = name.endswith((*TEMPLATES, ".in")) or re.search(r"[._-](?:template|tmpl)", name)
+    named = name.endswith((*TEMPLATE_SUFFIXES, ".in")) or re.search(r"[._-](?:template|tmpl)", name)
     return bool(named or {"template", "templates"}.intersection(folders))
 
 
@@ -233,13 +233,13 @@ def may_have_placeholders(data: bytes, kind: str) -> bool:
 
 def notation_by_name(base: str) -> str:
     """Returns the notation that a file name suggests, if any."""
-    kinds = (kind for kind, notation in NOTATIONS.items() if base.endswith(notation.names))
+    kinds = (kind for kind, notation in NOTATIONS.items() if base.endswith(notation.file_endings))
     return CONF if base.startswith(CONF) else next(kinds, "")
 
 
 def _identify(name: str, text: str) -> Recognised:
     """Returns the notation of a text, or why it has none. Only `kind` and `why` of the result are set."""
-    if is_saved(text):
+    if is_saved_facts(text):
         return Recognised(FACTS)
     base = name.rpartition("/")[2]
     notation_of_name = notation_by_name(base)
@@ -269,7 +269,7 @@ def _identify(name: str, text: str) -> Recognised:
     is_script = base != CONF and re.match(r"#!.*\b(?:ba|da|k|z)?sh\b", text)
     # `_embedded_notation` has found no command that this script runs, so it can only mention them.
     if is_script and (
-        not _notation_by_content(text) if notation_of_name else NOTATIONS[kind].commands
+        not _notation_by_content(text) if notation_of_name else NOTATIONS[kind].is_commands
     ):
         return Recognised("", foreign.ONLY_QUOTES)
     if kind == CRM and not notation_of_name and _only_holds_crm(base, code):
@@ -277,7 +277,7 @@ def _identify(name: str, text: str) -> Recognised:
     message = (
         ""
         if notation_of_name
-        else foreign.describe_embedded(base, text, commands=NOTATIONS[kind].commands)
+        else foreign.describe_embedded(base, text, commands=NOTATIONS[kind].is_commands)
     )
     return Recognised("" if message else kind, message)
 
@@ -365,7 +365,7 @@ def certain_kind(name: str, head: bytes) -> str:
     plain = (
         (kind, notation)
         for kind, notation in NOTATIONS.items()
-        if notation.commands or notation.output
+        if notation.is_commands or notation.is_program_output
     )
     return next((kind for kind, notation in plain if notation.detect(text)), "")
 
@@ -379,7 +379,7 @@ def _is_cib(text: str) -> bool:
     return _is_xml(text) and bool(re.search(r"<(?:cib|crm_config)[\s/>]", text))
 
 
-def is_saved(text: str) -> bool:
+def is_saved_facts(text: str) -> bool:
     """Returns whether a text contains the saved facts of a node, in any order of keys."""
     return text.lstrip().startswith("{") and bool(
         re.search(rf'"format"\s*:\s*"{SAVED_FORMAT}', text)
@@ -454,10 +454,12 @@ _CRM_NAMES = (".crm", "cib.txt", "configure_show.txt", "crm_configure_show")
 _CRM_PROGRAMS = ("pacemaker", "crmsh")
 NOTATIONS = {
     CONF: Notation(re.compile(_SECTION).search, ("corosync",), "corosync will not start with"),
-    PCS_CONFIG: Notation(is_pcs_output, ("pacemaker",), "Pacemaker rejects", output=True),
+    PCS_CONFIG: Notation(
+        is_pcs_output, ("pacemaker",), "Pacemaker rejects", is_program_output=True
+    ),
     CRM: Notation(_is_crm, _CRM_PROGRAMS, "the crm shell rejects", _CRM_NAMES, True),
     CIB: Notation(_is_cib, ("pacemaker",), "Pacemaker rejects"),
-    PCS: Notation(_is_pcs, ("pacemaker", "pcs"), "pcs rejects", (".pcs",), commands=True),
+    PCS: Notation(_is_pcs, ("pacemaker", "pcs"), "pcs rejects", (".pcs",), is_commands=True),
 }
 
 

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator
 from glob import escape
 from itertools import islice
 
-from hadoctor.collect.inputs.certainty import other_programs
+from hadoctor.collect.inputs.certainty import other_scripts
 from hadoctor.collect.inputs.embedded import is_script
 from hadoctor.collect.inputs.language import CIB, CRM, NOTATIONS, PCS, PCS_CONFIG, read_bytes
 from hadoctor.facts import Facts, Unknown
@@ -30,12 +30,12 @@ from hadoctor.model.pcs.load import load as load_pcs_commands
 from hadoctor.model.pcs.output import load as load_pcs_output
 from hadoctor.model.refusal import MAX_REFUSALS
 from hadoctor.source import Source, TooLargeError
-from hadoctor.syntax.derived import REMARK_PREFIX, Remark, changes_only_words
+from hadoctor.syntax.derived import SUPPRESSION_PREFIX, SuppressionComment, changes_only_words
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Invocation
-from hadoctor.target import DEFAULTS, Targets
+from hadoctor.target import DEFAULT_TARGETS, Targets
 
-ReadResult = tuple[PacemakerFile, Pacemaker | None, Iterable[Remark]]
+ReadResult = tuple[PacemakerFile, Pacemaker | None, Iterable[SuppressionComment]]
 """What the reader of a notation returns: the text with its errors (`refusals`), the configuration if there is
 one, and the `hadoctor:` comments. If the text is in another notation, the reader returns a message
 instead."""
@@ -53,16 +53,16 @@ def pacemaker_subject(source: Source, kind: str, targets: Targets) -> Subject | 
         return Input(source.name, "unknown", result)
     file, pacemaker, suppression_comments = result
     # Text that a program has printed is not edited at all. In commands for a shell, only words may change.
-    is_commands = file.session or kind == PCS or source.data[:2] == b"#!"
+    is_commands = file.first_session_sign or kind == PCS or source.data[:2] == b"#!"
     return Subject(
         Input(source.name, kind),
         Facts({PacemakerFile: file} | ({Pacemaker: pacemaker} if pacemaker else {})),
         scope=PACEMAKER,
         source=file.source,
-        remarks=tuple(suppression_comments),
+        suppression_comments=tuple(suppression_comments),
         targets=file.targets,
         allows_edit=allow_no_edit
-        if NOTATIONS[kind].output
+        if NOTATIONS[kind].is_program_output
         else changes_only_words
         if is_commands
         else None,
@@ -72,14 +72,14 @@ def pacemaker_subject(source: Source, kind: str, targets: Targets) -> Subject | 
 
 def _corosync_subjects(file: PacemakerFile) -> Iterator[Subject]:
     """Yields the corosync.conf files that the pcs commands of `file` would write or change."""
-    for source, corosync_2 in file.confs:
+    for source, corosync_2 in file.written_confs:
         from hadoctor.collect.inputs.corosync import written_by_pcs
 
         yield written_by_pcs(source, file.targets, corosync_2=corosync_2)
-    if file.excerpt is not None:
+    if file.conf_excerpt is not None:
         from hadoctor.collect.inputs.corosync import changed_by_pcs
 
-        yield changed_by_pcs(file.excerpt, file.targets)
+        yield changed_by_pcs(file.conf_excerpt, file.targets)
 
 
 def from_crm(source: Source, targets: Targets) -> ReadResult:
@@ -93,10 +93,10 @@ def from_crm(source: Source, targets: Targets) -> ReadResult:
         loaded.refusals,
         targets,
         accepted=loaded.accepted,
-        session=loaded.session,
-        commented=loaded.commented,
-        variables=loaded.variables,
-        batch=loaded.batch,
+        first_session_sign=loaded.session_at,
+        is_commented_out=loaded.is_commented_out,
+        statements_with_variables=loaded.statements_with_variables,
+        is_batch_input=loaded.is_batch,
         undefined_names=loaded.undefined_names,
     )
     partial = _is_partial(loaded.configuration)
@@ -109,18 +109,19 @@ def from_crm(source: Source, targets: Targets) -> ReadResult:
         notation="crm",
         # A session changes an existing cluster. It is complete only as input for `crm configure < FILE`
         # that also defines the nodes.
-        is_partial=partial or (loaded.session is not None and not (loaded.batch and has_nodes)),
+        is_partial=partial
+        or (loaded.session_at is not None and not (loaded.is_batch and has_nodes)),
         is_fully_parsed=loaded.is_fully_parsed,
     )
-    suppression_comments: list[Remark] = []
-    if REMARK_PREFIX in loaded.source.data:
+    suppression_comments: list[SuppressionComment] = []
+    if SUPPRESSION_PREFIX in loaded.source.data:
         for statement in loaded.script.statements:
             first = loaded.source.line_number(statement.start)
             last = loaded.source.line_number(max(statement.start, statement.end - 1))
             for comment in statement.comments:
                 at = loaded.source.span(comment.start, comment.end)
                 suppression_comments.append(
-                    Remark(comment.text.lstrip("#").strip(), at, first, last)
+                    SuppressionComment(comment.text.lstrip("#").strip(), at, first, last)
                 )
     return file, pacemaker, suppression_comments
 
@@ -135,7 +136,7 @@ def as_fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
     emptied = {
         element.span
         for element in configuration.walk()
-        if NOTATIONS[file.notation].commands
+        if NOTATIONS[file.notation].is_commands
         and element.tag in ("group", "clone", "master")
         and not any(element.all("primitive", "group"))
     }
@@ -205,7 +206,7 @@ def from_xml(source: Source, requested: Targets) -> ReadResult | str:
         file = as_fragment(file, loaded.configuration)
     suppression_comments = (
         _cib_suppression_comments(loaded.root)
-        if REMARK_PREFIX in source.data and loaded.root
+        if SUPPRESSION_PREFIX in source.data and loaded.root
         else ()
     )
     if loaded.configuration is None:
@@ -226,11 +227,14 @@ MAX_SUPPRESSED_LINES = 5000
 """An XML comment applies to at most this many lines."""
 
 
-def _cib_suppression_comments(root: Element) -> Iterator[Remark]:
+def _cib_suppression_comments(root: Element) -> Iterator[SuppressionComment]:
     for element in root.walk():
         for comment in element.comments:
-            if comment.before < len(element.children) and REMARK_PREFIX.decode() in comment.text:
-                target = element.children[comment.before]
+            if (
+                comment.next_child_index < len(element.children)
+                and SUPPRESSION_PREFIX.decode() in comment.text
+            ):
+                target = element.children[comment.next_child_index]
                 source = element.source
                 first = source.line_number(target.start)
                 last = min(
@@ -238,7 +242,7 @@ def _cib_suppression_comments(root: Element) -> Iterator[Remark]:
                     first + MAX_SUPPRESSED_LINES,
                 )
                 at = source.span(comment.start, comment.end)
-                yield Remark(comment.text.strip(), at, first, last)
+                yield SuppressionComment(comment.text.strip(), at, first, last)
 
 
 def with_cib_names(conf: Subject, *others: Subject) -> Subject:
@@ -254,7 +258,9 @@ def with_cib_names_beside(conf: Subject, folder: str) -> Subject:
     path = os.path.join(folder, "cib.xml")
     data = read_bytes(path) if os.path.isfile(path) else None
     cib = (
-        pacemaker_subject(Source(path, data), "cib", DEFAULTS) if isinstance(data, bytes) else None
+        pacemaker_subject(Source(path, data), "cib", DEFAULT_TARGETS)
+        if isinstance(data, bytes)
+        else None
     )
     return with_cib_names(conf, cib) if isinstance(cib, Subject) else conf
 
@@ -275,11 +281,11 @@ def from_commands(source: Source, targets: Targets) -> ReadResult:
         loaded.targets,
         accepted=not any(refusal.rejects_configuration for refusal in loaded.refusals),
         not_understood=loaded.not_understood,
-        confs=tuple((conf.text(), conf.corosync_2) for conf in loaded.confs),
-        excerpt=loaded.excerpt.text() if loaded.excerpt else None,
+        written_confs=tuple((conf.text(), conf.corosync_2) for conf in loaded.corosync_confs),
+        conf_excerpt=loaded.corosync_excerpt.text() if loaded.corosync_excerpt else None,
         unchecked=loaded.unchecked,
         old_forms=loaded.old_forms,
-        undone=loaded.undone,
+        undone_commands=loaded.overwritten_commands,
     )
     complete = _is_whole(source.file, loaded)
     if not complete or not loaded.is_fully_parsed:
@@ -295,7 +301,7 @@ def from_commands(source: Source, targets: Targets) -> ReadResult:
     return (
         file,
         pacemaker,
-        _pcs_suppression_comments(loaded.commands) if REMARK_PREFIX in source.data else (),
+        _pcs_suppression_comments(loaded.commands) if SUPPRESSION_PREFIX in source.data else (),
     )
 
 
@@ -310,8 +316,8 @@ def _is_whole(file: Source, loaded: LoadedPcs) -> bool:
     if is_numbered_step(file.name):
         return False
     plain = not is_script(file) and not re.search(_OTHER_LINE, file.data)
-    if loaded.confs:
-        return len(loaded.confs) == 1 and (plain or is_script(file))
+    if loaded.corosync_confs:
+        return len(loaded.corosync_confs) == 1 and (plain or is_script(file))
     # Without the setup, only the nodes that get attributes are known. Such a list of nodes may be
     # incomplete, and so is the configuration.
     return plain and "nodes" not in filled
@@ -323,8 +329,8 @@ def partial_if_continued(subject: Subject, folder: str) -> Subject:
     pacemaker, file = subject.facts.get(Pacemaker), subject.facts.get(PacemakerFile)
     if isinstance(pacemaker, Unknown) or isinstance(file, Unknown) or pacemaker.is_partial:
         return subject
-    others = other_programs(os.path.join(escape(folder), "*"), file.source, _SCRIPTS, _MAX_SCRIPTS)
-    if not any(_adds_to_cluster(code, has_own_setup=bool(file.confs)) for code in others):
+    others = other_scripts(os.path.join(escape(folder), "*"), file.source, _SCRIPTS, _MAX_SCRIPTS)
+    if not any(_adds_to_cluster(code, has_own_setup=bool(file.written_confs)) for code in others):
         return subject
     part = as_fragment(file, pacemaker.configuration)
     return as_partial(
@@ -345,10 +351,12 @@ def _adds_to_cluster(code: str, *, has_own_setup: bool) -> bool:
     return re.search(_DEFINES, code) is not None
 
 
-def _pcs_suppression_comments(commands: Iterable[Invocation]) -> Iterator[Remark]:
+def _pcs_suppression_comments(commands: Iterable[Invocation]) -> Iterator[SuppressionComment]:
     for command in commands:
         for at in command.comments:
-            yield Remark(at.text.lstrip("#").strip(), at, command.at.line, command.at.last.line)
+            yield SuppressionComment(
+                at.text.lstrip("#").strip(), at, command.at.line, command.at.last.line
+            )
 
 
 def from_output(source: Source, targets: Targets) -> ReadResult:

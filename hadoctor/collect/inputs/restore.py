@@ -427,7 +427,9 @@ def restored_stream(chunks: Iterable[bytes]) -> tuple[Iterator[bytes], tuple[Alt
     alterations = _restore_block(head)[1]
     if not alterations:
         escapes = TERMINAL_ESCAPES.encode()
-        return (re.sub(escapes, b"", part) if b"\x1b" in part else part for part in stream), decoded
+        return (
+            re.sub(escapes, b"", part) if b"\x1b" in part else part for part in stream
+        ), decoded
     return (_restore_block(block)[0] for block in _blocks(stream)), (*decoded, *alterations)
 
 

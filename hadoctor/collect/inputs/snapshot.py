@@ -22,7 +22,7 @@ from hadoctor.facts.wire import dump_unknown, load_unknown
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.source import Source, decode_for_display
 from hadoctor.syntax.corosync import parse
-from hadoctor.target import DEFAULTS, Targets
+from hadoctor.target import DEFAULT_TARGETS, Targets
 from hadoctor.util.compat import list_folder
 from hadoctor.util.formats import FACTS
 from hadoctor.util.secrets import Masks, mask_secrets, mentions_secret
@@ -69,7 +69,7 @@ Readers = Mapping[str, Callable[[Source, Targets], Subject | Input]]
 may be in another notation, incomplete, or have blanked values."""
 
 
-def subjects(
+def node_subjects(
     node: NodeSnapshot, targets: Targets, saved_facts_path: str = "", readers: Readers | None = None
 ) -> Iterator[Subject | Input]:
     """Yields the node's corosync.conf, its CIB, and the node itself. `saved_facts_path`
@@ -202,7 +202,7 @@ def _configuration(
             return read(source, targets)
         from hadoctor.collect.inputs import corosync
 
-        return corosync.subject(source, targets.corosync)
+        return corosync.corosync_subject(source, targets.corosync)
     if read := readers.get(name):
         subject = read(Source(*text), targets)
     else:
@@ -266,14 +266,14 @@ def _companion_facts(node: NodeSnapshot, targets: Targets, prefix: str) -> dict[
         known[AuthkeyFile] = key
     elif isinstance(key, Authkey):
         # A probe only tells whether /etc is a Git working tree, not whether the key is ignored there.
-        in_git = None if key.beside_git else False
+        in_git = None if key.etc_in_git else False
         known[AuthkeyFile] = AuthkeyFile(
             Source(prefix + key.file.path, b""), key.file.size, in_git=in_git
         )
     return known
 
 
-def dump(node: NodeSnapshot) -> str:
+def dump_facts(node: NodeSnapshot) -> str:
     """Returns the facts as JSON text, without passwords and keys."""
     masks = cib_masks([node])
     texts: dict[str, Any] = {}
@@ -317,8 +317,8 @@ def _masked(fact: Any, masks: Masks, field: str = "") -> Any:
     return fact if masked == data else decode_for_display(masked)
 
 
-def load(data: bytes) -> NodeSnapshot:
-    """Loads saved facts. Raises LoadError if the data is not from `dump`."""
+def load_facts(data: bytes) -> NodeSnapshot:
+    """Loads saved facts. Raises LoadError if the data is not from `dump_facts`."""
     try:
         saved = json.loads(data)
     except (ValueError, RecursionError) as error:
@@ -401,7 +401,7 @@ def saved_kinds() -> tuple[type, ...]:
     return tuple(dict.fromkeys(kinds))
 
 
-def installed_targets(node: NodeSnapshot, requested: Targets = DEFAULTS) -> Targets:
+def installed_targets(node: NodeSnapshot, requested: Targets = DEFAULT_TARGETS) -> Targets:
     """Returns the releases installed on the node, except where the user has chosen one in `requested`."""
     from hadoctor.facts.node.identity import Identity
 
@@ -411,7 +411,7 @@ def installed_targets(node: NodeSnapshot, requested: Targets = DEFAULTS) -> Targ
         **{name: target for name, target in requested._asdict().items() if not target.assumed}
     )
     # A chosen distribution is a planned upgrade, and does not describe the node as it is now.
-    chosen = chosen.until_upgrade(DEFAULTS)
+    chosen = chosen.until_upgrade(DEFAULT_TARGETS)
     identity = node.facts.get(Identity, Unknown("not asked"))
     if isinstance(identity, Unknown):
         return chosen

@@ -28,7 +28,7 @@ from hadoctor.collect.inputs.archive import (
     UnpackBudget,
     UnpackError,
     chunks,
-    decompressed,
+    decompressed_chunks,
     is_compressed,
 )
 from hadoctor.collect.inputs.restore import Alteration, count_log_lines, peek, restored_stream
@@ -153,7 +153,7 @@ def read_log_files(
     return Logs(
         [nodes[name] for name in sorted(nodes)],
         gaps,
-        node_logs.skipped,
+        node_logs.skipped_periods,
         failed,
         reader.files,
         bool(reader.damage),
@@ -219,7 +219,7 @@ class NearbyConfigurations:
             self._shell_texts.update(
                 part.text.encode(errors="replace")
                 for reader, part in split(plain_lines(text))
-                if reader.notation
+                if reader.config_notation
             )
 
     def masks(self) -> Masks:
@@ -396,7 +396,7 @@ class _LogReader:
     def _counted(self, packed: Iterator[bytes], budget: UnpackBudget) -> Iterator[bytes]:
         """Yields the decompressed chunks, and counts them against the budget and as progress."""
         head = next(packed, b"")
-        for chunk in decompressed(chain((head,), packed)):
+        for chunk in decompressed_chunks(chain((head,), packed)):
             if is_compressed(head):
                 budget.admit(len(chunk))
             self._progress(len(chunk))
@@ -422,7 +422,7 @@ class _LogReader:
             if len(data) > SIZE_MAX:
                 raise UnpackError(f"larger than {SIZE_MAX // MIB} MiB")
         try:
-            node = snapshot.load(bytes(data))
+            node = snapshot.load_facts(bytes(data))
         except LoadError as error:
             raise UnpackError(str(error)) from error
         if isinstance(recent := node.facts.get(RecentLog), RecentLog):
@@ -440,7 +440,7 @@ class _LogReader:
         # set: one line can have several events.
         lines = {
             (
-                Record(event.time, event.line, event.program, event.pid, event.number),
+                Record(event.time, event.line, event.program, event.pid, event.line_number),
                 event.origin,
             ): 0
             for event in log.events
@@ -627,7 +627,7 @@ def read_recent_log(since: float, world: World) -> RecentLog | Unknown:
     if log is None:
         return Unknown("; ".join(logs.gaps))
     events = log.events[-MAX_RECENT_EVENTS:]
-    has_gaps = logs.incomplete or logs.skipped or events != log.events
+    has_gaps = logs.incomplete or logs.skipped_periods or events != log.events
     # The events may also be incomplete if the log has an error message that the catalogue does not know.
     complete = not has_gaps and not any(map(is_unrecognised_error, find_complaints(log.records)))
     return RecentLog(events, log.covered_periods, log.zone, log.names, complete)

@@ -16,7 +16,7 @@ from hadoctor.facts.logs.records import (
     LINE_MAX,
     QUARTER_HOUR,
     Record,
-    Stamp,
+    Timestamp,
     known_host,
     parse_record,
     parse_stamp,
@@ -52,7 +52,7 @@ class ScannedLog(NamedTuple):
     """One scanned log, with what is known about its node."""
 
     scan: Scan
-    place: str
+    default_node: str
     """The node to assume if the lines name none: the name of the log's folder, or the running node."""
     zones: Zones = ()
     """The UTC offsets that the node reports, or that a file next to the log states."""
@@ -66,7 +66,7 @@ class Logs(NamedTuple):
     nodes: Sequence[NodeLog]
     gaps: Sequence[str] = ()
     """What could not be read, as sentences."""
-    skipped: Mapping[str, Sequence[CoveredPeriod]] = {}
+    skipped_periods: Mapping[str, Sequence[CoveredPeriod]] = {}
     """By node: the parts of logs that were left out, because the logs had too many events."""
     incomplete: bool = False
     """Whether an input or a node could not be read."""
@@ -100,7 +100,7 @@ def sort_by_node(logs: Sequence[ScannedLog], names: Mapping[str, str], now: floa
     hosts = [_line_hosts(lines) for lines in dated_logs]
     members: dict[str, set[str]] = defaultdict(set)
     for log, lines, line_hosts in zip(logs, dated_logs, hosts, strict=True):
-        members[log.place] |= {
+        members[log.default_node] |= {
             host
             for host, line in zip(line_hosts, lines, strict=True)
             if host and _is_from_cluster(line)
@@ -118,7 +118,7 @@ def sort_by_node(logs: Sequence[ScannedLog], names: Mapping[str, str], now: floa
     node_zones: dict[str, Zones] = {}
     for log, lines, line_hosts in zip(logs, dated_logs, hosts, strict=True):
         nodes = _nodes_by_host(
-            log, dict.fromkeys(line_hosts), members[log.place], outsiders, names.values()
+            log, dict.fromkeys(line_hosts), members[log.default_node], outsiders, names.values()
         )
         for host, line in zip(line_hosts, lines, strict=True):
             if node := nodes[host]:
@@ -170,7 +170,7 @@ def _nodes_by_host(
     `members` are the cluster's hosts in the logs of the same folder or running node. `outsiders` are hosts
     outside the cluster, as in a central syslog. `listed` are the names in corosync.conf."""
     spellings = {comparable_name(name): name for name in listed}
-    listed_place = spellings.get(comparable_name(log.place))
+    listed_place = spellings.get(comparable_name(log.default_node))
     nodes = {}
     for host in hosts:
         hostname = host or (next(iter(members)) if len(members) == 1 else "")
@@ -181,9 +181,9 @@ def _nodes_by_host(
         if not hostname or (
             (log.live or (listed_place and not name)) and list(members) in ([], [hostname])
         ):
-            name = listed_place or log.place
+            name = listed_place or log.default_node
         nodes[host] = name or (
-            "" if hostname in outsiders and hostname != short_name(log.place) else hostname
+            "" if hostname in outsiders and hostname != short_name(log.default_node) else hostname
         )
     return nodes
 
@@ -203,7 +203,7 @@ def _build_node_log(
     of_cluster: list[Record] = []
     for origin, lines in logs.items():
         records_by_kind = [
-            (line.kind, line.record._replace(time=utc_time(line, node_zones))) for line in lines
+            (line.mark, line.record._replace(time=utc_time(line, node_zones))) for line in lines
         ]
         records = [record for kind, record in records_by_kind if kind == CLUE_MARK]
         if origin == JOURNAL:
@@ -269,11 +269,11 @@ _YEAR = re.compile(r"\b2\d{3}\b")
 class ScannedLine(NamedTuple):
     """A line that the scanner has kept."""
 
-    kind: str
+    mark: str
     """Why the line was kept: `CLUE_MARK` for a message that was searched for, `STRETCH_START` and
     `STRETCH_END` for the ends of a period without a long silence, and `SKIPPED` for the ends of a part that
     was left out."""
-    stamp: Stamp
+    stamp: Timestamp
     record: Record
     """The parsed line. Its time is the local time, read as if it were UTC."""
 
@@ -299,7 +299,7 @@ def infer_zones(lines: Sequence[ScannedLine], reported_zones: Zones) -> Zones:
     with_zone = [line for line in lines if line.stamp.zone is not None]
     if len(with_zone) == len(lines) and reported_zones:
         return reported_zones
-    messages = [line for line in with_zone if line.kind == CLUE_MARK]
+    messages = [line for line in with_zone if line.mark == CLUE_MARK]
     counts = Counter(map(_message_key, messages))
     times = {
         _message_key(message): message.record.time - (message.stamp.zone or 0)
@@ -310,7 +310,7 @@ def infer_zones(lines: Sequence[ScannedLine], reported_zones: Zones) -> Zones:
         if (
             messages
             and line.stamp.zone is None
-            and line.kind == CLUE_MARK
+            and line.mark == CLUE_MARK
             and counts[key := _message_key(line)] == 1
         ):
             zone = round((line.record.time - times[key]) / QUARTER_HOUR) * QUARTER_HOUR
@@ -438,7 +438,7 @@ def _add_years(lines: Sequence[ScannedLine], latest: float) -> list[ScannedLine]
     for line in reversed(lines):
         if local_time := line.stamp.seconds_as_utc(latest):
             dated_lines.append(
-                ScannedLine(line.kind, line.stamp, line.record._replace(time=local_time))
+                ScannedLine(line.mark, line.stamp, line.record._replace(time=local_time))
             )
             latest = latest if line.stamp.year else local_time + _MAX_DISORDER
     return dated_lines[::-1]

@@ -20,5 +20,5 @@ def pasted_corosync_confs(name: str, data: bytes, targets: Targets) -> Iterator[
     from hadoctor.collect.pasted.split import split
 
     for reader, part in split(plain_lines(data)):
-        if reader.notation == CONF:
+        if reader.config_notation == CONF:
             yield from subjects_in_text(name, part.text.encode(errors="replace"), targets)

@@ -85,34 +85,34 @@ def parse_status(entries: list[StatusEntry]) -> ClusterState:
     state = ClusterState(
         dc[1] if dc and dc[1] != "NONE" else "",
         quorate=not (dc and ("WITHOUT" in dc[2] or dc[1] == "NONE")),
-        mixed=bool(dc and "MIXED-VERSION" in dc[2]),
+        has_mixed_releases=bool(dc and "MIXED-VERSION" in dc[2]),
         maintenance=_in_maintenance(status_text),
-        stopped="will keep all resources stopped" in status_text,
+        stop_all_resources="will keep all resources stopped" in status_text,
         no_quorum_policy="",
         nodes=tuple(dict.fromkeys(node_states)),
         resources=instances,
         failures=tuple(dict.fromkeys(failures)),
         fail_counts=tuple(count for count in counts if count.failures),
         bans=tuple(bans),
-        pending=tuple(
+        pending_resources=tuple(
             without_instance_number(instance.id)
             for instance in instances
             if instance.is_in_transition
         ),
-        unfit=tuple(resources.failed_probes),
+        failed_probes=tuple(resources.failed_probes),
         attributes=relevant_attributes(attributes),
         lacks_fence_device=bool(lacks_device),
-        inactive=_count_inactive(status_text),
-        unshown=("configuration", *(name for name, value in shown.items() if not value)),
+        inactive_instances=_count_inactive(status_text),
+        missing_parts=("configuration", *(name for name, value in shown.items() if not value)),
         # These entries mention a failure but fit no other field, so the report quotes them.
-        quoted=tuple(
+        unparsed_failures=tuple(
             shorten_and_mask(text)
             for text in dict.fromkeys(unparsed)
             if not (lacks_device and re.match(f"{_NO_DEVICE_ERRORS}|Configuration invalid", text))
         ),
     )
     # This adds the resources that only the failures name, and marks those with a failed stop as blocked.
-    return state.completed()
+    return state.with_failed_resources()
 
 
 def _is_unparsed_failure(entry: str) -> bool:
@@ -262,7 +262,7 @@ def parse_nodes(entry: str, *, remote: bool) -> list[NodeState]:
         unclean="unclean" in state,
         type="remote" if remote or fields["kind"] else "member",
         id=fields.get("id", ""),
-        on_fail="on-fail" in state,
+        standby_on_fail="on-fail" in state,
         health=health[1] if health else "",
         leaving="shutting down" in state,
     )
@@ -354,7 +354,10 @@ class ResourceListParser:
             inside = [*members.get(instance.id, {}).values()][:_MAX_MEMBERS]
             yield from (
                 instance._replace(
-                    id=member.id, agent=member.agent, around=member.around, parents=member.parents
+                    id=member.id,
+                    agent=member.agent,
+                    parent_kind=member.parent_kind,
+                    parents=member.parents,
                 )
                 for member in inside or [instance]
             )
@@ -445,7 +448,7 @@ class ResourceListParser:
                 managed=not (flags | outer_flags) & {"unmanaged", "maintenance", "blocked"},
                 failed="FAILED" in flags,
                 ignored="failure ignored" in flags,
-                around=self._open_containers[-1].kind if self._open_containers else "",
+                parent_kind=self._open_containers[-1].kind if self._open_containers else "",
                 parents=tuple(container.id for container in self._open_containers),
                 disabled="disabled" in outer_flags,
             )

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.configuration import may_be_blanked, read_pasted
-from hadoctor.collect.inputs.foreign import UNKNOWN
+from hadoctor.collect.inputs.foreign import NOT_RECOGNISED
 from hadoctor.collect.inputs.language import (
     CIB,
     CONF,
@@ -69,7 +69,9 @@ class PastedConfig(NamedTuple):
         if kind == CONF:
             # An excerpt only gets the findings that are valid whatever the rest of the file has. `example`
             # keeps it from being paired with other inputs.
-            return subject._replace(allows_edit=allow_no_edit, excerpt=True, example=source.name)
+            return subject._replace(
+                allows_edit=allow_no_edit, excerpt=True, example_key=source.name
+            )
         return as_partial(subject)._replace(allows_edit=allow_no_edit, excerpt=True)
 
 
@@ -89,8 +91,8 @@ def extract_configs(located_parts: Sequence[LocatedPart]) -> dict[str, PastedCon
     for path, reader, part, is_file in located_parts:
         if is_file:
             data = part.text.encode(errors="surrogateescape")
-            candidates.append(PastedConfig(path, reader.notation, data, is_complete=True))
-        elif reader.notation:
+            candidates.append(PastedConfig(path, reader.config_notation, data, is_complete=True))
+        elif reader.config_notation:
             parts.setdefault((path, reader), []).append(part)
     candidates += (_join_parts(*key, group) for key, group in parts.items())
     candidates.sort(key=lambda excerpt: not excerpt.is_complete)
@@ -102,7 +104,7 @@ def _join_parts(path: str, reader: Reader, parts: Sequence[Part]) -> PastedConfi
     lines: list[str] = []
     seen: set[str] = set()
     # Commands only change a configuration, so they are never a complete one.
-    notation, is_cut, commands = reader.notation, reader.is_command, []
+    notation, is_cut, commands = reader.config_notation, reader.is_command, []
     for part in parts:
         heads = set(re.findall(_UNIQUE_LINES[notation], part.text))
         if heads & seen:
@@ -223,7 +225,7 @@ def config_to_check(
     lines = plain_lines(data)
     parts = [LocatedPart(path, reader, part) for reader, part in split(lines)]
     unchecked = listed(
-        dict.fromkeys(part.reader.name for part in parts if not part.reader.notation)
+        dict.fromkeys(part.reader.name for part in parts if not part.reader.config_notation)
     )
     advice = sh("hadoctor diagnose {}", f"./{argument}" if argument.startswith("--") else argument)
     note = f"{path}: not checked: {unchecked}; run: {advice}" if unchecked else ""
@@ -245,14 +247,14 @@ def config_to_check(
         if not note and not all(excerpt.is_complete for excerpt in configs):
             note = f"{path}: an excerpt, so only the lines that it has were checked"
         return MixedInput(subjects[0]._replace(parts=tuple(subjects[1:])), note)
-    if unchecked and (isinstance(parsed, Subject) or parsed.error == UNKNOWN):
+    if unchecked and (isinstance(parsed, Subject) or parsed.error == NOT_RECOGNISED):
         return MixedInput(Input(path, "unknown", f"{unchecked}; run: {advice}"))
     return MixedInput(parsed)
 
 
 def _has_commands(subject: Subject, lines: Sequence[str]) -> bool:
     """Returns whether the configuration was typed, and not printed."""
-    if not NOTATIONS[subject.input.kind].commands:
+    if not NOTATIONS[subject.input.kind].is_commands:
         return False
     # The prompt of the crm shell, a `crm configure` command other than `show`, or a here-document.
     changes = re.compile(r"\bcrm\(|\bcrm .{0,40}\bconf\w* (?!show)|<<")

@@ -51,10 +51,10 @@ class Reader(NamedTuple):
     later_line_pattern: str
     """A pattern for the other lines of such a part. Blank lines and `...` belong to every part."""
     read: Callable[[Part], Iterable[PartData]]
-    commands: str = ""
+    command_pattern: str = ""
     """A pattern for the commands that print such a part. Everything up to the next prompt is then their
     output."""
-    notation: str = ""
+    config_notation: str = ""
     """For a configuration: its row in `NOTATIONS`, or the name of a file next to corosync.conf."""
     is_command: bool = False
     """Whether such a part is a command, and not the output of one."""
@@ -66,7 +66,7 @@ class LocatedPart(NamedTuple):
     path: str
     reader: Reader
     part: Part
-    file: bool = False
+    is_whole_file: bool = False
     """Whether it is a whole file with the name of a configuration."""
 
 

@@ -88,7 +88,9 @@ def split(lines: Sequence[str]) -> Iterator[tuple[Reader, Part]]:
 
 def is_command_of(reader: Reader, command: str) -> bool:
     """Returns whether a command prints the kind of part that the reader reads."""
-    return bool(reader.commands and re.match(reader.commands, command[:PREFIX_LENGTH]))
+    return bool(
+        reader.command_pattern and re.match(reader.command_pattern, command[:PREFIX_LENGTH])
+    )
 
 
 def _kind_printed_by(command: str) -> _PartKind | None:
@@ -129,7 +131,7 @@ def _take_part(
             if _kind_begun_by(line):
                 if not command_known or not before or not _continues_after(kind, lines, end):
                     break
-            elif kind.reader.notation and before in ("", "}") and PROSE.match(line):
+            elif kind.reader.config_notation and before in ("", "}") and PROSE.match(line):
                 break
             else:
                 wrapped = joined_lines < MAX_STRAY_LINES and _is_wrapped(before, line)
@@ -141,7 +143,7 @@ def _take_part(
             part_lines[-1] += ("" if len(before) in TERMINAL_WIDTHS else " ") + line
             joined_lines, owed_blank_lines = joined_lines + 1, owed_blank_lines + 1
         else:
-            if kind.reader.notation and not part_lines[-1].endswith("\\"):
+            if kind.reader.config_notation and not part_lines[-1].endswith("\\"):
                 # Blank lines replace the joined ones, so that later statements keep their line numbers.
                 part_lines += [""] * owed_blank_lines
                 owed_blank_lines = 0

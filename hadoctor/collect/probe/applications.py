@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
 from hadoctor.collect.probe.configuration import CIB_PATH, parse_ini, read_cib
 from hadoctor.collect.probe.corosync import running_map
-from hadoctor.collect.probe.gather import Probe, is_unanswered, optional
+from hadoctor.collect.probe.gather import Probe, best_effort, is_unanswered
 from hadoctor.collect.probe.pacemaker import query_cluster
 from hadoctor.collect.probe.query import error_line, run_checked
 from hadoctor.collect.probe.routes import own_interfaces
@@ -45,7 +45,7 @@ from hadoctor.model.host_files import BIND_LINE_PATTERNS, SERVICE_CONFIG_FILES, 
 from hadoctor.model.pacemaker.agent_info import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import CONFIG_FILES
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 OCF_FOLDER = "/usr/lib/ocf/resource.d"
 FENCE_AGENT_FOLDER = "/usr/sbin"
@@ -67,9 +67,9 @@ def installed_agents(world: World) -> InstalledAgents | Unknown:
     installed = InstalledAgents(
         tuple(ocf_agents), tuple(program for program in programs if program.startswith("fence_"))
     )
-    stored = optional(world).read(CIB_PATH)
+    stored = best_effort(world).read(CIB_PATH)
     used = {} if isinstance(stored, Unknown) else dict(_used_agents(stored, installed))
-    broken = (_find_agent_defect(optional(world), agent, path) for agent, path in used.items())
+    broken = (_find_agent_defect(best_effort(world), agent, path) for agent, path in used.items())
     return installed._replace(broken=tuple(agent for agent in broken if agent))
 
 
@@ -195,7 +195,7 @@ _NO_FILE = "No such file or directory"
 
 
 def hana_databases(world: World) -> HanaDatabases | Unknown:
-    world = optional(world)
+    world = best_effort(world)
     text = read_cib(world)
     if not isinstance(text, NodeText):
         return text
@@ -204,7 +204,7 @@ def hana_databases(world: World) -> HanaDatabases | Unknown:
     from hadoctor.model.pacemaker.agent_info import hana_databases as find_databases
     from hadoctor.model.pacemaker.agent_info import hana_sites
 
-    pacemaker = pacemaker_of(text, DEFAULTS)
+    pacemaker = pacemaker_of(text, DEFAULT_TARGETS)
     if pacemaker is None:
         return Unknown("the CIB cannot be read")
     sids = list(find_databases(pacemaker))[:HANA_MAX]
@@ -216,14 +216,14 @@ def hana_databases(world: World) -> HanaDatabases | Unknown:
 def _check_database(world: World, sid: str, sites: list[str]) -> HanaDatabase:
     """Returns the hooks of a database, and the commands of its hook that sudo would refuse."""
     database = HanaDatabase(sid)
-    hooks = _read_hooks(world, database.settings)
+    hooks = _read_hooks(world, database.global_ini_path)
     if not isinstance(hooks, Unknown):
         database = database._replace(hooks=hooks)
     elif hooks.kind is Missing.NO_FILE:
         # A node without HANA, such as one that only votes.
         return HanaDatabase(sid, None, None, hooks.why, hooks.why)
     else:
-        database = database._replace(hooks=None, unread=hooks.why)
+        database = database._replace(hooks=None, why_hooks_unknown=hooks.why)
     # The commands with which the hook reports the state of the replication to Pacemaker.
     commands = [
         f"/usr/sbin/crm_attribute -n hana_{sid.lower()}_site_srHook_{site} -v {state}"
@@ -233,8 +233,8 @@ def _check_database(world: World, sid: str, sites: list[str]) -> HanaDatabase:
     ]
     refused = world.on_node(refused_by_sudo, database.user, commands)
     if isinstance(refused, Unknown):
-        return database._replace(refused=None, unasked=refused.why)
-    return database._replace(refused=refused)
+        return database._replace(refused_commands=None, why_sudo_unknown=refused.why)
+    return database._replace(refused_commands=refused)
 
 
 def _read_hooks(world: World, path: str) -> tuple[HanaHook, ...] | Unknown:
@@ -267,7 +267,7 @@ def _is_script_missing(world: World, hook: HanaHook) -> bool:
     return not isinstance(result, Unknown) and result.err.count(_NO_FILE) == 2
 
 
-_GREP_ARGUMENTS = f"{re.escape(HOOK_LINES)} {HanaDatabase('[A-Z0-9]{3}').settings}"
+_GREP_ARGUMENTS = f"{re.escape(HOOK_LINES)} {HanaDatabase('[A-Z0-9]{3}').global_ini_path}"
 """A regular expression for the arguments of the grep that finds the hooks of HANA."""
 
 
@@ -280,7 +280,7 @@ SERVICE_BINDS_FILES_MAX = 200
 def service_binds(world: World) -> ServiceBinds:
     addresses = []
     for program in SERVICE_CONFIG_FILES:
-        for bind in read_binds(program, _config_texts(optional(world), program)):
+        for bind in read_binds(program, _config_texts(best_effort(world), program)):
             addresses.append(
                 ServiceBind(program, bind.path, bind.line, str(bind.literal), bind.port)
             )
@@ -333,7 +333,7 @@ def service_configs(world: World) -> ServiceConfigs | Unknown:
     # A file that does not exist gets no digest.
     paths = [path for location in locations for path in _expand_folder(world, location)]
     # A floating address is the same in the files of all nodes, although only one node has it.
-    floating = _floating_addresses(optional(world))
+    floating = _floating_addresses(best_effort(world))
     own = tuple(word for word in host_names_and_addresses(world) if word not in floating)
     neutral_digests = world.on_node(
         file_digests, paths[:SERVICE_CONFIGS_FILES_MAX], SERVICE_CONFIGS_SIZE_MAX, own
@@ -353,7 +353,7 @@ def service_configs(world: World) -> ServiceConfigs | Unknown:
 
 def _floating_addresses(world: World) -> set[bytes]:
     text = read_cib(world)
-    pacemaker = None if isinstance(text, Unknown) else pacemaker_of(text, DEFAULTS)
+    pacemaker = None if isinstance(text, Unknown) else pacemaker_of(text, DEFAULT_TARGETS)
     addresses = floating_addresses(pacemaker) if pacemaker else ()
     return {str(address.literal).encode() for address in addresses if address.literal}
 
@@ -405,7 +405,7 @@ def local_cluster(world: World, required_pattern: bytes) -> LocalCluster | Unkno
     if not re.search(required_pattern, text.data):
         return None
     pacemaker, cluster, cmap = (
-        pacemaker_of(text, DEFAULTS),
+        pacemaker_of(text, DEFAULT_TARGETS),
         query_cluster(world),
         running_map(world),
     )
@@ -421,7 +421,7 @@ def local_cluster(world: World, required_pattern: bytes) -> LocalCluster | Unkno
 
 PROBES = (
     Probe(InstalledAgents, "agents", installed_agents),
-    Probe(Drbd, "DRBD", drbd, in_bundle=True),
+    Probe(Drbd, "DRBD", drbd, runs_on_bundles=True),
     Probe(HanaDatabases, "HANA's hooks", hana_databases),
     Probe(ServiceBinds, "addresses of services", service_binds),
     Probe(ServiceConfigs, "services' files", service_configs),

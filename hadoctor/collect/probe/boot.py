@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from hadoctor.collect.probe.configuration import read_corosync_conf
 from hadoctor.collect.probe.files import pacemaker_variable
-from hadoctor.collect.probe.gather import Probe, optional
+from hadoctor.collect.probe.gather import Probe, best_effort
 from hadoctor.collect.probe.identity import runs_systemd
 from hadoctor.collect.probe.network import sockets
 from hadoctor.collect.probe.query import drop_in_files
@@ -32,7 +32,7 @@ def boot_mounts(world: World) -> BootMounts | Unknown:
     if isinstance(data, Unknown):
         return data
     lines = host_files.read_fstab(data.decode("utf-8", "replace"))
-    units = dict.fromkeys(_enabled_mount_units(optional(world)))
+    units = dict.fromkeys(_enabled_mount_units(best_effort(world)))
     return BootMounts((*lines, *map(host_files.mount_of_unit, units)))
 
 
@@ -99,7 +99,7 @@ def next_boot(world: World) -> NextBoot | Unknown:
         key if _is_newer(world, [key], started.get("corosync")) else "",
         tuple(unit for unit, at in started.items() if _is_newer(world, _drop_ins(world, unit), at)),
         pacemaker_variable(world, "PCMK_node_start_state").lower() == "standby",
-        tuple(_unstored_sysctls(optional(world))),
+        tuple(_unstored_sysctls(best_effort(world))),
     )
 
 
@@ -170,7 +170,7 @@ def _unstored_addresses(world: World) -> tuple[str, ...] | None:
 
 
 PROBES = (
-    Probe(BootMounts, "mounts at boot", boot_mounts, in_bundle=True),
+    Probe(BootMounts, "mounts at boot", boot_mounts, runs_on_bundles=True),
     Probe(NextBoot, "next boot", next_boot),
 )
 READS = (host_files.FSTAB,)

@@ -273,7 +273,7 @@ class _PacketCounts:
         starting or stopping."""
         return tuple(
             refusal._replace(
-                meanwhile=any(
+                sender_was_sending=any(
                     0 < count < self._packets_by_source[refusal.sender, refusal.port]
                     for count in counts
                 )

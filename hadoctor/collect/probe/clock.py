@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor.collect.probe.configuration import decode_lines
-from hadoctor.collect.probe.gather import Probe, Recorded, optional, without_gaps
+from hadoctor.collect.probe.gather import BundledCommand, Probe, best_effort, ignoring_failures
 from hadoctor.collect.probe.identity import CONTAINERS, virtualization
 from hadoctor.collect.probe.query import field_value, run_checked, running_programs
 from hadoctor.collect.probe.systemd import (
@@ -47,9 +47,11 @@ def clock(world: World) -> Clock | Unknown:
     daemons = _time_daemons(
         world, {PROCESSES[process] for process in processes if process in PROCESSES}
     )
-    state = _best_state(optional(world), [daemon.kind for daemon in daemons if daemon.running])
+    state = _best_state(best_effort(world), [daemon.kind for daemon in daemons if daemon.running])
     # systemd is asked for details only if the clock does not follow a source.
-    if not (isinstance(state, Synchronization) and state.follows_source and not state.unselected):
+    if not (
+        isinstance(state, Synchronization) and state.follows_source and not state.unselected_sources
+    ):
         daemons = tuple(_with_service(world, daemon, daemons) for daemon in daemons)
     platform = virtualization(world)
     starts = [process.started for name, process in processes.items() if name in PROCESSES]
@@ -59,7 +61,8 @@ def clock(world: World) -> Clock | Unknown:
         state if isinstance(state, Synchronization) else None,
         state.why if isinstance(state, Unknown) else "",
         find_clock_steps(
-            optional(world), [daemon.kind for daemon in daemons if daemon.running or daemon.enabled]
+            best_effort(world),
+            [daemon.kind for daemon in daemons if daemon.running or daemon.enabled],
         ),
         min((world.now() - start for start in starts if start is not None), default=None),
         container=platform in CONTAINERS,
@@ -73,7 +76,7 @@ def _with_service(world: World, daemon: TimeDaemon, daemons: Sequence[TimeDaemon
     if not daemon.unit or not (daemon.running or should_run):
         return daemon
     unit = f"{daemon.unit}.service"
-    shown = show_units(optional(world), [unit], PROPERTIES)
+    shown = show_units(best_effort(world), [unit], PROPERTIES)
     if isinstance(shown, Unknown) or unit not in shown:
         return daemon
     return daemon._replace(service=explain_unit(world, read_service(daemon.unit, shown[unit])))
@@ -149,8 +152,8 @@ _REFERENCE, _ADDRESS, _CHRONY_STRATUM, _TIME, _OFFSET = range(5)
 _LEAP = 13
 ALL_SOURCES = "chronyc -N -c sources -a"
 """Lists the sources by their configured names, also those that do not resolve (since chrony 4.0)."""
-NTP_DATA = Recorded("chronyc -n ntpdata", "Remote address", ("chronyc_ntpdata",))
-ACTIVITY = Recorded("chronyc activity", "sources online")
+NTP_DATA = BundledCommand("chronyc -n ntpdata", "Remote address", ("chronyc_ntpdata",))
+ACTIVITY = BundledCommand("chronyc activity", "sources online")
 _FATAL = "Fatal error : "
 
 
@@ -167,12 +170,16 @@ def chrony_state(world: World) -> Synchronization | Unknown:
     if isinstance(state, Unknown) or isinstance(sources, Unknown):
         return state
     state = state.with_sources(read_sources(sources.out, plain=isinstance(sources, PlainOutput)))
-    return _with_chrony_reasons(world, state) if state.unselected or not state.sources else state
+    return (
+        _with_chrony_reasons(world, state)
+        if state.unselected_sources or not state.sources
+        else state
+    )
 
 
 def _with_chrony_reasons(world: World, state: Synchronization) -> Synchronization:
     """Asks chronyd why it has selected no source. Only root gets all answers, and none is essential."""
-    world = without_gaps(world)
+    world = ignoring_failures(world)
 
     def ask(line: str) -> str:
         result = run_checked(world, *line.split())
@@ -180,13 +187,13 @@ def _with_chrony_reasons(world: World, state: Synchronization) -> Synchronizatio
 
     if not state.sources:
         names = (source.address for source in read_sources(ask(ALL_SOURCES)))
-        return state._replace(unresolved=tuple(dict.fromkeys(names)))
+        return state._replace(unresolved_names=tuple(dict.fromkeys(names)))
     reports = {
         field_value(report, "Remote address").partition(" ")[0]: report
         for report in ask(NTP_DATA.line).split("\n\n")
     }
     sources = []
-    for source in state.unselected:
+    for source in state.unselected_sources:
         report = reports.get(source.address, "")
         seconds = re.match(r"\d{1,9}\.\d+", field_value(report, "Root dispersion"))
         sources.append(
@@ -196,13 +203,13 @@ def _with_chrony_reasons(world: World, state: Synchronization) -> Synchronizatio
             )
         )
     offline = re.search(r"(?m)^0 sources online\n[1-9]\d* sources offline", ask(ACTIVITY.line))
-    return state._replace(unselected=tuple(sources), offline=bool(offline))
+    return state._replace(unselected_sources=tuple(sources), offline=bool(offline))
 
 
 def chrony_config_error(world: World) -> str:
     """Returns the error in chronyd's configuration. Returns an empty string if there is none, or if chronyd
     cannot check it (before 4.1)."""
-    result = optional(world).run("chronyd", "-p")
+    result = best_effort(world).run("chronyd", "-p")
     errors = "" if isinstance(result, Unknown) else result.err
     fatal = (line.partition(_FATAL)[2] for line in errors.splitlines())
     return next((why for why in fatal if " in file " in why), "")
@@ -412,13 +419,20 @@ def matching_steps(
 
 
 PROBES = (
-    Probe(Clock, "clock", clock, in_bundle=lambda world: show_units(world, ("ntpd.service",), ())),
+    Probe(
+        Clock,
+        "clock",
+        clock,
+        runs_on_bundles=lambda world: show_units(world, ("ntpd.service",), ()),
+    ),
 )
 
 
 READS = (
-    Recorded(" ".join(TRACKING), "Leap status", ("chronyc_(-n_)?tracking",), is_plain_text=True),
-    Recorded(
+    BundledCommand(
+        " ".join(TRACKING), "Leap status", ("chronyc_(-n_)?tracking",), is_plain_text=True
+    ),
+    BundledCommand(
         "chronyc -n -c sources",
         "Stratum",
         ("chronyc_-n_sources(_-v)?", "chronyc_sources(_-v)?"),

@@ -17,7 +17,7 @@ from hadoctor.collect.inputs.snapshot import (
     SERVICES,
     NodeText,
 )
-from hadoctor.collect.probe.gather import Probe, is_unanswered, optional
+from hadoctor.collect.probe.gather import Probe, best_effort, is_unanswered
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.query import run_checked
 from hadoctor.collect.probe.world import World
@@ -41,7 +41,7 @@ class Texts(NamedTuple):
 def read_texts(world: World) -> Texts:
     """Reads all configuration texts. A text that cannot be read is Unknown, without affecting the
     others."""
-    world = optional(world)
+    world = best_effort(world)
     by_name: dict[str, NodeText | Unknown] = {
         CONF: _read_text(world, CONF_PATH),
         HOSTS: _read_text(world, "/etc/hosts"),
@@ -112,9 +112,9 @@ def _parse_cached(data: bytes) -> Corosync | Unknown:
     from hadoctor.collect.inputs import corosync as corosync_input
     from hadoctor.facts.subject import Subject
     from hadoctor.source import Source
-    from hadoctor.target import DEFAULT
+    from hadoctor.target import DEFAULT_COROSYNC
 
-    subject = corosync_input.subject(Source(CONF_PATH, data), DEFAULT)
+    subject = corosync_input.corosync_subject(Source(CONF_PATH, data), DEFAULT_COROSYNC)
     if not isinstance(subject, Subject):
         return Unknown(f"{CONF_PATH}: {subject.error}")
     return subject.facts.get(Corosync)

@@ -6,7 +6,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.probe.gather import Probe, Recorded, optional
+from hadoctor.collect.probe.gather import BundledCommand, Probe, best_effort
 from hadoctor.collect.probe.query import (
     command_failure,
     counter_increases,
@@ -118,14 +118,14 @@ def _colon_fields(text: str) -> dict[str, str]:
 def knet_links(world: World) -> KnetLinks | Unknown:
     """Returns the state of each knet link. It reads the counters twice, to find the current latency and
     links that work in one direction only."""
-    before, after, _ = sample_twice(world, lambda: link_states(optional(world)))
+    before, after, _ = sample_twice(world, lambda: link_states(best_effort(world)))
     if isinstance(before, Unknown) or isinstance(after, Unknown):
         return after
     earlier = {(link.nodeid, link.link): link for link in before.links}
     # A link that is down gets time for another ping, which `_is_one_way` needs to see.
     if not all(link.connected for link in after.links):
         world.pause(PING_INTERVAL)
-        later = link_states(optional(world))
+        later = link_states(best_effort(world))
         after = after if isinstance(later, Unknown) else later
     return KnetLinks(
         tuple(
@@ -142,7 +142,11 @@ def knet_links(world: World) -> KnetLinks | Unknown:
 
 def _is_one_way(before: LinkState, after: LinkState) -> bool:
     """Returns whether the peer's pings arrive on a link that is down, while our pings get no answer."""
-    return not after.connected and after.heard > before.heard and after.pongs == before.pongs
+    return (
+        not after.connected
+        and after.pings_received > before.pings_received
+        and after.pongs == before.pongs
+    )
 
 
 WITHOUT_KNET = Unknown("no knet statistics: corosync uses another transport")
@@ -201,7 +205,7 @@ def read_links(text: str) -> KnetLinks | None:
             keys.get("tx_ping_packets", 0),
             keys.get("rx_pong_packets", 0),
             keys.get("latency_samples", 0),
-            heard=keys.get("rx_ping_packets", 0),
+            pings_received=keys.get("rx_ping_packets", 0),
         )
         for (node, link), keys in sorted(counters.items())
         if keys.get("mtu") != LOOPBACK_MTU
@@ -211,13 +215,13 @@ def read_links(text: str) -> KnetLinks | None:
 
 def ring_counters(world: World) -> Ring | Unknown:
     """Returns totem's counters, with the number of retransmissions between two readings."""
-    before, after, seconds = sample_twice(world, lambda: _sample_ring(optional(world)))
+    before, after, seconds = sample_twice(world, lambda: _sample_ring(best_effort(world)))
     if isinstance(before, Unknown) or isinstance(after, Unknown):
         return after
     # `counter_increases` handles a reset of the counter. It takes counters by name, and this single one
     # needs none.
     increase = counter_increases({"": before.retransmitted}, {"": after.retransmitted})
-    return after._replace(again=increase[""], seconds=seconds)
+    return after._replace(recently_retransmitted=increase[""], seconds=seconds)
 
 
 def _sample_ring(world: World) -> Ring | Unknown:
@@ -300,23 +304,23 @@ def read_qdevice(text: str) -> QdeviceState:
 READS = (
     r"corosync-cmapctl [\w.]+",
     " ".join(STATISTICS),
-    Recorded("corosync-cmapctl", ") = "),
-    Recorded("corosync-cfgtool -s", " ID ", ("crm_corosync_status",)),
-    Recorded(
+    BundledCommand("corosync-cmapctl", ") = "),
+    BundledCommand("corosync-cfgtool -s", " ID ", ("crm_corosync_status",)),
+    BundledCommand(
         "corosync-quorumtool -s -i",
         "Quorate:",
         ("corosync-quorumtool_-s.*", "Quorum_status", "crm_corosync_status"),
     ),
-    Recorded(
+    BundledCommand(
         "corosync-qdevice-tool -s", "State:", ("Qdevice_status", "pcs_quorum_device_status.*")
     ),
 )
 """The commands and files that these probes may read: see `declarations`."""
 PROBES = (
-    Probe(RunningMap, "corosync's map", running_map, in_bundle=True),
-    Probe(QuorumState, "quorum", quorum_state, in_bundle=True),
-    Probe(KnetLinks, "links", knet_links, waits=True, in_bundle=True),
-    Probe(Ring, "ring", ring_counters, waits=True, in_bundle=True),
-    Probe(RingAddresses, "addresses of the links", ring_addresses, in_bundle=True),
-    Probe(QdeviceState, "quorum device", qdevice_state, in_bundle=True),
+    Probe(RunningMap, "corosync's map", running_map, runs_on_bundles=True),
+    Probe(QuorumState, "quorum", quorum_state, runs_on_bundles=True),
+    Probe(KnetLinks, "links", knet_links, pauses=True, runs_on_bundles=True),
+    Probe(Ring, "ring", ring_counters, pauses=True, runs_on_bundles=True),
+    Probe(RingAddresses, "addresses of the links", ring_addresses, runs_on_bundles=True),
+    Probe(QdeviceState, "quorum device", qdevice_state, runs_on_bundles=True),
 )

@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterable, Iterator
 
 from hadoctor.collect.probe.configuration import SBD_PATHS, decode_lines
-from hadoctor.collect.probe.gather import Probe, expecting, note_failure, optional
+from hadoctor.collect.probe.gather import Probe, best_effort, note_failure, tolerating
 from hadoctor.collect.probe.query import (
     CONFIG_ROOTS,
     command_failure,
@@ -61,7 +61,7 @@ def fence_devices(world: World) -> FenceDevices | Unknown:
     if not registered:
         return FenceDevices()
     coverage: list[Coverage] = []
-    world, start = optional(world), world.now()
+    world, start = best_effort(world), world.now()
     for node in _member_names(world):
         if world.now() - start > COVERAGE_TIMEOUT:
             note_failure(
@@ -141,8 +141,8 @@ SBD_DISKS_MAX = 3
 """The maximum number of disks that sbd accepts."""
 SBD_TIMEOUT = 4.0
 """Timeout of a command in seconds; sbd itself waits 3 s for a block of a disk."""
-UNREADABLE = "it cannot be opened"
-BLANK = "it has no header of sbd for blocks of its size"
+WHY_UNREADABLE = "it cannot be opened"
+WHY_BLANK = "it has no header of sbd for blocks of its size"
 _DUMP_FIELD = re.compile(r"(UUID|Timeout \((\w+)\)) *: *(\S+)")
 
 
@@ -173,23 +173,25 @@ def sbd_config_path(world: World) -> str | Unknown:
 def _read_disk(world: World, device: str) -> SbdDisk | Unknown:
     if not device.startswith("/"):
         return SbdDisk(device, "it is not an absolute path")
-    device_stat = expecting(world, Missing.OTHER).stat(device)
+    device_stat = tolerating(world, Missing.OTHER).stat(device)
     if isinstance(device_stat, Unknown):
         absent = device_stat.kind is Missing.NO_FILE
         return SbdDisk(
             device, "it does not exist" if absent else f"it cannot be found: {device_stat.why}"
         )
-    result = expecting(world, Missing.NO_ANSWER).run("sbd", "-d", device, "dump", limit=SBD_TIMEOUT)
+    result = tolerating(world, Missing.NO_ANSWER).run(
+        "sbd", "-d", device, "dump", limit=SBD_TIMEOUT
+    )
     if isinstance(result, Unknown):
         # If sbd hangs, the disk is faulty. If sbd cannot be run at all, nothing is known about the disk.
         return SbdDisk(device, result.why) if result.kind is Missing.NO_ANSWER else result
     if not result.ok:
         # sbd writes the reason to the system log only.
         if "unreadable" in result.err:
-            return SbdDisk(device, UNREADABLE)
-        return SbdDisk(device, BLANK, blank=True)
+            return SbdDisk(device, WHY_UNREADABLE)
+        return SbdDisk(device, WHY_BLANK, blank=True)
     disk = read_sbd_dump(device, result.out)
-    result = run_checked(optional(world), "sbd", "-d", device, "list", limit=SBD_TIMEOUT)
+    result = run_checked(best_effort(world), "sbd", "-d", device, "list", limit=SBD_TIMEOUT)
     return disk if isinstance(result, Unknown) else disk._replace(slots=read_sbd_slots(result.out))
 
 
@@ -298,7 +300,7 @@ def power_key(world: World) -> PowerKey | Unknown:
     if isinstance(shown, Unknown):
         return shown
     active = shown.get(LOGIND_UNIT, {}).get("ActiveState") == "active"
-    setting = PowerKey(active=active)
+    setting = PowerKey(logind_active=active)
     main = next(
         (path for path in _logind_conf_paths() if not isinstance(world.stat(path), Unknown)), None
     )
@@ -310,12 +312,12 @@ def power_key(world: World) -> PowerKey | Unknown:
             setting = PowerKey(action, path, line, active)
     # busctl prints the type of the property before its value: `s "poweroff"`.
     result = (
-        run_checked(optional(world), *POWER_KEY_QUERY, required_text='s "')
+        run_checked(best_effort(world), *POWER_KEY_QUERY, required_text='s "')
         if active
         else Unknown("it is not running")
     )
     match = None if isinstance(result, Unknown) else re.fullmatch(r's "([\w-]+)"\s*', result.out)
-    return setting._replace(running=match[1]) if match else setting
+    return setting._replace(running_action=match[1]) if match else setting
 
 
 def _logind_conf_paths() -> tuple[str, ...]:
@@ -342,11 +344,14 @@ def read_power_key_actions(text: str) -> Iterator[tuple[str, str]]:
 PROBES = (
     Probe(FenceDevices, "fence devices", fence_devices),
     Probe(FenceHistory, "history of fencing", fence_history),
-    Probe(SbdDisks, "SBD disks", sbd_disks, in_bundle=sbd_config_path),
+    Probe(SbdDisks, "SBD disks", sbd_disks, runs_on_bundles=sbd_config_path),
     Probe(Watchdogs, "watchdogs", watchdogs),
     Probe(Softdog, "softdog", softdog),
     Probe(
-        PowerKey, "power key", power_key, in_bundle=lambda world: world.stat(f"/etc/{LOGIND_CONF}")
+        PowerKey,
+        "power key",
+        power_key,
+        runs_on_bundles=lambda world: world.stat(f"/etc/{LOGIND_CONF}"),
     ),
 )
 

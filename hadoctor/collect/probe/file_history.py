@@ -45,7 +45,7 @@ class ChangedFile(NamedTuple):
 
     path: str
     state: FileStat
-    folder: float
+    folder_modified: float
     """The modification time of the folder that contains it."""
 
 

@@ -10,7 +10,7 @@ import re
 from collections.abc import Mapping
 
 from hadoctor.collect.probe.configuration import decode_lines, read_corosync_conf
-from hadoctor.collect.probe.gather import Probe, optional
+from hadoctor.collect.probe.gather import Probe, best_effort
 from hadoctor.collect.probe.query import run_checked
 from hadoctor.collect.probe.tasks import KeySummary, key_summary
 from hadoctor.collect.probe.world import FileStat, Mounts, World, is_absent
@@ -28,7 +28,7 @@ from hadoctor.facts.node.files import (
     Pmxcfs,
     config_version,
 )
-from hadoctor.facts.node.files import CONF as PROXMOX_CONF
+from hadoctor.facts.node.files import PROXMOX_CONF
 from hadoctor.facts.node.host import Memory, Room, Storage
 from hadoctor.model.distributions import LOG_FOLDERS, settings_files
 
@@ -74,7 +74,9 @@ def cluster_files(world: World) -> ClusterFiles:
     states: list[FileState] = []
     paths = [*CLUSTER_FOLDERS, *CLUSTER_FILES, *log_folders(world)]
     absent_paths = []
-    for folder, names in zip(LISTED_FOLDERS, optional(world).listings(LISTED_FOLDERS), strict=True):
+    for folder, names in zip(
+        LISTED_FOLDERS, best_effort(world).listings(LISTED_FOLDERS), strict=True
+    ):
         if not isinstance(names, Unknown):
             paths += [f"{folder}/{name}" for name in names[:FILES_MAX]]
     paths = list(dict.fromkeys(paths))
@@ -86,7 +88,7 @@ def cluster_files(world: World) -> ClusterFiles:
             *(path for folders in PACKAGE_FOLDERS.values() for path in folders),
         }
     )
-    stats = dict(zip(asked, optional(world).stats(asked), strict=True))
+    stats = dict(zip(asked, best_effort(world).stats(asked), strict=True))
     lacking = {
         path
         for path, stat in stats.items()
@@ -99,7 +101,7 @@ def cluster_files(world: World) -> ClusterFiles:
         elif path in lacking:
             absent_paths.append(path)
     key_path = remote_key_path(world)
-    remote_key = _summarize_key(optional(world), key_path)
+    remote_key = _summarize_key(best_effort(world), key_path)
     if not isinstance(remote_key, Unknown):
         states.append(remote_key[0])
     elif remote_key.kind is Missing.NO_FILE:
@@ -119,7 +121,7 @@ def cluster_files(world: World) -> ClusterFiles:
         _existing_accounts(world),
         key_path,
         None if isinstance(shared_memory, Unknown) else _file_state(SHARED_MEMORY, shared_memory),
-        pmxcfs(optional(world)),
+        pmxcfs(best_effort(world)),
     )
 
 
@@ -148,7 +150,7 @@ def log_folders(world: World) -> list[str]:
     """Returns the folders of corosync's log files."""
     from hadoctor.model.corosync import logfiles
 
-    conf = read_corosync_conf(optional(world))
+    conf = read_corosync_conf(best_effort(world))
     if isinstance(conf, Unknown):
         return []
     paths = [entry.text for entry in logfiles(conf) if entry.text.startswith("/")]
@@ -181,7 +183,7 @@ def authkey(world: World) -> Authkey | Unknown:
     return Authkey(
         state,
         None if isinstance(folder_stat, Unknown) else _file_state(folder, folder_stat),
-        key.distinct,
+        key.distinct_bytes,
         key.printable,
         entry is not None,
         not isinstance(world.stat("/etc/.git"), Unknown),
@@ -194,7 +196,7 @@ def _summarize_key(world: World, path: str) -> tuple[FileState, KeySummary] | Un
         return stat
     if stat.kind != "file":
         return Unknown(f"{path} is not a regular file", Missing.NOT_A_FILE)
-    key = optional(world).on_node(key_summary, path)
+    key = best_effort(world).on_node(key_summary, path)
     return (
         key
         if isinstance(key, Unknown)
@@ -261,7 +263,7 @@ def storage(world: World) -> Storage | Unknown:
     mounts = {} if isinstance(measured, Unknown) else measured.types
     paths = [*STORAGE_PATHS, *log_folders(world)]
     by_mount: dict[str, Room] = {}
-    for path, space in zip(paths, world.each(optional(world).space, paths), strict=True):
+    for path, space in zip(paths, world.each(best_effort(world).space, paths), strict=True):
         if isinstance(space, Unknown) or not space.total:
             continue
         mount = mount_of(path, mounts)
@@ -296,10 +298,10 @@ def memory(world: World) -> Memory | Unknown:
 
 PROBES = (
     Probe(ClusterFiles, "files", cluster_files),
-    Probe(Authkey, "key", authkey, in_bundle=True),
+    Probe(Authkey, "key", authkey, runs_on_bundles=True),
     Probe(HaStatus, "HA manager", ha_status),
-    Probe(Storage, "disks", storage, in_bundle=True),
-    Probe(Memory, "memory", memory, in_bundle=True),
+    Probe(Storage, "disks", storage, runs_on_bundles=True),
+    Probe(Memory, "memory", memory, runs_on_bundles=True),
 )
 
 

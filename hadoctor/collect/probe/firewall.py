@@ -6,7 +6,7 @@ import json
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.probe.gather import Probe, Recorded, note_failure, optional
+from hadoctor.collect.probe.gather import BundledCommand, Probe, best_effort, note_failure
 from hadoctor.collect.probe.query import error_line, run_checked, running_programs
 from hadoctor.collect.probe.systemd import show_units, starts_at_boot
 from hadoctor.collect.probe.world import World
@@ -31,7 +31,7 @@ def firewall(world: World) -> Firewall | Unknown:
     gaps: list[str] = []
     installed = False
     for name, command in _COMMANDS.items():
-        result = optional(world).run(*command)
+        result = best_effort(world).run(*command)
         if isinstance(result, Unknown):
             # A tool that hangs may have rules that stay unknown. A tool that is not installed normally has
             # no rules. The exception is nft: firewalld creates nftables rules without that program, which
@@ -53,7 +53,7 @@ def firewall(world: World) -> Firewall | Unknown:
         return Unknown(why, Missing.NOT_INSTALLED)
     if re.search('"hook": "(in|e)gress"', texts.get("nft", "")):
         texts["nft"] = _add_chain_devices(world, texts["nft"])
-    return Firewall(**texts, blind=tuple(gaps))
+    return Firewall(**texts, why_unreadable=tuple(gaps))
 
 
 def _add_chain_devices(world: World, ruleset: str) -> str:
@@ -98,7 +98,7 @@ def firewall_units(world: World) -> FirewallUnits | Unknown:
     shown = firewall_services(world)
     if isinstance(shown, Unknown):
         return shown
-    world = optional(world)
+    world = best_effort(world)
     units = tuple(
         _apply_unit_settings(world, read_unit(name, properties), properties)
         for name, properties in shown.items()
@@ -152,15 +152,17 @@ def _apply_unit_settings(
         is_enabled = None if isinstance(text, Unknown) else ufw_enabled(text.decode("latin-1"))
         if is_enabled is None:
             # An active ufw.service does nothing unless ufw.conf enables ufw, and that is unknown here.
-            return unit._replace(active=False, boots=None)
-        return unit._replace(active=unit.active and is_enabled, boots=unit.boots and is_enabled)
+            return unit._replace(active=False, starts_at_boot=None)
+        return unit._replace(
+            active=unit.active and is_enabled, starts_at_boot=unit.starts_at_boot and is_enabled
+        )
     if unit.name == "nftables":
         texts = [properties.get("ExecStart", "")]
         for path in NFTABLES_FILES:
             data = world.read(path)
             if not isinstance(data, Unknown):
                 texts.append(data.decode("latin-1"))
-        return unit._replace(flushes=any(_FLUSH.search(text) for text in texts))
+        return unit._replace(flushes_ruleset=any(_FLUSH.search(text) for text in texts))
     return unit
 
 
@@ -260,7 +262,7 @@ def _as_firewall(texts: dict[str, str]) -> Firewall:
 
 PROBES = (
     Probe(Firewall, "firewall", firewall),
-    Probe(FirewallUnits, "firewall units", firewall_units, in_bundle=True),
+    Probe(FirewallUnits, "firewall units", firewall_units, runs_on_bundles=True),
     Probe(BootFirewall, "firewall after a boot", boot_firewall),
 )
 
@@ -270,8 +272,8 @@ READS = (
     *map(" ".join, _COMMANDS.values()),
     UFW_CONF,
     *NFTABLES_FILES,
-    Recorded("firewall-cmd --list-all-zones", "target:"),
-    Recorded("firewall-cmd --permanent --list-all-zones", "target:"),
+    BundledCommand("firewall-cmd --list-all-zones", "target:"),
+    BundledCommand("firewall-cmd --permanent --list-all-zones", "target:"),
     *(
         tuple(
             rf"unshare --net sh -c {re.escape(script)} /etc/[\w./]+"

@@ -34,13 +34,13 @@ class Probe(NamedTuple):
     kind: type
     name: str
     ask: Callable[[World], Any]
-    in_bundle: bool | Callable[[World], object] = False
+    runs_on_bundles: bool | Callable[[World], object] = False
     """Whether the probe runs on a support bundle, where it could mistake what was not collected for
     something that does not exist. With a function, the probe runs unless that function returns Unknown."""
-    waits: bool = False
+    pauses: bool = False
     """Whether the probe lets time pass between two queries. Such probes start first; see
     `node._with_head_start`."""
-    sends: bool = False
+    is_intrusive: bool = False
     """Whether the probe sends packets or runs the tests of services, and so only runs with --probe, --all and
     --on."""
 
@@ -116,7 +116,7 @@ def gather(
     return ProbeResults(final_facts, durations)
 
 
-class Recorded(NamedTuple):
+class BundledCommand(NamedTuple):
     """An entry of READS: a command line whose output support bundles contain."""
 
     line: str
@@ -142,7 +142,7 @@ def is_declared_command(line: str) -> bool:
     program = line.partition(" ")[0]
     return any(
         entry.line == line
-        if isinstance(entry, Recorded)
+        if isinstance(entry, BundledCommand)
         else entry.partition(" ")[0] == program and re.fullmatch(entry, line, re.S)
         for entry in declared("READS")
     )
@@ -192,35 +192,35 @@ class WatchedWorld:
     """Wraps the world of one probe, and records the queries that fail."""
 
     def __init__(
-        self, world: World, shared: SharedAnswers | None = None, *, sends: bool = False
+        self, world: World, shared: SharedAnswers | None = None, *, is_intrusive: bool = False
     ) -> None:
-        self._sends = sends
+        self._sends = is_intrusive
         """Whether the probe may send packets."""
         self._world = world
         self._shared = shared or SharedAnswers()
         self._query_counts: Counter[str] = Counter()
         """How often this probe has made each query."""
-        self.needed: list[Unknown] = []
+        self.fatal_failures: list[Unknown] = []
         """The failures that make the probe's fact Unknown."""
-        self.gaps: list[Unknown] = []
+        self.tolerated_failures: list[Unknown] = []
         """The failures that only make it incomplete."""
         self.failure_kinds = _FAILURE_KINDS
         self.idle = Event()
         """Set when the probe pauses, sends packets or ends. `node._with_head_start` waits for this before
         it starts the other probes."""
 
-    def fact(self, ask: Callable[[World], Any], _: World) -> Any:
+    def run_probe(self, ask: Callable[[World], Any], _: World) -> Any:
         """Runs a probe in this world. Returns its fact, or the first failure of a query that it needed.
 
         The last argument is the unwatched world, which `gather` passes to every probe."""
         fact = ask(cast("World", self))
         self.idle.set()
-        return self.needed[0] if self.needed else fact
+        return self.fatal_failures[0] if self.fatal_failures else fact
 
-    def note(self, answer: Any) -> Any:
+    def record_if_failed(self, answer: Any) -> Any:
         """Records `answer` if it is a failure, and returns it."""
         if isinstance(answer, Unknown) and answer.kind in self.failure_kinds:
-            self.needed.append(answer)
+            self.fatal_failures.append(answer)
         return answer
 
     def _ask(self, name: str, *arguments: Any, **options: Any) -> Any:
@@ -230,13 +230,15 @@ class WatchedWorld:
         ask = partial(getattr(self._world, name), *arguments, **options)
         key = repr((name, arguments, options))
         self._query_counts[key] += 1
-        return self.note(self._shared.get(f"{self._query_counts[key]} {key}", ask))
+        return self.record_if_failed(self._shared.get(f"{self._query_counts[key]} {key}", ask))
 
     def __getattr__(self, name: str) -> Any:
         if name in ("read", "tail", "stat", "names", "space", "processes", "measure"):
             return partial(self._ask, name)
         if name in ("reads", "stats", "listings"):
-            return lambda *arguments: tuple(map(self.note, getattr(self._world, name)(*arguments)))
+            return lambda *arguments: tuple(
+                map(self.record_if_failed, getattr(self._world, name)(*arguments))
+            )
         return getattr(object.__getattribute__(self, "_world"), name)
 
     def run(self, *command: str, limit: float = COMMAND_TIMEOUT) -> Any:
@@ -248,7 +250,7 @@ class WatchedWorld:
         if not self._sends:
             raise ValueError("the probe does not declare that it sends")
         self.idle.set()
-        return self.note(self._world.send(*arguments))
+        return self.record_if_failed(self._world.send(*arguments))
 
     def pause(self, seconds: float) -> None:
         self.idle.set()
@@ -259,19 +261,19 @@ class WatchedWorld:
             # Calls the wrapped world's method, because `BundleWorld` replaces some tasks, but with `self`
             # as the world, so that the task's queries are watched, too.
             return type(self._world).on_node(cast("DirectWorld", self), task, *arguments)
-        return self.note(self._world.on_node(task, *arguments))
+        return self.record_if_failed(self._world.on_node(task, *arguments))
 
 
-def optional(world: World) -> World:
+def best_effort(world: World) -> World:
     """Returns a world for queries without which the fact is incomplete, but still true."""
     if isinstance(world, WatchedWorld):
         world = copy(world)
         # The copy shares its lists with the original, so its failures become tolerated ones of the original.
-        world.needed = world.gaps
+        world.fatal_failures = world.tolerated_failures
     return world
 
 
-def expecting(world: World, kind: Missing) -> World:
+def tolerating(world: World, kind: Missing) -> World:
     """Returns a world in which this kind of failure counts as an answer, as for a disk that does not
     respond."""
     if isinstance(world, WatchedWorld):
@@ -280,11 +282,11 @@ def expecting(world: World, kind: Missing) -> World:
     return world
 
 
-def without_gaps(world: World) -> World:
+def ignoring_failures(world: World) -> World:
     """Returns a world for queries that only add details. If one of them fails, the fact is neither unknown
     nor recorded as incomplete."""
     for kind in Missing:
-        world = expecting(world, kind)
+        world = tolerating(world, kind)
     return world
 
 
@@ -292,7 +294,7 @@ def note_failure(world: World, why: Unknown) -> Unknown:
     """Records and returns a failure that only the probe can see, such as an error message instead of an
     answer."""
     if isinstance(world, WatchedWorld):
-        world.note(why)
+        world.record_if_failed(why)
     return why
 
 

@@ -13,7 +13,7 @@ from fnmatch import fnmatchcase
 from typing import NamedTuple
 
 from hadoctor.collect.probe.configuration import decode_lines
-from hadoctor.collect.probe.gather import Probe, optional
+from hadoctor.collect.probe.gather import Probe, best_effort
 from hadoctor.collect.probe.identity import running_daemons
 from hadoctor.collect.probe.query import counter_increases, run_checked, sample_twice
 from hadoctor.collect.probe.systemd import show_units, starts_at_boot
@@ -60,7 +60,7 @@ class _CpuSample(NamedTuple):
 
 
 def cpu_time(world: World) -> CpuTime | Unknown:
-    processes = running_daemons(optional(world))
+    processes = running_daemons(best_effort(world))
     running = () if isinstance(processes, Unknown) else processes
     daemon = next((process for process in running if process.name == "corosync"), None)
     groups = _control_groups(world, daemon.pid) if daemon is not None else ()
@@ -90,7 +90,7 @@ def cpu_time(world: World) -> CpuTime | Unknown:
     status = decode_lines(world.read(f"/proc/{daemon.pid}/status", 4096))
     return usage._replace(
         policy=POLICIES[number] if 0 <= number < len(POLICIES) else "",
-        locked=not any(line.split() == ["VmLck:", "0", "kB"] for line in status),
+        memory_locked=not any(line.split() == ["VmLck:", "0", "kB"] for line in status),
     )
 
 
@@ -209,7 +209,7 @@ def confinement(world: World) -> Confinement:
     selinux = "none" if isinstance(enforcing, Unknown) else modes.get(enforcing.strip(), "none")
     profiles = [
         line.rpartition(" (")[0]
-        for line in decode_lines(optional(world).read(APPARMOR_PROFILES))
+        for line in decode_lines(best_effort(world).read(APPARMOR_PROFILES))
         if line.endswith("(enforce)") and _CLUSTER_PROFILE.search(line)
     ]
     return Confinement(selinux, tuple(profiles[:50]))
@@ -433,8 +433,8 @@ def _matches_lock_pattern(match_type: str, pattern: str, package: str) -> bool:
 
 
 PROBES = (
-    Probe(CpuTime, "processor time", cpu_time, waits=True),
-    Probe(Sysctls, "kernel settings", sysctls, in_bundle=True),
+    Probe(CpuTime, "processor time", cpu_time, pauses=True),
+    Probe(Sysctls, "kernel settings", sysctls, runs_on_bundles=True),
     Probe(Confinement, "confinement", confinement),
     Probe(OpenFiles, "open files", open_files),
     Probe(Upgrades, "automatic upgrades", upgrades),

@@ -9,11 +9,17 @@ import re
 from collections.abc import Collection
 
 from hadoctor.collect.probe.configuration import decode_lines
-from hadoctor.collect.probe.gather import Probe, expecting, optional
+from hadoctor.collect.probe.gather import Probe, best_effort, tolerating
 from hadoctor.collect.probe.world import KEPT_VARIABLES, ProcessInfo, World, is_absent
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.services import DAEMONS, NSSDB, OTHER_CLUSTER_PROGRAMS, Process, Stack
+from hadoctor.facts.node.services import (
+    NSSDB,
+    OTHER_CLUSTER_PROGRAMS,
+    PACEMAKER_DAEMONS,
+    Process,
+    Stack,
+)
 
 PACKAGES = ("corosync", "pacemaker", "crmsh")
 OTHER_PACKAGES = (
@@ -35,32 +41,32 @@ def identity(world: World) -> Identity | Unknown:
     if isinstance(hostname, Unknown):
         return hostname
     system = read_os_release(decode_lines(_os_release(world)))
-    packages = package_versions(optional(world), (*PACKAGES, *OTHER_PACKAGES))
+    packages = package_versions(best_effort(world), (*PACKAGES, *OTHER_PACKAGES))
     kind = virtualization(world)
     paths = ("/proc/sys/kernel/osrelease", "/etc/hostname", "/etc/nvme/hostnqn")
-    kernel, stored, nqn = map(decode_lines, optional(world).reads(paths, 1024))
+    kernel, stored, nqn = map(decode_lines, best_effort(world).reads(paths, 1024))
     commands = (("corosync", "-v"), ("pacemakerd", "--version"))
     corosync, pacemaker = world.each(lambda command: _program_version(world, *command), commands)
     return Identity(
         hostname=hostname.decode("utf-8", "replace").strip(),
         stored_hostname=_first_value(stored),
-        machine=_machine_id_hash(optional(world)),
+        machine_id_hash=_machine_id_hash(best_effort(world)),
         os_id=system.get("ID", ""),
         os_version=system.get("VERSION_ID", ""),
         os_name=system.get("PRETTY_NAME", ""),
         support_end=system.get("SUPPORT_END"),
         kernel=kernel[0] if kernel else "",
         virtualization=kind,
-        cloud=cloud(optional(world)),
+        cloud=cloud(best_effort(world)),
         container=kind in CONTAINERS,
         systemd=runs_systemd(world),
         corosync=corosync or packages.get("corosync"),
         pacemaker=pacemaker or packages.get("pacemaker"),
         crmsh=packages.get("crmsh"),
         packages={name: release for name, release in packages.items() if name in OTHER_PACKAGES},
-        initiator=_iscsi_initiator(optional(world)),
+        initiator=_iscsi_initiator(best_effort(world)),
         host_nqn=_first_value(nqn),
-        taken=world.now(),
+        probed_at=world.now(),
         os_like=tuple(system.get("ID_LIKE", "").split()),
         pcs=any(
             not isinstance(world.stat(f"/usr/{folder}/pcs"), Unknown) for folder in ("sbin", "bin")
@@ -78,7 +84,7 @@ def virtualization(world: World) -> str:
     unknown.
 
     The exit code is ignored, because the program exits with 1 if it finds none."""
-    result = optional(world).run("systemd-detect-virt")
+    result = best_effort(world).run("systemd-detect-virt")
     if not isinstance(result, Unknown):
         return result.out.strip()
     if decode_lines(world.read("/run/systemd/container", 64)):
@@ -138,7 +144,7 @@ def _machine_id_hash(world: World) -> str | None:
 
 
 def _program_version(world: World, *command: str) -> str | None:
-    result = optional(world).run(*command)
+    result = best_effort(world).run(*command)
     number = None if isinstance(result, Unknown) or not result.ok else _VERSION.search(result.out)
     return number[1] if number else None
 
@@ -176,7 +182,7 @@ def read_packages(
     return versions
 
 
-IDENTITY_PROBES = (Probe(Identity, "host", identity, in_bundle=True),)
+IDENTITY_PROBES = (Probe(Identity, "host", identity, runs_on_bundles=True),)
 """Also run by `node.probe_configurations`, which needs only a few of the probes."""
 
 
@@ -185,7 +191,7 @@ IDENTITY_PROBES = (Probe(Identity, "host", identity, in_bundle=True),)
 PROCESS_NAMES = frozenset(
     # The kernel truncates `corosync-qdevice` to 15 characters.
     (
-        *DAEMONS,
+        *PACEMAKER_DAEMONS,
         *OTHER_CLUSTER_PROGRAMS,
         "corosync",
         "pacemakerd",
@@ -197,7 +203,9 @@ PROCESS_NAMES = frozenset(
 TOOL_ARGUMENTS = {
     "corosync": "-t -v -h",
     "sbd": "allocate create dump list message ping query-watchdog test-watchdog",
-    **dict.fromkeys(("pacemakerd", *DAEMONS), "--features -F --version -$ --help -? metadata"),
+    **dict.fromkeys(
+        ("pacemakerd", *PACEMAKER_DAEMONS), "--features -F --version -$ --help -? metadata"
+    ),
 }
 """The arguments with which each program runs as a short-lived tool instead of as a daemon."""
 
@@ -212,12 +220,14 @@ def stack(world: World) -> Stack | Unknown:
             Process(process.name, process.pid, _custom_config_path(world, process), process.state)
             for process in processes
         ),
-        configured=not _is_missing_file(optional(world), "/etc/corosync/corosync.conf"),
+        has_corosync_conf=not _is_missing_file(best_effort(world), "/etc/corosync/corosync.conf"),
         pacemaker_installed=not isinstance(world.stat("/usr/sbin/pacemakerd"), Unknown),
         pacemaker_used=_has_stored_cib(world),
         # The certificates of the quorum device are in an NSS database, whose file name depends on the
         # release of NSS.
-        device_certified=not all(is_absent(optional(world), f"{NSSDB}/cert{n}.db") for n in (8, 9)),
+        has_qdevice_certificates=not all(
+            is_absent(best_effort(world), f"{NSSDB}/cert{n}.db") for n in (8, 9)
+        ),
     )
 
 
@@ -234,7 +244,7 @@ def _is_missing_file(world: World, path: str) -> bool:
 
 
 def _has_stored_cib(world: World) -> bool:
-    state = expecting(world, Missing.NO_PERMISSION).stat("/var/lib/pacemaker/cib/cib.xml")
+    state = tolerating(world, Missing.NO_PERMISSION).stat("/var/lib/pacemaker/cib/cib.xml")
     # Without root, the folder cannot be read; Pacemaker has probably been used then.
     return not isinstance(state, Unknown) or state.kind is Missing.NO_PERMISSION
 
@@ -268,7 +278,7 @@ def _custom_config_path(world: World, process: ProcessInfo) -> str:
 
 PROBES = (
     *IDENTITY_PROBES,
-    Probe(Stack, "daemons", stack, in_bundle=True),
+    Probe(Stack, "daemons", stack, runs_on_bundles=True),
 )
 
 

@@ -14,10 +14,10 @@ from hadoctor.collect.probe.file_history import is_public, redact_line
 from hadoctor.collect.probe.gather import (
     Probe,
     WatchedWorld,
+    best_effort,
     call_or_unknown,
     gather,
     is_unanswered,
-    optional,
 )
 from hadoctor.collect.probe.isolation import is_below
 from hadoctor.collect.probe.query import run_checked
@@ -27,7 +27,7 @@ from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.host import Inventory, UsedFile
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import mount_points, parameter_values, used_paths
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.util.secrets import mentions_secret
 
 INVENTORY_TIMEOUT = 5.0
@@ -72,7 +72,7 @@ _PACKAGE_QUERIES = (
 
 
 def with_inventory(world: World, node: NodeSnapshot) -> NodeSnapshot:
-    watched = optional(cast("World", WatchedWorld(world)))
+    watched = best_effort(cast("World", WatchedWorld(world)))
     probe = Probe(Inventory, "inventory", lambda _: _inventory(watched, node))
     return node._replace(
         facts={**node.facts, **gather(world, [probe], timeout=INVENTORY_TIMEOUT).facts}
@@ -81,7 +81,7 @@ def with_inventory(world: World, node: NodeSnapshot) -> NodeSnapshot:
 
 def _inventory(world: World, node: NodeSnapshot) -> Inventory:
     cib = node.texts.get(CIB)
-    pacemaker = pacemaker_of(cib, DEFAULTS) if isinstance(cib, NodeText) else None
+    pacemaker = pacemaker_of(cib, DEFAULT_TARGETS) if isinstance(cib, NodeText) else None
     parts: dict[str, Callable[[World], Any]] = {
         "packages": _packages,
         "network": _network_sysctls,

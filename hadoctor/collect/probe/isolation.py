@@ -43,7 +43,7 @@ class PathState(NamedTuple):
     is_empty: bool = False
     is_trusted: bool = False
     """Whether nobody but root can change it and the folders that lead to it."""
-    real: str = ""
+    real_path: str = ""
     """The path after following the links."""
 
 
@@ -69,14 +69,14 @@ def inspect_path(path: str, user: str, hidden_folders: Sequence[str]) -> PathSta
         if following == current:
             continue
         if is_below(following, hidden_folders):
-            return PathState(HIDDEN, real=following)
+            return PathState(HIDDEN, real_path=following)
         if not barrier and "x" not in _access(current, info, ids):
             barrier = _describe(current, info)
         try:
             entry = os.lstat(following)
             target = os.readlink(following) if stat.S_ISLNK(entry.st_mode) else ""
         except PermissionError:
-            return PathState(HIDDEN, real=following)
+            return PathState(HIDDEN, real_path=following)
         except (OSError, ValueError):
             return PathState(MISSING)
         links += bool(target)
@@ -336,8 +336,8 @@ class SettingDigest(NamedTuple):
 
     name: str
     place: str
-    plain: str
-    digest: str
+    exact_digest: str
+    neutral_digest: str
     addresses: tuple[str, ...]
     nodes: tuple[str, ...]
 
@@ -551,7 +551,7 @@ class ConfigTest(NamedTuple):
     code: int
     errors: tuple[str, ...] = ()
     """The first error messages, with their secrets masked."""
-    absent: tuple[str, ...] = ()
+    absent_mounts: tuple[str, ...] = ()
     """The node's mounts that the sandbox lacked."""
 
 

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 
 from hadoctor.collect.probe.configuration import decode_lines, read_cib, read_corosync_conf
 from hadoctor.collect.probe.corosync import running_map
-from hadoctor.collect.probe.gather import Probe, optional, without_gaps
+from hadoctor.collect.probe.gather import Probe, best_effort, ignoring_failures
 from hadoctor.collect.probe.identity import running_daemons, runs_systemd
 from hadoctor.collect.probe.pacemaker import query_cluster
 from hadoctor.collect.probe.query import running_programs
@@ -45,11 +45,11 @@ from hadoctor.facts.node.cluster import (
     without_instance_number,
 )
 from hadoctor.facts.node.log import Log, LogStorage
-from hadoctor.facts.node.services import CONF
+from hadoctor.facts.node.services import COROSYNC_CONF
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import CHRONY_UNITS
 from hadoctor.source import Source
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 if TYPE_CHECKING:
     from hadoctor.model.pacemaker.services import ServiceEntry
@@ -76,7 +76,7 @@ lines can be countless."""
 
 
 def read_log(world: World) -> Log | Unknown:
-    world = optional(world)
+    world = best_effort(world)
     fact = empty_log(world)
     sources = list(_read_sources(world, fact))
     excerpts = [(origin, excerpt) for origin, excerpt in sources if isinstance(excerpt, LogExcerpt)]
@@ -89,7 +89,8 @@ def read_log(world: World) -> Log | Unknown:
     ]
     fact = build_log(world, fact, all_events, [origin for origin, _ in excerpts])
     return fact._replace(
-        events=_latest_events(fact.events), cut=any(excerpt.cut for _, excerpt in excerpts)
+        events=_latest_events(fact.events),
+        is_truncated=any(excerpt.is_truncated for _, excerpt in excerpts),
     )
 
 
@@ -100,7 +101,7 @@ def build_log(world: World, period: Log, all_events: Sequence[Event], read: Sequ
         events=tuple(
             event for event in all_events if not 0 < event.time < period.now - LOOKBACK_SECONDS
         ),
-        read=tuple(read),
+        origins=tuple(read),
         names=node_names(read_corosync_conf(world)),
     ).summarized()
 
@@ -120,11 +121,11 @@ def empty_log(world: World) -> Log:
     candidates = () if isinstance(processes, Unknown) else processes
     if start := [process.started or 0.0 for process in candidates if process.name == "corosync"]:
         return Log(since=max(now - HOUR, start[0] - 1), now=now)
-    conf = world.stat(CONF)
+    conf = world.stat(COROSYNC_CONF)
     # A time that is not in the past is ignored: `BundleWorld.stat` reports the time of collection if the
     # bundle has lost the file's own.
     written = 0.0 if isinstance(conf, Unknown) or conf.modified >= now else conf.modified
-    return Log(since=now - HOUR, now=now, conf_written=written, running=False)
+    return Log(since=now - HOUR, now=now, conf_written=written, corosync_running=False)
 
 
 def _read_sources(world: World, period: Log) -> Iterator[tuple[str, LogExcerpt | Unknown]]:
@@ -188,8 +189,8 @@ def log_storage(world: World) -> LogStorage | Unknown:
                 )
     syslog_daemons = running_programs(world, ("rsyslogd", "syslog-ng"))
     return storage._replace(
-        folder=not isinstance(world.stat("/var/log/journal"), Unknown),
-        other=(
+        has_folder=not isinstance(world.stat("/var/log/journal"), Unknown),
+        other_logs=(
             *(() if isinstance(syslog_daemons, Unknown) else sorted(syslog_daemons)),
             *(
                 path
@@ -210,15 +211,19 @@ def cluster_state(world: World) -> ClusterState | Unknown:
     state = query_cluster(world)
     if isinstance(state, Unknown):
         return state
-    slow = [operation for operation in state.operations if operation.seconds >= SLOW_SECONDS]
-    if not (state.failures or state.unfit or slow):
+    slow = [
+        operation for operation in state.pending_operations if operation.seconds >= SLOW_SECONDS
+    ]
+    if not (state.failures or state.failed_probes or slow):
         return state
-    node = own_name(without_gaps(world), state)
+    node = own_name(ignoring_failures(world), state)
     explained = _with_errors_so_far(
         world, [operation for operation in slow if operation.node == node]
     )
-    operations = tuple(explained.get(operation, operation) for operation in state.operations)
-    return with_failure_logs(world, state._replace(operations=operations), node)
+    operations = tuple(
+        explained.get(operation, operation) for operation in state.pending_operations
+    )
+    return with_failure_logs(world, state._replace(pending_operations=operations), node)
 
 
 def _with_errors_so_far(
@@ -231,8 +236,8 @@ def _with_errors_so_far(
             without_instance_number(operation.resource),
             operation.task,
             timed_out=True,
-            noticed=False,
-            seconds=operation.seconds,
+            has_result=False,
+            running_seconds=operation.seconds,
         )
         for operation in operations
     ]
@@ -259,13 +264,13 @@ def own_name(world: World, state: ClusterState) -> str:
 
 def with_failure_logs(world: World, state: ClusterState, node: str) -> ClusterState:
     """Adds the log lines about each action that failed on `node`, which must be that of `world`."""
-    here = [failure for failure in (*state.failures, *state.unfit) if failure.node == node]
+    here = [failure for failure in (*state.failures, *state.failed_probes) if failure.node == node]
     # The status states the time in the node's zone, which only the node can apply.
     actions = [(failed_action(failure), _local_stamp(failure.when)) for failure in here]
     logs = dict(zip(here, read_actions(world, actions), strict=False))
 
     monitors = {
-        failure: (FailedAction(action.resource, "monitor", overwritten=True), stamp)
+        failure: (FailedAction(action.resource, "monitor", is_overwritten=True), stamp)
         for failure, (action, stamp) in zip(here, actions, strict=True)
         if action.task not in ("monitor", "probe")
         if failure in logs and not logs[failure].by_service
@@ -283,7 +288,9 @@ def with_failure_logs(world: World, state: ClusterState, node: str) -> ClusterSt
             for failure in failures
         )
 
-    return state._replace(failures=explained(state.failures), unfit=explained(state.unfit))
+    return state._replace(
+        failures=explained(state.failures), failed_probes=explained(state.failed_probes)
+    )
 
 
 def _local_stamp(when: str) -> str:
@@ -302,9 +309,9 @@ def read_actions(
 
     if not actions:
         return ()
-    world = without_gaps(world)
+    world = ignoring_failures(world)
     cib, mounts = read_cib(world), world.measure(Mounts)
-    pacemaker = pacemaker_of(cib, DEFAULTS) if isinstance(cib, NodeText) else None
+    pacemaker = pacemaker_of(cib, DEFAULT_TARGETS) if isinstance(cib, NodeText) else None
     requests = []
     for action, stamp in actions[:ACTIONS_MAX]:
         resource = pacemaker.resources.get(action.resource) if pacemaker else None

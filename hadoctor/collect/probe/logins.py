@@ -117,7 +117,7 @@ def _set_by_rules(resource: Resource, parameters: tuple[str, ...]) -> list[str]:
     return [
         name
         for name in parameters
-        if any(owner.own_params.depends_on_rule(name) for owner in resource.lineage)
+        if any(owner.own_params.depends_on_rule(name) for owner in resource.self_and_ancestors)
     ]
 
 

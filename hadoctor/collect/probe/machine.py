@@ -27,9 +27,9 @@ class Machine(System):
     """The local machine. If it lists the processes only once, when it is created, all probes get that list.
     Otherwise each query lists them again."""
 
-    def __init__(self, *, one_look: bool = False) -> None:
+    def __init__(self, *, list_processes_once: bool = False) -> None:
         super().__init__()
-        self._listed = ProcessList(add_process_details) if one_look else None
+        self._listed = ProcessList(add_process_details) if list_processes_once else None
 
     def processes(self, names: Collection[str]) -> tuple[ProcessInfo, ...] | Unknown:
         return (self._listed or ProcessList(add_process_details)).named(names)

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.collect.probe.configuration import decode_lines, parse_ini
-from hadoctor.collect.probe.gather import Probe, Recorded, optional
+from hadoctor.collect.probe.gather import BundledCommand, Probe, best_effort
 from hadoctor.collect.probe.identity import cloud
 from hadoctor.collect.probe.query import counter_increases, run_checked, sample_twice
 from hadoctor.collect.probe.routes import cluster_interfaces
@@ -68,7 +68,7 @@ def carriers(world: World) -> Carriers | Unknown:
     if isinstance(counted, Unknown):
         return counted
     before, after, seconds = sample_twice(
-        world, lambda: _read_error_counters(optional(world), counted)
+        world, lambda: _read_error_counters(best_effort(world), counted)
     )
     used = _cluster_interface_names(world)
     if isinstance(used, Unknown):
@@ -254,7 +254,7 @@ _SOCKET_PROCESS = re.compile(r'users:\(\("([^"]*)",pid=(\d{1,9})')
 
 
 def sockets(world: World) -> Sockets | Unknown:
-    result = run_checked(optional(world), "ss", "-H", "-a", "-u", "-n", "-p", required_text=":")
+    result = run_checked(best_effort(world), "ss", "-H", "-a", "-u", "-n", "-p", required_text=":")
     if not isinstance(result, Unknown):
         return Sockets(tuple(read_ss(result.out, all_protocols=isinstance(result, PlainOutput))))
     # The fallback does not show the interfaces that sockets are bound to.
@@ -293,7 +293,7 @@ _FALSE_WORDS = frozenset(("0", "f", "false", "n", "no", "off"))
 
 
 def guest_agent(world: World) -> GuestAgent | Unknown:
-    if cloud(optional(world)) != "gcp":
+    if cloud(best_effort(world)) != "gcp":
         return GuestAgent()
     installed = not all(isinstance(state, Unknown) for state in world.stats(GUEST_AGENT_PROGRAMS))
     # The agent's manual and its source disagree on which file wins, so any of them may turn it off.
@@ -326,12 +326,16 @@ def _is_forwarding_off(sections: dict[str, dict[str, str]]) -> bool:
 
 PROBES = (
     Probe(
-        Carriers, "interfaces", carriers, waits=True, in_bundle=lambda world: world.names(BONDING)
+        Carriers,
+        "interfaces",
+        carriers,
+        pauses=True,
+        runs_on_bundles=lambda world: world.names(BONDING),
     ),
-    Probe(Conntrack, "connection tracking", conntrack, in_bundle=True),
-    Probe(Ipsec, "IPsec", ipsec, waits=True),
+    Probe(Conntrack, "connection tracking", conntrack, runs_on_bundles=True),
+    Probe(Ipsec, "IPsec", ipsec, pauses=True),
     Probe(Qdiscs, "traffic control", qdiscs),
-    Probe(Sockets, "sockets", sockets, in_bundle=True),
+    Probe(Sockets, "sockets", sockets, runs_on_bundles=True),
     Probe(GuestAgent, "guest agent", guest_agent),
 )
 
@@ -341,7 +345,7 @@ READS = (
     *CONNTRACK_FILES,
     "ip -o xfrm policy",
     "tc qdisc show",
-    Recorded("ss -H -a -u -n -p", "Netid", ("ss_-(peaonmi|nap|anp)",), is_plain_text=True),
+    BundledCommand("ss -H -a -u -n -p", "Netid", ("ss_-(peaonmi|nap|anp)",), is_plain_text=True),
     GUEST_AGENT_ROUTES,
 )
 """The commands and files that these probes may read: see `declarations`."""

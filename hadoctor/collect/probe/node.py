@@ -15,10 +15,10 @@ from hadoctor.collect.probe.gather import (
     Probe,
     SharedAnswers,
     WatchedWorld,
+    best_effort,
     call_or_unknown,
     declared,
     gather,
-    optional,
 )
 from hadoctor.collect.probe.log import cluster_state
 from hadoctor.collect.probe.pacemaker import IDLE, dc_state, initial_state, recheck_state
@@ -48,11 +48,13 @@ class ProbedNode(NamedTuple):
     """The duration of each probe, by name."""
 
 
-def all_probes(*, sending: bool = False) -> Iterator[Probe]:
+def all_probes(*, intrusive: bool = False) -> Iterator[Probe]:
     """Returns the declared probes; the intrusive ones only on request. If two probes find the same
     kind of fact, the later one replaces the other."""
     return iter(
-        {probe.kind: probe for probe in declared("PROBES") if sending or not probe.sends}.values()
+        {
+            probe.kind: probe for probe in declared("PROBES") if intrusive or not probe.is_intrusive
+        }.values()
     )
 
 
@@ -60,7 +62,7 @@ def probe_node(
     world: World,
     progress: Callable[[str, int], None] = lambda name, total: None,
     *,
-    sending: bool = False,
+    intrusive: bool = False,
     while_waiting: Callable[[], object] = lambda: None,
 ) -> ProbedNode:
     """Runs all probes, and returns the current state of the node.
@@ -75,8 +77,10 @@ def probe_node(
     )
     before = initial.facts[ClusterState]
     shared = SharedAnswers()
-    in_order = sorted(all_probes(sending=sending), key=lambda probe: not probe.waits)
-    watched = {probe: WatchedWorld(world, shared, sends=probe.sends) for probe in in_order}
+    in_order = sorted(all_probes(intrusive=intrusive), key=lambda probe: not probe.pauses)
+    watched = {
+        probe: WatchedWorld(world, shared, is_intrusive=probe.is_intrusive) for probe in in_order
+    }
     gathered = gather(world, _with_head_start(watched), progress, while_waiting=while_waiting)
     facts = {**gathered.facts, Gaps: _collect_gaps(watched, gathered.facts)}
     if isinstance(state := facts.get(ClusterState), ClusterState):
@@ -99,7 +103,7 @@ def _explained_services(world: World, facts: Mapping[type, Any]) -> Any:
     probe = Probe(
         Services,
         "reasons",
-        partial(WatchedWorld(world).fact, partial(explain_services, facts=facts)),
+        partial(WatchedWorld(world).run_probe, partial(explain_services, facts=facts)),
     )
     explained = gather(world, [probe], timeout=CHANGES_TIMEOUT).facts[Services]
     return facts[Services] if isinstance(explained, Unknown) else explained
@@ -110,9 +114,9 @@ def _with_changes(world: World, node: NodeSnapshot, *, trouble: bool) -> NodeSna
     from hadoctor.facts.node.changes import Changes
 
     def ask_for_changes(watched: World) -> Changes:
-        return (find_changes if trouble else find_setting_origins)(optional(watched), node)
+        return (find_changes if trouble else find_setting_origins)(best_effort(watched), node)
 
-    probe = Probe(Changes, "changes", partial(WatchedWorld(world).fact, ask_for_changes))
+    probe = Probe(Changes, "changes", partial(WatchedWorld(world).run_probe, ask_for_changes))
     return node._replace(
         facts={**node.facts, **gather(world, [probe], timeout=CHANGES_TIMEOUT).facts}
     )
@@ -134,12 +138,12 @@ def _with_head_start(watched: dict[Probe, WatchedWorld]) -> Iterator[Probe]:
 
     Otherwise that reading would compete with all other probes, and the pause after it would fall into a
     time when the processors are idle."""
-    ahead = [world for probe, world in watched.items() if probe.waits]
+    ahead = [world for probe, world in watched.items() if probe.pauses]
     deadline = time.monotonic() + HEAD_START
     for probe, world in watched.items():
-        while ahead and not probe.waits:
+        while ahead and not probe.pauses:
             ahead.pop().idle.wait(deadline - time.monotonic())
-        yield probe._replace(ask=partial(world.fact, probe.ask))
+        yield probe._replace(ask=partial(world.run_probe, probe.ask))
 
 
 def _collect_gaps(watched: dict[Probe, WatchedWorld], facts: dict[type, Any]) -> Gaps:
@@ -147,10 +151,14 @@ def _collect_gaps(watched: dict[Probe, WatchedWorld], facts: dict[type, Any]) ->
     by_fact = {}
     for probe, world in watched.items():
         fact = facts[probe.kind]
-        timeouts = [gap for gap in (fact, *world.needed, *world.gaps) if timed_out(gap)]
+        timeouts = [
+            gap
+            for gap in (fact, *world.fatal_failures, *world.tolerated_failures)
+            if timed_out(gap)
+        ]
         # A rule skips an Unknown fact anyway, so that needs no gap. But a timeout is always recorded, and
         # before any other failure.
-        if gaps := timeouts or ([] if isinstance(fact, Unknown) else world.gaps):
+        if gaps := timeouts or ([] if isinstance(fact, Unknown) else world.tolerated_failures):
             by_fact[probe.kind.__name__] = gaps[0]
     return Gaps(by_fact)
 
@@ -177,16 +185,18 @@ def with_settled_state(
     if isinstance(replicas, ReplicaReports) and replicas.node:
         ask = with_planned_work if for_planned_work else with_requirements
         probes.append(Probe(ReplicaReports, "replication", partial(ask, replicas)))
-    watched = (probe._replace(ask=partial(WatchedWorld(world).fact, probe.ask)) for probe in probes)
+    watched = (
+        probe._replace(ask=partial(WatchedWorld(world).run_probe, probe.ask)) for probe in probes
+    )
     return node._replace(facts={**node.facts, **gather(world, watched).facts})
 
 
 def _with_controller(cluster: ClusterState, world: World) -> ClusterState:
-    if cluster.at_work or not cluster.dc:
+    if cluster.in_transition or not cluster.dc:
         return cluster
-    is_idle = dc_state(optional(world), cluster) == IDLE
+    is_idle = dc_state(best_effort(world), cluster) == IDLE
     # A transition may have ended since the state was read.
-    return recheck_state(world, cluster._replace(at_work=not is_idle), cluster)
+    return recheck_state(world, cluster._replace(in_transition=not is_idle), cluster)
 
 
 _HIDDEN_SETTING = re.compile(
@@ -200,10 +210,10 @@ def _final_state(world: World, state: ClusterState, before: ClusterState | Unkno
     """Returns the state after the last probe. If an action has failed meanwhile, the state is read anew, as
     other nodes may report that failure, but only this one has its logs."""
     state = recheck_state(world, state, before)
-    latest = cluster_state(world) if state.changed else state
+    latest = cluster_state(world) if state.changed_while_probing else state
     if isinstance(latest, Unknown) or latest.failures in ((), state.failures):
         return state
-    return latest._replace(at_work=True, changed=True)
+    return latest._replace(in_transition=True, changed_while_probing=True)
 
 
 def shows_trouble(facts: Mapping[type, Any]) -> bool:
@@ -213,7 +223,7 @@ def shows_trouble(facts: Mapping[type, Any]) -> bool:
     counts as troubled even if the harm is on another one."""
     stack, quorum, cluster = facts.get(Stack), facts.get(QuorumState), facts.get(ClusterState)
     services, log, running = facts.get(Services), facts.get(Log), facts.get(RunningServices)
-    if not isinstance(stack, Stack) or not (stack.configured or stack.corosync):
+    if not isinstance(stack, Stack) or not (stack.has_corosync_conf or stack.corosync):
         return False
     # If the quorum cannot be queried, that is trouble. So is a Pacemaker that has been used but does not
     # answer.
@@ -227,7 +237,7 @@ def shows_trouble(facts: Mapping[type, Any]) -> bool:
         )
         or (
             isinstance(services, Services)
-            and any(service.active == "failed" for service in services.services)
+            and any(service.active_state == "failed" for service in services.services)
         )
         or (isinstance(log, Log) and _has_symptoms(log))
     )
@@ -249,7 +259,7 @@ def is_ring_troubled(facts: Mapping[type, Any]) -> bool:
     # A token is late after half of its timeout, if that is known.
     return (
         (bool(listed) and listed != running.member_ids)
-        or any(running.rings.values())
+        or any(running.faulty_by_ring.values())
         or (isinstance(links, KnetLinks) and not all(link.connected for link in links.links))
         or (isinstance(ring, Ring) and (ring.gather_in_a_row > 0 or ring.token_age > token / 2 > 0))
     )
@@ -257,7 +267,7 @@ def is_ring_troubled(facts: Mapping[type, Any]) -> bool:
 
 def _is_unhealthy(cluster: ClusterState) -> bool:
     return (
-        bool(cluster.failures or cluster.unfit or cluster.maintenance or not cluster.dc)
+        bool(cluster.failures or cluster.failed_probes or cluster.maintenance or not cluster.dc)
         or any(
             not node.is_steady_member or node.standby or node.maintenance for node in cluster.nodes
         )
@@ -267,6 +277,6 @@ def _is_unhealthy(cluster: ClusterState) -> bool:
 
 def _has_symptoms(log: Log) -> bool:
     return any(
-        (kind := kind_of_symptom(symptom.kind)) and symptom.times >= kind.least
+        (kind := kind_of_symptom(symptom.kind)) and symptom.times >= kind.min_count
         for symptom in log.symptoms
     )

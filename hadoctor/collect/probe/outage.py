@@ -23,7 +23,7 @@ from typing import NamedTuple
 
 from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
 from hadoctor.collect.probe.configuration import read_cib
-from hadoctor.collect.probe.gather import Probe, optional, without_gaps
+from hadoctor.collect.probe.gather import Probe, best_effort, ignoring_failures
 from hadoctor.collect.probe.log import (
     own_name,
     present_stamp,
@@ -41,7 +41,7 @@ from hadoctor.facts.logs.events import shorten_and_mask
 from hadoctor.facts.logs.failures import FailedAction
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.firewall import RunningService, RunningServices
-from hadoctor.model.address import Literal
+from hadoctor.model.address import IpLiteral
 from hadoctor.model.pacemaker.agent_info import FloatingAddress, is_address
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
@@ -52,7 +52,7 @@ from hadoctor.model.pacemaker.services import (
     service_of,
     unit_name,
 )
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 SERVICES_MAX = 100
 SETTLE_SECONDS = 5.0
@@ -72,15 +72,15 @@ def running_services(world: World) -> RunningServices | Unknown:
         if instance.agent.startswith("systemd:") or catalogue_entry(instance.agent)
         if instance.managed and not (instance.is_in_transition or instance.failed)
     ]
-    if not candidates or state.at_work or state.maintenance:
+    if not candidates or state.in_transition or state.maintenance:
         return RunningServices()
     name, cib = own_name(world, state), read_cib(world)
     if not world.root:
         return Unknown("the sockets of services need root to be read", Missing.NO_PERMISSION)
-    pacemaker = pacemaker_of(cib, DEFAULTS) if isinstance(cib, NodeText) else None
+    pacemaker = pacemaker_of(cib, DEFAULT_TARGETS) if isinstance(cib, NodeText) else None
     if pacemaker is None:
         return cib if isinstance(cib, Unknown) else Unknown("the CIB cannot be read")
-    busy = {without_instance_number(resource) for resource in state.pending}
+    busy = {without_instance_number(resource) for resource in state.pending_resources}
     here = {
         without_instance_number(instance.id) for instance in candidates if name in instance.nodes
     }
@@ -129,7 +129,7 @@ def _inspect(
             unit_by_resource.get(resource.id, ""),
             "auto-restart" if restarts else unit.get("ActiveState", ""),
             entry.processes if _has_usual_program(entry) else (),
-            found.number,
+            found.process_count,
             found.frozen,
             round(found.age, 1),
             bool(entry.processes or entry.ports),
@@ -142,7 +142,7 @@ def _inspect(
         if service.is_down:
             service = _with_log(world, service)
         elif not service.frozen and service.age >= SETTLE_SECONDS:
-            service = _with_refusal(without_gaps(world), service, resource, entry)
+            service = _with_refusal(ignoring_failures(world), service, resource, entry)
         services.append(service)
     return RunningServices(tuple(services), processes[-1].listeners)
 
@@ -156,8 +156,8 @@ def _has_usual_program(entry: ServiceEntry) -> bool:
 
 def _with_log(world: World, service: RunningService) -> RunningService:
     # The service is down, but no monitor has failed yet.
-    action = FailedAction(service.resource, "monitor", noticed=False)
-    for log in read_actions(optional(world), [(action, present_stamp(world))]):
+    action = FailedAction(service.resource, "monitor", has_result=False)
+    for log in read_actions(best_effort(world), [(action, present_stamp(world))]):
         if log.lines:
             lines = tuple(line.text for line in log.lines)
             return service._replace(logged=lines, log=log.lines[0].origin, ending=log.ending)
@@ -219,12 +219,12 @@ class Poller:
     """Sends echo requests to one address within a `with` block. If that is impossible, `why` has the
     reason."""
 
-    def __init__(self, address: Literal) -> None:
+    def __init__(self, address: IpLiteral) -> None:
         self._ipv6 = address.family == 6
         self.target = (str(address), 0)
-        self.asked: list[float] = []
+        self.request_times: list[float] = []
         """The time of each request, from time.monotonic."""
-        self.answered: list[float] = []
+        self.reply_times: list[float] = []
         """The time of each reply."""
         self.why = ""
         self._mark = os.urandom(8)
@@ -263,7 +263,7 @@ class Poller:
                 self._listen()
 
     def _ask(self, number: int, now: float) -> None:
-        self.asked.append(now)
+        self.request_times.append(now)
         # Sending fails if there is no route or the host is down. That is part of the outage to measure, so
         # the error is ignored.
         with contextlib.suppress(OSError):
@@ -276,12 +276,12 @@ class Poller:
         except OSError:
             return
         if reply_number(self._mark, data, ipv6=self._ipv6) is not None:
-            self.answered.append(time.monotonic())
+            self.reply_times.append(time.monotonic())
 
     def silence(self, start: float, end: float) -> Silence | None:
         """Returns the longest silence between two values of time.monotonic, or None if the address had
         never replied before `start`."""
-        return longest_silence(tuple(self.asked), tuple(self.answered), start, end)
+        return longest_silence(tuple(self.request_times), tuple(self.reply_times), start, end)
 
 
 CONNECT_TIMEOUT = 0.5
@@ -293,7 +293,7 @@ class PortPoller(Poller):
     The service must not notice: MariaDB blocks a host after 100 connections that send nothing. So the last
     packet of the handshake is delayed, and replaced by a reset, as in HAProxy's health checks."""
 
-    def __init__(self, address: Literal, port: int) -> None:
+    def __init__(self, address: IpLiteral, port: int) -> None:
         super().__init__(address)
         self.target = (str(address), port)
 
@@ -311,7 +311,7 @@ class PortPoller(Poller):
         while not self._stop.is_set():
             now = time.monotonic()
             if now >= next_request:
-                self.asked.append(now)
+                self.request_times.append(now)
                 next_request = max(next_request + REQUEST_INTERVAL, now)
                 with contextlib.suppress(OSError):
                     deadlines[self._connect()] = now + CONNECT_TIMEOUT
@@ -320,7 +320,7 @@ class PortPoller(Poller):
                 with contextlib.suppress(OSError):
                     # This fails unless the port has answered.
                     attempt.getpeername()
-                    self.answered.append(time.monotonic())
+                    self.reply_times.append(time.monotonic())
                 attempt.close()
                 del deadlines[attempt]
         for attempt in deadlines:
@@ -364,7 +364,7 @@ PORTS_MAX = 2
 _LISTEN_SETTING = re.compile(rb"(?mi)^[^#\n]*?\b(?:bind|listen)[ \t]+(?:\S*:)?(\d{1,5})(?![\d.])")
 
 
-class Gap(NamedTuple):
+class DrillOutage(NamedTuple):
     """How long a floating IP, or a port at it, did not answer."""
 
     resource: str
@@ -385,10 +385,10 @@ class Gap(NamedTuple):
 
 class ProbedAddress(NamedTuple):
     resource: str
-    address: Literal
+    address: IpLiteral
     port: int = 0
-    """If this is set, `resource` is the service that listens there, and `holder` the floating IP."""
-    holder: str = ""
+    """If this is set, `resource` is the service that listens there, and `address_resource` the floating IP."""
+    address_resource: str = ""
 
     @property
     def target(self) -> str:
@@ -475,9 +475,9 @@ class OutageMeter:
         """Waits a while for the ports that have answered before to do so again. Returns time.monotonic()."""
         start = time.monotonic()
         ports = [
-            poller for target, poller in self._pollers.items() if target.port and poller.answered
+            poller for target, poller in self._pollers.items() if target.port and poller.reply_times
         ]
-        while any(poller.answered[-1] < start for poller in ports):
+        while any(poller.reply_times[-1] < start for poller in ports):
             if time.monotonic() > start + LISTEN_DELAY:
                 break
             time.sleep(REQUEST_INTERVAL)
@@ -490,15 +490,17 @@ class OutageMeter:
         local: str,
         before: ClusterState,
         during: ClusterState | None,
-    ) -> Iterator[Gap]:
+    ) -> Iterator[DrillOutage]:
         """Yields the outages in the two phases of a drill that runs on the node `local`: going on standby,
         and returning.
 
         `spans` has the start and end of each phase, and `completed` says whether the first phase came to its
         end. `before` and `during` are the cluster's states before and during the standby."""
         for target, poller in self._pollers.items():
-            gap = Gap(target.resource, str(target.address), why=poller.why, port=target.port)
-            ip = target._replace(resource=target.holder or target.resource)
+            gap = DrillOutage(
+                target.resource, str(target.address), why=poller.why, port=target.port
+            )
+            ip = target._replace(resource=target.address_resource or target.resource)
             holders = [
                 address_holders([ip], state).get(ip.resource, "") if state else ""
                 for state in (before, during)

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from datetime import datetime
 from html import unescape
 
-from hadoctor.collect.probe.gather import Recorded, optional
+from hadoctor.collect.probe.gather import BundledCommand, best_effort
 from hadoctor.collect.probe.query import (
     command_failure,
     parse_xml_output,
@@ -30,7 +30,7 @@ from hadoctor.facts.node.cluster import (
     relevant_attributes,
 )
 from hadoctor.facts.node.running import parse_unsigned
-from hadoctor.model.pacemaker.options import spellings
+from hadoctor.model.pacemaker.options import property_names
 from hadoctor.syntax.element import Element
 from hadoctor.target import PACEMAKER_TARGETS
 
@@ -40,7 +40,7 @@ OLD_CRM_MON = ("crm_mon", "-1", "-r", "--as-xml")
 INITIAL_TIMEOUT = 2.0
 """Timeout in seconds of the first call of crm_mon. It is short, as no probe starts before that call has
 ended."""
-UNFIT_CODES = (2, 5)
+FAILED_PROBE_CODES = (2, 5)
 """The return codes "invalid parameter" and "not installed". After a probe with one of them, the resource
 silently stays off that node."""
 ELECTION_SECONDS = 30
@@ -56,7 +56,8 @@ def query_cluster(world: World) -> ClusterState | Unknown:
     if isinstance(state, Unknown):
         return state
     return state._replace(
-        at_work=_is_in_transition(optional(world), state), starting=is_starting(world, state)
+        in_transition=_is_in_transition(best_effort(world), state),
+        starting=is_starting(world, state),
     )
 
 
@@ -77,7 +78,9 @@ def recheck_state(
         for reading in (before, _run_crm_mon(world))
         if isinstance(reading, ClusterState)
     )
-    return state._replace(at_work=state.at_work or changed, changed=changed)
+    return state._replace(
+        in_transition=state.in_transition or changed, changed_while_probing=changed
+    )
 
 
 def _run_crm_mon(world: World, limit: float = 10.0) -> ClusterState | Unknown:
@@ -156,10 +159,12 @@ def read_cluster(root: Element) -> ClusterState | None:
     return ClusterState(
         (dc.get("name") or "") if dc is not None and present else "",
         quorate=_is_true(dc, "with_quorum"),
-        mixed=_is_true(dc, "mixed_version"),
+        has_mixed_releases=_is_true(dc, "mixed_version"),
         maintenance=_is_true(options, "maintenance-mode"),
-        fencing=_is_true(options, *spellings("fencing-enabled", PACEMAKER_TARGETS["3.0"])),
-        stopped=_is_true(options, "stop-all-resources"),
+        fencing_enabled=_is_true(
+            options, *property_names("fencing-enabled", PACEMAKER_TARGETS["3.0"])
+        ),
+        stop_all_resources=_is_true(options, "stop-all-resources"),
         no_quorum_policy=(options.get("no-quorum-policy") or "") if options is not None else "",
         nodes=tuple(_read_node(node) for node in by_tag["nodes"].all("node")),
         resources=tuple(_read_resources(by_tag.get("resources"))),
@@ -171,9 +176,9 @@ def read_cluster(root: Element) -> ClusterState | None:
             Ban(ban.get("id") or "", ban.get("resource") or "", ban.get("node") or "")
             for ban in _children(by_tag.get("bans"), "ban")
         ),
-        pending=tuple(dict.fromkeys(operation.resource for operation in operations)),
-        operations=operations,
-        unfit=tuple(dict.fromkeys(_failed_probes(by_tag.get("node_history")))),
+        pending_resources=tuple(dict.fromkeys(operation.resource for operation in operations)),
+        pending_operations=operations,
+        failed_probes=tuple(dict.fromkeys(_failed_probes(by_tag.get("node_history")))),
         attributes=relevant_attributes(
             Attribute(node.get("name") or "", pair.get("name") or "", pair.get("value") or "")
             for node in _children(by_tag.get("node_attributes"), "node")
@@ -210,7 +215,7 @@ def _failed_probes(history: Element | None) -> Iterator[Failure]:
         for resource in node.all("resource_history"):
             for operation in resource.all("operation_history"):
                 code = parse_unsigned(operation.get("rc"))
-                if operation.get("task") == "probe" and code in UNFIT_CODES:
+                if operation.get("task") == "probe" and code in FAILED_PROBE_CODES:
                     meaning, node_name = operation.get("rc_text") or "", node.get("name") or ""
                     yield Failure(resource.get("id") or "", "probe", node_name, code, meaning)
 
@@ -339,6 +344,6 @@ READS = (
     " ".join(CRM_MON),
     " ".join(OLD_CRM_MON),
     "crmadmin --status .+",
-    Recorded("cibadmin --query", "</cib>", ("cibadmin_-Q",)),
+    BundledCommand("cibadmin --query", "</cib>", ("cibadmin_-Q",)),
 )
 """The commands and files that these probes may read: see `declarations`."""

@@ -290,7 +290,7 @@ def measure_path(echo: EchoSocket, path: Ping) -> Ping:
         answered=bool(echo.times),
         sent=len(small),
         received=len(times),
-        limited=limited,
+        maybe_rate_limited=limited,
         round_trip=round(1000 * times[len(times) // 2], 2) if times else 0.0,
     )
     if echo.answered(large):

@@ -17,7 +17,7 @@ from hadoctor.collect.probe.corosync import (
     read_ring,
     running_map,
 )
-from hadoctor.collect.probe.gather import Probe, optional
+from hadoctor.collect.probe.gather import Probe, best_effort
 from hadoctor.collect.probe.node import is_ring_troubled
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.query import SAMPLE_INTERVAL, counter_increases
@@ -29,7 +29,7 @@ from hadoctor.facts.node.links import KnetLinks, LinkState, Ring
 from hadoctor.facts.node.pings import ArpAnswers, Ping, Pings
 from hadoctor.facts.node.running import RunningMap, parse_unsigned
 from hadoctor.facts.node.traffic import Exchange, Traffic
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 
 PATHS_MAX = 31 * 8
 """Enough for 32 nodes with 8 links."""
@@ -50,20 +50,25 @@ def pings(world: World) -> Pings | Unknown:
     routes = [
         route
         for route in islice(peer_routes(world, conf, interfaces), PATHS_MAX)
-        if by_address[route.own].mtu
+        if by_address[route.source].mtu
     ]
     if not routes:
         return Pings(())
     # The interface for each address that ARP can reach: IPv4 on a directly connected network.
     on_link = {
-        address: route.expected
+        address: route.expected_interface
         for route in routes
-        if route.expected and by_address[route.own].has_arp and ":" not in route.own
-        for address in (route.own, route.peer)
+        if route.expected_interface and by_address[route.source].has_arp and ":" not in route.source
+        for address in (route.source, route.peer)
     }
     replies = world.send(
         [
-            (route.link, route.own, route.peer, min(by_address[route.own].mtu, PACKET_SIZE_MAX))
+            (
+                route.link,
+                route.source,
+                route.peer,
+                min(by_address[route.source].mtu, PACKET_SIZE_MAX),
+            )
             for route in routes
         ],
         [(interface, address) for address, interface in on_link.items()],
@@ -79,12 +84,12 @@ def pings(world: World) -> Pings | Unknown:
 
     def with_hosts(ping: Ping) -> Ping:
         route = by_peer[ping.peer]
-        ping = ping._replace(own=route.own, node=names[route.peer_in_nodelist])
+        ping = ping._replace(source=route.source, node=names[route.peer_in_nodelist])
         macs = tuple(answer.mac for answer in answers if answer.address == ping.peer)
         # Some networks answer no ARP probes. So if the peer answers pings, the lack of an ARP answer says
         # nothing.
         known = on_link.get(ping.peer) in replies.interfaces and (macs or not ping.answered)
-        return ping._replace(macs=macs) if known else ping
+        return ping._replace(answering_macs=macs) if known else ping
 
     own_names = {node.label for node in conf.nodes} - {
         names[route.peer_in_nodelist] for route in routes
@@ -144,15 +149,15 @@ def traffic(world: World, *, always_listen: bool = False) -> Traffic | Unknown:
 
     On a healthy node, this only makes the queries that other probes make at the same time anyway. With
     `always_listen`, it listens briefly even then, to find other senders."""
-    before, due = query_statistics(optional(world)), world.now() + SAMPLE_INTERVAL
+    before, due = query_statistics(best_effort(world)), world.now() + SAMPLE_INTERVAL
     # Any pause tells `node._with_head_start` that this probe has made its first reading, so that the other
     # probes can start.
     world.pause(0)
-    cmap = running_map(optional(world))
+    cmap = running_map(best_effort(world))
     if isinstance(cmap, Unknown):
         # If corosync runs but does not answer, its packets are traced on the ports in corosync.conf.
         hangs = cmap.kind is Missing.NO_ANSWER and world.root
-        conf = read_corosync_conf(optional(world)) if hangs else cmap
+        conf = read_corosync_conf(best_effort(world)) if hangs else cmap
         if isinstance(conf, Unknown) or not conf.links:
             return cmap
         return _trace_packets(world, RunningMap({}), sorted({link.port for link in conf.links}))
@@ -165,7 +170,7 @@ def traffic(world: World, *, always_listen: bool = False) -> Traffic | Unknown:
         wanted = world.root and (always_listen or cmap.multicast_address)
         brief = world.listen([], ports, BRIEF_CAPTURE) if wanted else Traffic().capture
         world.pause(min(SAMPLE_INTERVAL, max(0.0, due - world.now())))
-        after = query_statistics(optional(world))
+        after = query_statistics(best_effort(world))
         if not _have_losses_grown(before, after):
             return brief if isinstance(brief, Unknown) else Traffic(brief)
     return _trace_packets(world, cmap, ports)
@@ -179,7 +184,7 @@ def _have_losses_grown(*states: str | Unknown) -> bool:
 def _trace_packets(world: World, cmap: RunningMap, ports: list[int]) -> Traffic | Unknown:
     """Captures corosync's packets, and compares the counters of knet and the kernel before and after
     that."""
-    tolerant_world = optional(world)
+    tolerant_world = best_effort(world)
     # A little more than two of knet's ping intervals.
     seconds = min(CAPTURE_MAX, max(CAPTURE_MIN, 2.2 * cmap.ping_interval(0)))
     peers, links, errors = (
@@ -196,7 +201,7 @@ def _trace_packets(world: World, cmap: RunningMap, ports: list[int]) -> Traffic 
             nodeid,
             link,
             sent=new.pings - old.pings,
-            accepted=new.heard - old.heard + answers,
+            accepted=new.pings_received - old.pings_received + answers,
             answered=answers,
         )
         for (nodeid, link), new in _link_counters(tolerant_world, cmap).items()
@@ -209,8 +214,8 @@ def _trace_packets(world: World, cmap: RunningMap, ports: list[int]) -> Traffic 
         capture,
         exchanges,
         new_errors,
-        followed=True,
-        encrypted=not no_ipsec,
+        traced_peers=True,
+        may_use_ipsec=not no_ipsec,
         unresolved=_unresolved_addresses(tolerant_world, peers),
     )
 
@@ -238,9 +243,9 @@ def _peer_addresses(world: World, cmap: RunningMap) -> list[str]:
     if not isinstance(conf, Unknown) and not isinstance(interfaces, Unknown):
         # The nodelist may have names.
         texts += [route.peer for route in peer_routes(world, conf, interfaces)]
-    return sorted({str(address) for address in map(parse, texts) if isinstance(address, Literal)})[
-        :PEERS_MAX
-    ]
+    return sorted(
+        {str(address) for address in map(parse, texts) if isinstance(address, IpLiteral)}
+    )[:PEERS_MAX]
 
 
 def _link_counters(world: World, cmap: RunningMap) -> dict[tuple[int, int], LinkState]:
@@ -280,11 +285,11 @@ def _error_counters(world: World, ports: list[int]) -> dict[str, int]:
 
 
 PROBES = (
-    Probe(Pings, "pings", pings, waits=True, sends=True),
-    Probe(ArpAnswers, "arp", arp_answers, waits=True, sends=True),
-    Probe(Traffic, "packets", traffic, waits=True),
+    Probe(Pings, "pings", pings, pauses=True, is_intrusive=True),
+    Probe(ArpAnswers, "arp", arp_answers, pauses=True, is_intrusive=True),
+    Probe(Traffic, "packets", traffic, pauses=True),
     # If intrusive probes are allowed, this one replaces the one before it.
-    Probe(Traffic, "packets", partial(traffic, always_listen=True), waits=True, sends=True),
+    Probe(Traffic, "packets", partial(traffic, always_listen=True), pauses=True, is_intrusive=True),
 )
 
 

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
 from hadoctor.collect.probe.applications import LocalCluster, local_cluster
-from hadoctor.collect.probe.gather import Probe, optional, without_gaps
+from hadoctor.collect.probe.gather import Probe, best_effort, ignoring_failures
 from hadoctor.collect.probe.logins import (
     PSQL_VALUES,
     PostgresqlLogin,
@@ -85,7 +85,7 @@ def replica_reports(world: World) -> ReplicaReports | Unknown:
         return local or ReplicaReports()
     # No failed query may make the whole fact unknown: a service that does not answer is recorded in its
     # report, and a log only adds details.
-    world = without_gaps(world)
+    world = ignoring_failures(world)
     pacemaker, cluster, node = local
     reports = tuple(_ask_redis_replicas(pacemaker, cluster, {node: world}))
     errors = (
@@ -208,7 +208,7 @@ def _check_redis_replicas(
         (node for node in _nodes_in_role(cluster, resource, PROMOTED_ROLES) if node in worlds), ""
     )
     primary = _ask_redis(resource, worlds[primary_node]) if primary_node and replicas else None
-    if isinstance(primary, RedisReplication) and not primary.primary:
+    if isinstance(primary, RedisReplication) and not primary.is_primary:
         primary = Unknown("it does not run as a primary")
     for node in replicas:
         if node in worlds:
@@ -240,7 +240,7 @@ def _check_on_replica(
         replica = _ask_redis(resource, world)
     if isinstance(replica, Unknown):
         return _unknown(f"Redis cannot be asked ({replica.why})")
-    if replica.primary:
+    if replica.is_primary:
         return CopyState.BROKEN, "it does not replicate (role:master)"
     if replica.syncing:
         text = "it is still copying the primary's data (master_sync_in_progress:1)"
@@ -250,7 +250,7 @@ def _check_on_replica(
     if primary is None:
         text = f"it has not heard from the primary for {replica.silence} s"
         return (CopyState.BROKEN, text) if replica.silence > PRIMARY_SILENCE_MAX else _FOLLOWS
-    if replica.history != primary.history:
+    if replica.replication_id != primary.replication_id:
         text = "it replicates another server than the primary (master_replid differs)"
         return CopyState.BROKEN, text
     behind = primary.offset - replica.offset
@@ -303,7 +303,7 @@ CIB names."""
 def with_planned_work(known: ReplicaReports, world: World) -> ReplicaReports:
     """Returns `with_requirements`, and the reports of the MySQL replicas on this node."""
     known = with_requirements(known, world)
-    world = optional(world)
+    world = best_effort(world)
     local = local_cluster(world, _PROMOTABLE)
     if not isinstance(local, LocalCluster):
         return known
@@ -317,7 +317,7 @@ def with_requirements(known: ReplicaReports, world: World) -> ReplicaReports:
 
     The agents for PostgreSQL only look at the replicas at each monitor, and ignore their lag. No agent shows
     whether writes need a replica."""
-    world = optional(world)
+    world = best_effort(world)
     local = local_cluster(world, _PROMOTABLE)
     if not isinstance(local, LocalCluster):
         return known

@@ -12,7 +12,7 @@ from itertools import islice, pairwise
 from typing import NamedTuple
 
 from hadoctor.collect.probe.configuration import decode_lines, read_corosync_conf
-from hadoctor.collect.probe.gather import Probe, Recorded, optional
+from hadoctor.collect.probe.gather import BundledCommand, Probe, best_effort
 from hadoctor.collect.probe.query import run_checked
 from hadoctor.collect.probe.systemd import show_units, starts_at_boot
 from hadoctor.collect.probe.tasks import timed_resolve
@@ -31,8 +31,8 @@ from hadoctor.facts.node.network import (
     Routes,
 )
 from hadoctor.facts.node.running import parse_unsigned
-from hadoctor.model.address import Literal, Name, parse
-from hadoctor.model.addresses import BITS, network
+from hadoctor.model.address import HostName, IpLiteral, parse
+from hadoctor.model.addresses import ADDRESS_BITS, network
 from hadoctor.model.corosync import Corosync
 from hadoctor.source import Source
 
@@ -45,10 +45,10 @@ REJECTING_TYPES = {
     "unreachable": "No route to host",
 }
 """The types of routes that reject packets, each with the error message of `ip route get`."""
-IPV4_TABLE = Recorded(
+IPV4_TABLE = BundledCommand(
     "ip -j -4 route show scope link", " dev ", ("ip_route(_show_table_all)?",), is_plain_text=True
 )
-IPV6_TABLE = Recorded(
+IPV6_TABLE = BundledCommand(
     "ip -j -6 route show", "", ("ip_-6_route(_show_table_all)?",), is_plain_text=True
 )
 
@@ -97,7 +97,7 @@ def read_main_table(output: str, family: int) -> Iterator[RouteTableEntry]:
         # `default` does not show its IP version, and `table all` lists both. Only IPv6 routes have a
         # preference, so such a default route is not one of IPv4.
         is_default = entry.destination == "default" and (family == 6 or not entry.has_preference)
-        if is_default or (isinstance(base, Literal) and base.family == family):
+        if is_default or (isinstance(base, IpLiteral) and base.family == family):
             yield entry
 
 
@@ -108,14 +108,15 @@ def routes(world: World) -> Routes | Unknown:
     interfaces = own_interfaces(world)
     if isinstance(interfaces, Unknown):
         return interfaces
-    neighbours = run_checked(optional(world), "ip", "-j", "neigh")
+    neighbours = run_checked(best_effort(world), "ip", "-j", "neigh")
     neighbour_table = {} if isinstance(neighbours, Unknown) else _neighbour_table(neighbours)
     if isinstance(neighbour_table, Unknown):
         return neighbour_table
     completed = []
     wanted = list(islice(peer_routes(world, conf, interfaces), ROUTES_MAX))
     results = world.each(
-        lambda route: world.run("ip", "-j", "route", "get", route.peer, "from", route.own), wanted
+        lambda route: world.run("ip", "-j", "route", "get", route.peer, "from", route.source),
+        wanted,
     )
     for route, result in zip(wanted, results, strict=True):
         if isinstance(result, Unknown):
@@ -126,7 +127,7 @@ def routes(world: World) -> Routes | Unknown:
         state, mac = neighbour_table.get(
             (resolved.gateway or resolved.peer, resolved.interface), ("", "")
         )
-        completed.append(resolved._replace(neighbour=state, mac=mac))
+        completed.append(resolved._replace(neighbour_state=state, mac=mac))
     return Routes(tuple(completed))
 
 
@@ -143,7 +144,7 @@ def peer_routes(world: World, conf: Corosync, interfaces: Interfaces) -> Iterato
     entries = [entry for node in conf.nodes for entry in node.addresses.values()]
     resolved = (
         resolve_names(world)
-        if any(isinstance(parse(entry.text), Name) for entry in entries)
+        if any(isinstance(parse(entry.text), HostName) for entry in entries)
         else Names(())
     )
     # `LocalNodeFinder` only turns the nodelist's entries into addresses here, so it needs no host name.
@@ -167,21 +168,31 @@ def peer_routes(world: World, conf: Corosync, interfaces: Interfaces) -> Iterato
         return
     for link, (_, source) in own_nodes[0].items():
         local = interfaces.find_address(source)
-        if not isinstance(source, Literal) or local is None:
+        if not isinstance(source, IpLiteral) or local is None:
             continue
         for node in nodes:
             text, peer = node.get(link, ("", None))
             if (
                 node is not own_nodes[0]
-                and isinstance(peer, Literal)
+                and isinstance(peer, IpLiteral)
                 and peer.family == source.family
             ):
-                on_link = network(peer, local.length) == local.network
+                on_link = network(peer, local.prefix_length) == local.network
                 # A peer in the same network should be reached through this address's interface. A /32 or
                 # /128 has no such network.
-                expected = local.interface if on_link and local.length < BITS[source.family] else ""
+                expected = (
+                    local.interface
+                    if on_link and local.prefix_length < ADDRESS_BITS[source.family]
+                    else ""
+                )
                 nodelist_text = text if text != str(peer) else ""
-                yield Route(link, str(source), str(peer), expected=expected, written=nodelist_text)
+                yield Route(
+                    link,
+                    str(source),
+                    str(peer),
+                    expected_interface=expected,
+                    nodelist_text=nodelist_text,
+                )
 
 
 def _complete_route(route: Route, result: CommandResult) -> Route | Unknown:
@@ -250,7 +261,7 @@ def _add_route_error(route: Route, errors: str) -> Route | Unknown:
     why = last.rpartition(": ")[2].lower()
     # "Invalid argument" is the kernel's message for a route of type blackhole.
     return route._replace(
-        why="a blackhole route" if why == "invalid argument" else why,
+        why_unreachable="a blackhole route" if why == "invalid argument" else why,
         forbidden=why in ("invalid argument", "permission denied", "no route to host"),
     )
 
@@ -309,9 +320,9 @@ def resolve_names(world: World) -> Names | Unknown:
     own_name = "" if isinstance(hostname, Unknown) else hostname.decode("utf-8", "replace").strip()
     conf = read_corosync_conf(world)
     wanted = [own_name, *(() if isinstance(conf, Unknown) else _configured_hosts(conf))]
-    unique = list(dict.fromkeys(name.lower() for name in wanted if isinstance(parse(name), Name)))[
-        :NAMES_MAX
-    ]
+    unique = list(
+        dict.fromkeys(name.lower() for name in wanted if isinstance(parse(name), HostName))
+    )[:NAMES_MAX]
     if world.answers_instantly or not unique:
         return Names(tuple(_resolve_name(world, name) for name in unique))
     from concurrent.futures import ThreadPoolExecutor
@@ -320,7 +331,7 @@ def resolve_names(world: World) -> Names | Unknown:
         names = Names(tuple(pool.map(lambda name: _resolve_name(world, name), unique)))
     if all(answer.addresses and answer.seconds < 1 for answer in names.answers):
         return names
-    return _with_resolver_settings(optional(world), names)
+    return _with_resolver_settings(best_effort(world), names)
 
 
 def _with_resolver_settings(world: World, names: Names) -> Names:
@@ -485,16 +496,16 @@ def read_ifupdown_stanzas(
 
 
 PROBES = (
-    Probe(Routes, "routes", routes, in_bundle=True),
-    Probe(NetworkRoutes, "networks", host_networks, in_bundle=True),
-    Probe(Names, "names", resolve_names, in_bundle=True),
+    Probe(Routes, "routes", routes, runs_on_bundles=True),
+    Probe(NetworkRoutes, "networks", host_networks, runs_on_bundles=True),
+    Probe(Names, "names", resolve_names, runs_on_bundles=True),
     Probe(NetworkSetup, "network at boot", network_setup),
 )
 
 
 READS = (
     r"ip -j (addr|route get \S+ from \S+)",
-    Recorded(
+    BundledCommand(
         "ip -j neigh", "", ("ip_(-s_-s_neigh_show|n_show|-stats_neighbor)",), is_plain_text=True
     ),
     IPV4_TABLE,

@@ -22,9 +22,9 @@ from hadoctor.facts.logs.failures import (
     FailedAction,
     LoggedLine,
     LogRecords,
-    end_of,
     message_of,
     read_action,
+    result_time,
     service_records,
 )
 from hadoctor.facts.logs.records import line_time
@@ -43,15 +43,15 @@ _LOG_NAME = re.compile(r"(?!/(?:etc|proc|sys|dev|root)/).*(?:[/_]logs?/|log[^/]*
 class ServiceLogs(NamedTuple):
     """Where a service logs. Paths can have a `*` in their last part."""
 
-    known: tuple[str, ...] = ()
+    usual_paths: tuple[str, ...] = ()
     """The usual paths, from hadoctor's catalogue of services."""
-    named: tuple[str, ...] = ()
+    paths_from_cib: tuple[str, ...] = ()
     """The paths that come from the resource's parameters in the CIB."""
     configs: tuple[str, ...] = ()
     setting: str = ""
     """The setting in `configs` that names a log."""
     users: tuple[str, ...] = ()
-    shared: tuple[str, ...] = ()
+    shared_mounts: tuple[str, ...] = ()
     """The mount points that may hang, and so are not touched."""
 
 
@@ -68,7 +68,7 @@ def read_failed_actions(world: World, requests: list[Any]) -> tuple[ActionLog, .
     for fields, stamp, places in requests:
         action = FailedAction(**fields)._replace(time=line_time(stamp, now, None))
         cluster, journal = file, LogRecords(JOURNAL, ())
-        if has_journal and action.noticed and not end_of(action, file.records):
+        if has_journal and action.has_result and not result_time(action, file.records):
             # pacemaker.log is switched off, or the action is no longer in its last part.
             moment, delay = int(action.time or now), int(MAX_FAILURE_DELAY)
             matches = ["_SYSTEMD_UNIT=pacemaker.service"]
@@ -76,8 +76,8 @@ def read_failed_actions(world: World, requests: list[Any]) -> tuple[ActionLog, .
                 world, moment - delay, moment + delay, matches, PACEMAKER_LINES_MAX, search_texts
             )
             older_records = records_of_excerpt(JOURNAL, older)
-            cluster = older_records if end_of(action, older_records.records) else file
-        ended = end_of(action, cluster.records) or action.time
+            cluster = older_records if result_time(action, older_records.records) else file
+        ended = result_time(action, cluster.records) or action.time
         matches = [f"SYSLOG_IDENTIFIER={name}" for name in action.processes]
         if action.unit:
             # Any user can log with UNIT=, but not with _UID=0.
@@ -119,7 +119,7 @@ def _log_files(world: World, logs: ServiceLogs, since: float) -> list[str]:
     to the service's user or be world-readable."""
 
     def may_hang(path: str) -> bool:
-        return any(f"{path}/".startswith(f"{mount}/") for mount in logs.shared)
+        return any(f"{path}/".startswith(f"{mount}/") for mount in logs.shared_mounts)
 
     configured: list[str] = []
     setting = rf"""(?mi)^[ \t]*(?:{logs.setting})[ \t=]+["']?(/[^\s"';#]+)""".encode()
@@ -130,7 +130,7 @@ def _log_files(world: World, logs: ServiceLogs, since: float) -> list[str]:
         paths = [] if isinstance(text, Unknown) else re.findall(setting, text)[:SERVICE_LOGS_MAX]
         configured += (path.decode("utf-8", "replace") for path in paths)
     chosen: dict[str, float] = {}
-    for pattern in (*logs.named, *logs.known, *configured):
+    for pattern in (*logs.paths_from_cib, *logs.usual_paths, *configured):
         if may_hang(pattern) or not pattern.startswith("/"):
             continue
         for path in _expand(world, pattern):
@@ -138,7 +138,7 @@ def _log_files(world: World, logs: ServiceLogs, since: float) -> list[str]:
             state = Unknown("") if may_hang(real) else world.stat(real)
             if isinstance(state, Unknown) or state.kind != "file" or state.modified < since:
                 continue
-            is_known = pattern in logs.known and real == path and path.startswith("/var/log/")
+            is_known = pattern in logs.usual_paths and real == path and path.startswith("/var/log/")
             is_own = state.owner != "root" and state.owner in logs.users
             if is_known or (_LOG_NAME.match(real) and (is_own or state.mode & 0o004)):
                 chosen[real] = state.modified
@@ -240,7 +240,7 @@ SOCKET_TABLE_BYTES = 1024 * 1024
 class ServiceProcesses(NamedTuple):
     """The processes of a service on this node."""
 
-    number: int
+    process_count: int
     frozen: bool
     """Whether all of them are stopped by a signal."""
     age: float

@@ -12,12 +12,12 @@ from typing import Any
 
 from hadoctor.collect.probe.configuration import CIB_PATH, decode_lines
 from hadoctor.collect.probe.gather import (
+    BundledCommand,
     Probe,
-    Recorded,
-    expecting,
+    best_effort,
+    ignoring_failures,
     note_failure,
-    optional,
-    without_gaps,
+    tolerating,
 )
 from hadoctor.collect.probe.identity import runs_systemd
 from hadoctor.collect.probe.query import run_checked
@@ -72,7 +72,7 @@ def show_units(
         return Unknown("systemd is not running", Missing.NOT_RUNNING)
     folders = [*UNIT_FOLDERS, *_GENERATED_FOLDERS]
     units = list(units)
-    possible = expecting(world, Missing.NO_PERMISSION).on_node(possible_units, units, folders)
+    possible = tolerating(world, Missing.NO_PERMISSION).on_node(possible_units, units, folders)
     if not (units := units if isinstance(possible, Unknown) else list(possible)):
         return {}
     wanted = ",".join(("LoadState", *properties))
@@ -139,7 +139,7 @@ def services(world: World) -> Services | Unknown:
     shown = show_units(world, names, PROPERTIES)
     if isinstance(shown, Unknown):
         return shown
-    world = optional(world)
+    world = best_effort(world)
     states = [
         with_overrides(world, read_service(unit.removesuffix(".service"), values))
         for unit, values in shown.items()
@@ -148,7 +148,8 @@ def services(world: World) -> Services | Unknown:
         tuple(
             world.each(
                 lambda service: service._replace(
-                    stale=service.stale or _has_unread_drop_in(world, service)
+                    needs_daemon_reload=service.needs_daemon_reload
+                    or _has_unread_drop_in(world, service)
                 ),
                 states,
             )
@@ -284,7 +285,7 @@ DETAILS = (
     *"AssertResult AssertTimestamp After Before".split(),
     *REQUIREMENTS,
 )
-LIST_JOBS = Recorded(
+LIST_JOBS = BundledCommand(
     "systemctl list-jobs --no-legend --no-pager --full", "", ("systemctl_list-jobs",)
 )
 STATUS = "systemctl status --no-pager --full --lines=0".split()
@@ -334,10 +335,14 @@ def explain_services(world: World, facts: Mapping[type, Any]) -> Services | Unkn
 
 def _troubled_daemons(facts: Mapping[type, Any], known: Services) -> Iterator[str]:
     for service in known.services:
-        if service.gave_up or service.active in ("failed", "activating", "deactivating"):
+        if service.exited_fatally or service.active_state in (
+            "failed",
+            "activating",
+            "deactivating",
+        ):
             yield service.name
     stack, cluster, device = facts.get(Stack), facts.get(ClusterState), facts.get(QdeviceState)
-    if not isinstance(stack, Stack) or not stack.configured:
+    if not isinstance(stack, Stack) or not stack.has_corosync_conf:
         return
     if stack.corosync is None or timed_out(cmap := facts.get(RunningMap)):
         yield "corosync"
@@ -355,14 +360,14 @@ def _troubled_daemons(facts: Mapping[type, Any], known: Services) -> Iterator[st
 def explain_unit(world: World, service: Service) -> Service:
     """Returns a service with what systemd and its log say about it. These are only details, so a query that
     fails does not mark the fact as incomplete."""
-    world = without_gaps(world)
+    world = ignoring_failures(world)
     unit = f"{service.name}.service"
     values = _details(world, [unit]).get(unit, {})
     service = service._replace(frozen=values.get("FreezerState") in ("frozen", "freezing"))
-    if service.active != "inactive" or service.gave_up:
+    if service.active_state != "inactive" or service.exited_fatally:
         service = _with_last_run(world, service, values)
         service = service._replace(loader_error=_loader_error(world, service))
-    if service.active not in ("inactive", "failed") or service.masked:
+    if service.active_state not in ("inactive", "failed") or service.masked:
         return service
     if values.get("Job", "0") not in ("", "0") and (awaited := _awaited_jobs(world, unit)):
         return service._replace(queued=True, blockers=awaited)
@@ -374,7 +379,7 @@ def explain_unit(world: World, service: Service) -> Service:
         status = world.run(*STATUS, unit)
         setting = None if isinstance(status, Unknown) else UNMET_SETTING.search(status.out)
         return service._replace(unmet_condition=True, unmet_setting=setting[1] if setting else "")
-    blockers = _broken_requirements(world, values) if service.active == "inactive" else ()
+    blockers = _broken_requirements(world, values) if service.active_state == "inactive" else ()
     failed = tuple(step.unit for step in blockers if step.state == "failed")
     return service._replace(blockers=blockers, failed_requirements=failed)
 
@@ -399,12 +404,14 @@ def _unit_names(values: Mapping[str, str], *properties: str) -> list[str]:
 
 def _with_last_run(world: World, service: Service, values: Mapping[str, str]) -> Service:
     """Returns a service with how its last run ended, and what it logged."""
-    if service.active != "active":
+    if service.active_state != "active":
         commands = f"{values.get('ExecStartPre', '')}\t{values.get('ExecStartPost', '')}"
         if service.result != "success" and (command := _FAILED_COMMAND.search(commands)):
-            service = service._replace(failed_command=command[1], status=int(command[2]))
+            service = service._replace(failed_command=command[1], exit_status=int(command[2]))
         elif values.get("ExecMainCode") in _ENDED_BY_SIGNAL:
-            service = service._replace(signal=SIGNALS.get(service.status, str(service.status)))
+            service = service._replace(
+                signal=SIGNALS.get(service.exit_status, str(service.exit_status))
+            )
     invocation = values.get("InvocationID", "")
     if not invocation.isalnum():
         return service
@@ -425,7 +432,7 @@ def _with_last_run(world: World, service: Service, values: Mapping[str, str]) ->
         service = service._replace(kernel_line=shorten_and_mask(kernel[-1].line) if kernel else "")
     elif informative:
         end = next((line.time for line in informative[::-1] if line.program != "systemd"), end)
-    seconds = RUNNING_SECONDS if service.active == "active" else LAST_LINES_SECONDS
+    seconds = RUNNING_SECONDS if service.active_state == "active" else LAST_LINES_SECONDS
     last = [
         record.line.removeprefix("systemd: ")
         for record in informative
@@ -459,7 +466,7 @@ def lines_to_quote(last: list[str]) -> tuple[str, ...]:
 def _loader_error(world: World, service: Service) -> str:
     """Returns the error of a daemon that lacks a library. The units discard standard error, so this runs
     the program to get it."""
-    if service.status != LOADER_EXIT_CODE or service.name not in VERSION_COMMANDS:
+    if service.exit_status != LOADER_EXIT_CODE or service.name not in VERSION_COMMANDS:
         return ""
     result = world.run(*VERSION_COMMANDS[service.name])
     return "" if isinstance(result, Unknown) or result.ok else shorten_and_mask(result.err.strip())
@@ -547,7 +554,7 @@ def unit_files(world: World) -> UnitFiles | Unknown:
     if isinstance(world.stat("/run/systemd/system"), Unknown):
         return Unknown("systemd is not running", Missing.NOT_RUNNING)
     names = {name for names in UNITS_BY_AGENT.values() for name in names.split()}
-    stored = optional(world).read(CIB_PATH)
+    stored = best_effort(world).read(CIB_PATH)
     clustered = [] if isinstance(stored, Unknown) else sorted(set(units_in_cib(stored)))[:UNITS_MAX]
     names.update(clustered)
     active = _active_units(world, clustered) if clustered else ()
@@ -628,9 +635,9 @@ def _clustered_services(stored: bytes) -> Iterator[str]:
 
 
 PROBES = (
-    Probe(Services, "services", services, in_bundle=True),
-    Probe(UnitFiles, "units at boot", unit_files, in_bundle=True),
-    Probe(Restarts, "restarts by systemd", restarts, in_bundle=True),
+    Probe(Services, "services", services, runs_on_bundles=True),
+    Probe(UnitFiles, "units at boot", unit_files, runs_on_bundles=True),
+    Probe(Restarts, "restarts by systemd", restarts, runs_on_bundles=True),
 )
 
 

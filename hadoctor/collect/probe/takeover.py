@@ -20,7 +20,7 @@ from hadoctor.collect.probe.applications import (
     host_names_and_addresses,
     local_cluster,
 )
-from hadoctor.collect.probe.gather import Probe, optional
+from hadoctor.collect.probe.gather import Probe, best_effort
 from hadoctor.collect.probe.isolation import (
     FOLDER,
     HIDDEN,
@@ -210,7 +210,7 @@ class _NodeInspector:
             for name in path.alternatives
         )
         accounts = self._accounts(settings)
-        bound = _bound_ports(optional(self.world))
+        bound = _bound_ports(best_effort(self.world))
         needs = {
             resource: [
                 *_unit_needs(resource, settings[resource]),
@@ -229,7 +229,7 @@ class _NodeInspector:
             lambda resource: self._test(resource, needs[resource], settings[resource]),
             tested[:TESTS_MAX],
         )
-        skipped = Need(NeedKind.TEST, "", unchecked=f"only {TESTS_MAX} services are tested")
+        skipped = Need(NeedKind.TEST, "", why_unchecked=f"only {TESTS_MAX} services are tested")
         for number, resource in enumerate(tested):
             needs[resource].append(tests[number] if number < TESTS_MAX else skipped)
         by_id = {resource.id: tuple(dict.fromkeys(own)) for resource, own in needs.items()}
@@ -270,7 +270,7 @@ class _NodeInspector:
             return {}
         own = {
             word.decode("utf-8", "replace")
-            for word in host_names_and_addresses(optional(self.world))
+            for word in host_names_and_addresses(best_effort(self.world))
         }
         addresses = {word for word in own if re.fullmatch(r"[\d.]+|.*:.*", word)}
         hosts = sorted({*self.node_names, *(own - addresses)})
@@ -342,7 +342,9 @@ class _NodeInspector:
             if _PROGRAM.search(parameter.name) or re.search("conf|cfg", parameter.name)
         )
         values = {parameter.name: parameter.default or "" for parameter in inputs}
-        for setting in (setting for owner in resource.lineage for setting in owner.own_params.all):
+        for setting in (
+            setting for owner in resource.self_and_ancestors for setting in owner.own_params.all
+        ):
             # A rule may give each node its own value.
             uncertain = setting.secret or resource.own_params.depends_on_rule(setting.name)
             values[setting.name] = "" if uncertain else setting_text(resource.param(setting.name))
@@ -383,12 +385,14 @@ class _NodeInspector:
         state, need = self.states[name, path.user], Need(path.kind, name, path.origin)
         if state.kind == HIDDEN:
             # The file is on shared storage and cannot be checked, so only that location is recorded.
-            return need._replace(value=state.real)
+            return need._replace(value=state.real_path)
         access = path.access.replace("r", "x") if state.kind == FOLDER else path.access
         if lacking := [letter for letter in access if letter not in state.access]:
             verb = "written" if "w" in lacking else "executed" if path.access == "x" else "read"
             problem = f"cannot be {verb} by {path.user or 'root'}"
-            return need._replace(problem=problem, lines=(state.detail,), certain=path.certain)
+            return need._replace(
+                problem=problem, lines=(state.detail,), prevents_start=path.certain
+            )
         return need._replace(problem="is empty" if state.is_empty and "w" not in access else "")
 
     def _occupied_path(self, resource: Resource) -> Iterator[Need]:
@@ -408,11 +412,11 @@ class _NodeInspector:
         ]
         paths = [(path, ""), (setting_text(resource.param("target")), "")]
         state, target = self._ask(inspect_paths, paths, others)
-        need = Need(NeedKind.FILE, path, f"the parameter {name}", certain=True)
+        need = Need(NeedKind.FILE, path, f"the parameter {name}", prevents_start=True)
         exists = state.kind not in (MISSING, HIDDEN)
         if exists and is_mount and state.kind != FOLDER:
             yield need._replace(problem="is not a directory")
-        elif exists and is_link and state.real != target.real:
+        elif exists and is_link and state.real_path != target.real_path:
             yield need._replace(problem="exists, but is not a link to the target")
 
     def _accounts(
@@ -477,7 +481,7 @@ class _NodeInspector:
                 continue
             # The kernel refuses to read a sysctl into a large buffer.
             sysctl = f"/proc/sys/net/ipv{address.version}/ip_nonlocal_bind"
-            if optional(self.world).read(sysctl, 8) == b"0\n":
+            if best_effort(self.world).read(sysctl, 8) == b"0\n":
                 problem = "is missing" if own.isdisjoint({*readings, str(address)}) else ""
                 yield Need(NeedKind.ADDRESS, text, place, problem)
 
@@ -515,23 +519,23 @@ class _NodeInspector:
         user = entry.user[0] if entry.test_as_user and entry.user else ""
         need = Need(NeedKind.TEST, sh("{}", command), config)
         if why := self._why_not_tested(resource, tester, config, user):
-            return need._replace(unchecked=why)
+            return need._replace(why_unchecked=why)
         result = self.world.on_node(run_isolated, command, user, self.hidden_folders)
         if isinstance(result, Unknown):
-            return need._replace(unchecked=result.why)
+            return need._replace(why_unchecked=result.why)
         need = judge_config_test(need, result, needs)
         if any(map(CONFIG_ERROR.search, need.lines)) and self._has_accepted(
             resource, tester, settings
         ):
             why = "the service runs with a configuration that its test rejects, so it has other options"
-            return need._replace(problem="", certain=False, unchecked=why)
+            return need._replace(problem="", prevents_start=False, why_unchecked=why)
         return need
 
     def _has_accepted(self, resource: Resource, tester: str, settings: list[ConfigSetting]) -> bool:
         """Returns whether a service has started after the last change to its configuration and program."""
         names = [name[:PROCESS_NAME_MAX] for name in self.entries[resource].processes]
         processes = self.world.processes(names) if resource.id in self.running else Unknown("")
-        program = self.world.stat(self.states[tester, ""].real)
+        program = self.world.stat(self.states[tester, ""].real_path)
         changes = [int(setting.value) for setting in settings if setting.keyword == "changed"]
         if isinstance(processes, Unknown) or isinstance(program, Unknown) or not changes:
             return False
@@ -550,7 +554,7 @@ class _NodeInspector:
         if tester in entry.from_cib:
             raw = catalogue_entry(resource.agent.name) if resource.agent else None
             known = {posixpath.basename(path) for path in (*raw.tester, *raw.binary)} if raw else ()
-            folder, name = posixpath.split(program.real)
+            folder, name = posixpath.split(program.real_path)
             if not (program.is_trusted and name in known and folder.endswith(("bin", "libexec"))):
                 return f"the CIB names {tester}, which is not the service's own program"
         if config in entry.from_cib and user in ("", "root") and not file.is_trusted:
@@ -565,7 +569,7 @@ def judge_config_test(need: Need, result: ConfigTest, needs: list[Need]) -> Need
     # The `value` of a file's need is set if the file is on shared storage, which the sandbox lacks.
     # The list of its mounts alone would miss a path that leads there by way of a link.
     absent = [
-        *result.absent,
+        *result.absent_mounts,
         *(
             file_need.name
             for file_need in needs
@@ -588,9 +592,9 @@ def judge_config_test(need: Need, result: ConfigTest, needs: list[Need]) -> Need
     )
     if not certain and real != result.errors:
         return need._replace(
-            unchecked="it needs the network or shared storage, which its sandbox lacks"
+            why_unchecked="it needs the network or shared storage, which its sandbox lacks"
         )
-    return need._replace(problem="fails", certain=certain, lines=first_errors(real) or real)
+    return need._replace(problem="fails", prevents_start=certain, lines=first_errors(real) or real)
 
 
 def _named_path(name: str, path: str, origin: str, user: str) -> Iterator[_Path]:
@@ -677,7 +681,7 @@ def _unit_needs(resource: Resource, settings: list[ConfigSetting]) -> Iterator[N
                 name,
                 unit,
                 problem,
-                certain=bool(problem) and (state != "not-found" or name != unit),
+                prevents_start=bool(problem) and (state != "not-found" or name != unit),
             )
 
 
@@ -709,7 +713,7 @@ def _bound_ports(world: World) -> list[tuple[BoundPort, str]]:
     ]
 
 
-PROBES = (Probe(Readiness, "needs of the services", readiness, sends=True),)
+PROBES = (Probe(Readiness, "needs of the services", readiness, is_intrusive=True),)
 READS = (
     "ss -H -l -t -n -p",
     r"systemctl show --no-pager --property=[\w,]+ -- .+",

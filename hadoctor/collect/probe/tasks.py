@@ -63,7 +63,7 @@ class LogExcerpt(NamedTuple):
     records: tuple[Record, ...]
     zone: int
     """The node's time zone, in seconds east of UTC."""
-    cut: bool = False
+    is_truncated: bool = False
     """Whether a part of the period was not read because of the size of the log."""
 
 
@@ -280,9 +280,9 @@ _ONLINE_REPLICA = re.compile(
 class RedisReplication(NamedTuple):
     """The reply of Redis to `INFO replication`."""
 
-    primary: bool
+    is_primary: bool
     """Whether the instance has the role `master`."""
-    history: str
+    replication_id: str
     """The replication ID, which a primary and its replicas share. It is empty before Redis 4."""
     offset: int
     """How many bytes of that replication history the instance has."""
@@ -404,7 +404,7 @@ class KeySummary(NamedTuple):
     """What may be known about a key without revealing it."""
 
     digest: str | None = None
-    distinct: int = 256
+    distinct_bytes: int = 256
     """The number of different bytes."""
     printable: bool = False
     """Whether the key consists only of printable characters, like a typed password."""

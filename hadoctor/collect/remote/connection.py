@@ -54,11 +54,11 @@ class Connection:
 
     def __init__(self, route: SshRoute, program: str) -> None:
         self.route = route
-        self.lost: LostError | None = None
+        self.lost: ConnectionLostError | None = None
         """Why the connection has ended; None while it is open."""
         self._program = agent_source(program)
         self._numbers = itertools.count()
-        self._waiting: dict[int, SimpleQueue[tuple[bool, Any] | LostError]] = {}
+        self._waiting: dict[int, SimpleQueue[tuple[bool, Any] | ConnectionLostError]] = {}
         """The queue for the answer to each pending request, by the request's number."""
         self._outbox: SimpleQueue[bytes | None] = SimpleQueue()
         """The data to write to the process. None closes its input."""
@@ -81,7 +81,7 @@ class Connection:
             )
         except OSError as error:
             why = f"cannot run ssh: {(error.strerror or str(error)).lower()}"
-            raise LostError(
+            raise ConnectionLostError(
                 ConnectionFailure.OTHER, why, "check that the OpenSSH client is installed"
             ) from error
         threading.Thread(target=self._write, args=(self._process.stdin,), daemon=True).start()
@@ -103,7 +103,7 @@ class Connection:
         RemoteCallError.
 
         `limit` is the timeout in seconds."""
-        answers: SimpleQueue[tuple[bool, Any] | LostError] = SimpleQueue()
+        answers: SimpleQueue[tuple[bool, Any] | ConnectionLostError] = SimpleQueue()
         with self._lock:
             if self.lost is not None:
                 raise self.lost
@@ -114,22 +114,22 @@ class Connection:
             answer = answers.get(timeout=limit)
         except Empty:
             raise CallTimeoutError(f"the node did not answer in {limit:g} s") from None
-        if isinstance(answer, LostError):
+        if isinstance(answer, ConnectionLostError):
             raise answer
         succeeded, value = answer
         if not succeeded:
-            raise RemoteCallError(last_line(str(value)))
+            raise RemoteCallError(printable_last_line(str(value)))
         return value
 
     def close(self) -> None:
         """Closes the connection, and gives the agent a moment to finish. If ssh is ended before that, the
         agent still finishes, because its input or its heartbeats stop."""
         self.end(
-            LostError(ConnectionFailure.LOST, "the connection is closed"),
+            ConnectionLostError(ConnectionFailure.LOST, "the connection is closed"),
             1.0 if self._ready.is_set() else 0.0,
         )
 
-    def end(self, error: LostError, grace: float = 0.0) -> None:
+    def end(self, error: ConnectionLostError, grace: float = 0.0) -> None:
         """Ends the connection. All current and future calls fail with the first error that is passed here.
 
         `grace` is the time in seconds that the process gets to exit by itself."""
@@ -174,7 +174,7 @@ class Connection:
                 else:
                     self._record_output(line + b"\n")
             self.end(self._exit_error())
-        except LostError as error:
+        except ConnectionLostError as error:
             self.end(error)
         for stream in filter(None, (self._process.stdout, self._process.stderr)):
             stream.close()
@@ -205,7 +205,7 @@ class Connection:
                     kind = (
                         ConnectionFailure.LOST if self._ready.is_set() else ConnectionFailure.HANGS
                     )
-                    raise LostError(kind, why, "check the node on its console")
+                    raise ConnectionLostError(kind, why, "check the node on its console")
                 for key, _ in events:
                     data = os.read(key.fd, 1 << 16)
                     if not data:
@@ -230,7 +230,9 @@ class Connection:
         # Only the new data is searched, with enough before it to find a prompt that came in two pieces.
         if PROMPT.encode() in self._printed[-len(data) - len(PROMPT) + 1 :]:
             if self._password_sent:
-                raise LostError(ConnectionFailure.SUDO_PASSWORD, "sudo rejected the password")
+                raise ConnectionLostError(
+                    ConnectionFailure.SUDO_PASSWORD, "sudo rejected the password"
+                )
             self._password_sent = True
             self._outbox.put(os.fsencode(self.route.password) + b"\n")
 
@@ -243,25 +245,25 @@ class Connection:
             raise invalid_data_error("an invalid answer") from None
         answers.put((succeeded is True, value))
 
-    def _exit_error(self) -> LostError:
+    def _exit_error(self) -> ConnectionLostError:
         """Returns the error for a process whose output has ended."""
         printed = self._printed.decode("utf-8", "replace")
         if not self._ready.is_set():
             return explain_login_failure(self.route, printed)
-        return LostError(
+        return ConnectionLostError(
             ConnectionFailure.LOST,
-            ": ".join(filter(None, ("the connection was lost", last_line(printed)))),
+            ": ".join(filter(None, ("the connection was lost", printable_last_line(printed)))),
         )
 
 
-def invalid_data_error(what: str) -> LostError:
+def invalid_data_error(what: str) -> ConnectionLostError:
     """Returns the error for a node that has sent invalid data."""
-    return LostError(
+    return ConnectionLostError(
         ConnectionFailure.INVALID, f"it sent {what}", "check what its login scripts print"
     )
 
 
-class LostError(Exception):
+class ConnectionLostError(Exception):
     """The connection could not be opened, or has ended. `busy` means that another attempt may work."""
 
     def __init__(
@@ -369,23 +371,23 @@ _BUSY = r"_exchange_identification|Connection (closed|reset) by \S+ port"
 """sshd drops connections if many come at once (MaxStartups), as they do on a jump host."""
 
 
-def explain_login_failure(route: SshRoute, printed: str) -> LostError:
+def explain_login_failure(route: SshRoute, printed: str) -> ConnectionLostError:
     """Returns the error that explains the output of a failed login."""
     ssh = sh("ssh -- {}", route.destination)
     for pattern, kind, why, hint in _KNOWN_FAILURES:
         if re.search(pattern, printed):
             if kind is ConnectionFailure.LOGIN and "SUDO_USER" in os.environ:
                 hint = "under sudo, ssh has only root's keys: run hadoctor without sudo"
-            return LostError(kind, why, hint.format(ssh))
-    return LostError(
+            return ConnectionLostError(kind, why, hint.format(ssh))
+    return ConnectionLostError(
         ConnectionFailure.OTHER,
-        last_line(printed.replace(PROMPT, "")) or "the login ended without a message",
+        printable_last_line(printed.replace(PROMPT, "")) or "the login ended without a message",
         f"try '{ssh}'" if route.destination else "",
         busy=re.search(_BUSY, printed) is not None,
     )
 
 
-def last_line(printed: str) -> str:
+def printable_last_line(printed: str) -> str:
     """Returns the last line of a text, shortened and safe to print."""
     line = printed.strip().rpartition("\n")[2][:200]
     return "".join(char if char.isprintable() else "?" for char in line)

@@ -15,13 +15,13 @@ from typing import NamedTuple
 from hadoctor.collect.probe.configuration import CONF_PATH, decode_lines, read_corosync_conf
 from hadoctor.collect.probe.routes import own_interfaces
 from hadoctor.collect.probe.world import World
-from hadoctor.collect.remote.connection import Connection, LostError
+from hadoctor.collect.remote.connection import Connection, ConnectionLostError
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.command import is_host
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import ConnectionFailure
 from hadoctor.host_name import comparable_name
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 
 HEAD_START = 2.0
 """Seconds in which only the first route is tried."""
@@ -54,22 +54,27 @@ class Connections:
         """Returns a connection by the first route that works. Raises the LostError of the route that got
         furthest."""
         route, outcome = self._race(routes)
-        if isinstance(outcome, LostError) and outcome.kind is ConnectionFailure.SUDO_PASSWORD:
+        if (
+            isinstance(outcome, ConnectionLostError)
+            and outcome.kind is ConnectionFailure.SUDO_PASSWORD
+        ):
             password = self._password()
             if password is not None:
                 outcome = self._with_password(route._replace(password=password))
-        if isinstance(outcome, LostError):
+        if isinstance(outcome, ConnectionLostError):
             raise outcome
         return outcome
 
     def close(self) -> None:
         for connection in self._all:
-            connection.end(LostError(ConnectionFailure.LOST, "the connection is closed"))
+            connection.end(ConnectionLostError(ConnectionFailure.LOST, "the connection is closed"))
 
-    def _race(self, routes: Sequence[SshRoute]) -> tuple[SshRoute, Connection | LostError]:
+    def _race(
+        self, routes: Sequence[SshRoute]
+    ) -> tuple[SshRoute, Connection | ConnectionLostError]:
         """Tries the routes in parallel, the first one with a head start. Returns the deciding route and its
         outcome."""
-        results: SimpleQueue[tuple[SshRoute, Connection | LostError]] = SimpleQueue()
+        results: SimpleQueue[tuple[SshRoute, Connection | ConnectionLostError]] = SimpleQueue()
         start_others, decided = threading.Event(), threading.Event()
 
         def attempt(route: SshRoute, delay: float) -> None:
@@ -86,12 +91,12 @@ class Connections:
                 ):
                     outcome.close()
 
-        outcomes: list[tuple[SshRoute, Connection | LostError]] = []
+        outcomes: list[tuple[SshRoute, Connection | ConnectionLostError]] = []
         for number, route in enumerate(routes):
             threading.Thread(
                 target=attempt, args=(route, HEAD_START if number else 0), daemon=True
             ).start()
-        errors: dict[SshRoute, LostError] = {}
+        errors: dict[SshRoute, ConnectionLostError] = {}
         for _ in routes:
             outcomes.append(results.get())
             route, outcome = outcomes[-1]
@@ -110,13 +115,13 @@ class Connections:
 
     def _with_known_key(
         self, route: SshRoute, decided: threading.Event
-    ) -> tuple[SshRoute, Connection | LostError]:
+    ) -> tuple[SshRoute, Connection | ConnectionLostError]:
         """Opens a route. If ssh does not know the host key, tries the other places where this computer may
         have it."""
         for variant in _host_key_variants(route):
             outcome = self._open(variant, decided)
             if (
-                not isinstance(outcome, LostError)
+                not isinstance(outcome, ConnectionLostError)
                 or outcome.kind is not ConnectionFailure.UNKNOWN_HOST_KEY
             ):
                 return variant, outcome
@@ -126,7 +131,7 @@ class Connections:
                 unknown = variant, outcome
         return unknown
 
-    def _open(self, route: SshRoute, decided: threading.Event) -> Connection | LostError:
+    def _open(self, route: SshRoute, decided: threading.Event) -> Connection | ConnectionLostError:
         """Connects by one route. Retries after a random pause while sshd is busy, until `decided` is
         set."""
         deadline = time.monotonic() + RETRY_PERIOD
@@ -135,7 +140,7 @@ class Connections:
                 connection = Connection(route, self._program)
                 self._all.append(connection)
                 connection.wait_ready()
-            except LostError as error:
+            except ConnectionLostError as error:
                 if (
                     not error.busy
                     or time.monotonic() > deadline
@@ -145,7 +150,7 @@ class Connections:
             else:
                 return connection
 
-    def _with_password(self, route: SshRoute) -> Connection | LostError:
+    def _with_password(self, route: SshRoute) -> Connection | ConnectionLostError:
         """Connects with the password for sudo. One node tries it first: a typo on all nodes at once could
         lock the account."""
         with self._trying:
@@ -158,7 +163,7 @@ class Connections:
                     self._accepted = isinstance(outcome, Connection)
                 return outcome
         if not self._accepted:
-            return LostError(
+            return ConnectionLostError(
                 ConnectionFailure.SUDO_PASSWORD, "sudo rejected the password on another node"
             )
         return self._race([route])[1]
@@ -272,10 +277,10 @@ def _resolve_entry(world: World, keys: dict[str, str]) -> NodelistEntry:
 
 
 def _resolve_addresses(world: World, text: str) -> Iterator[str]:
-    resolved = (text,) if isinstance(parse(text), Literal) else world.resolve(text)
+    resolved = (text,) if isinstance(parse(text), IpLiteral) else world.resolve(text)
     for address in map(parse, () if isinstance(resolved, Unknown) else resolved):
         if (
-            isinstance(address, Literal)
+            isinstance(address, IpLiteral)
             and not (address.loopback or address.unspecified)
             and is_host(str(address))
         ):

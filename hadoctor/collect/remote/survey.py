@@ -14,7 +14,7 @@ from functools import cache, partial
 from queue import SimpleQueue
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
-from hadoctor.collect.remote.connection import LostError, last_line
+from hadoctor.collect.remote.connection import ConnectionLostError, printable_last_line
 from hadoctor.collect.remote.reach import MAX_NODES, Connections
 from hadoctor.collect.remote.route import PROBE_AGENT, SshRoute
 from hadoctor.command import is_host
@@ -25,10 +25,10 @@ from hadoctor.facts.node.running import RunningMap
 if TYPE_CHECKING:
     from hadoctor.collect.inputs.snapshot import NodeSnapshot
     from hadoctor.collect.remote.reach import NodelistEntry, ReachedHost
-    from hadoctor.collect.remote.world import Remote
+    from hadoctor.collect.remote.world import RemoteWorld
 
 T = TypeVar("T")
-NodeCollector = Callable[["Remote"], "NodeSnapshot"]
+NodeCollector = Callable[["RemoteWorld"], "NodeSnapshot"]
 MAX_PARALLEL_NODES = 16
 """How many nodes are probed at the same time; each takes a thread per probe."""
 UNNAMED_NODES = "other nodes"
@@ -80,12 +80,12 @@ def survey(
     )
 
 
-def run_all_probes(world: Remote, *, thorough: bool = False) -> NodeSnapshot:
+def run_all_probes(world: RemoteWorld, *, thorough: bool = False) -> NodeSnapshot:
     """Runs all probes on a node. With `thorough`, also collects the inventory if nothing is wrong."""
     from hadoctor.collect.probe.inventory import with_inventory
     from hadoctor.collect.probe.node import probe_node, shows_trouble
 
-    node = probe_node(world, sending=True).node
+    node = probe_node(world, intrusive=True).node
     return with_inventory(world, node) if thorough or shows_trouble(node.facts) else node
 
 
@@ -121,7 +121,7 @@ class _Surveyor:
         self._hosts: dict[ReachedHost, str] = {}
         """The name that `_name` has reserved for each host."""
         self._node_results: list[NodeResult] = []
-        self._failed: dict[str, LostError] = {}
+        self._failed: dict[str, ConnectionLostError] = {}
         self._started = self._ended = 0
         """How many threads for nodes have started, and how many have ended."""
 
@@ -174,7 +174,7 @@ class _Surveyor:
         self._ended += 1
         try:
             self._node_results += filter(None, [result.result()])
-        except LostError as error:
+        except ConnectionLostError as error:
             self._failed[name] = error
         self._progress(name, self._started)
 
@@ -190,7 +190,7 @@ class _Surveyor:
             aliases = {entry.name, *entry.addresses}
             if not is_host(entry.name):
                 self._record_unnamed(
-                    f"'{last_line(entry.name)}' in the nodelist is not a host name"
+                    f"'{printable_last_line(entry.name)}' in the nodelist is not a host name"
                 )
             elif not aliases & known:
                 self._entries.append(entry)
@@ -201,7 +201,7 @@ class _Surveyor:
 
     def _record_unnamed(self, why: str) -> None:
         """Records why some nodes of the cluster cannot be named."""
-        self._failed[UNNAMED_NODES] = LostError(
+        self._failed[UNNAMED_NODES] = ConnectionLostError(
             ConnectionFailure.OTHER, why, "name the nodes with --on NODE,NODE"
         )
 
@@ -226,9 +226,9 @@ class _Surveyor:
         """Probes a node that the survey starts with, and reports its nodelist."""
         with self._connections.reach([route]) as connection:
             from hadoctor.collect.remote.reach import identify_host, read_nodelist
-            from hadoctor.collect.remote.world import Remote
+            from hadoctor.collect.remote.world import RemoteWorld
 
-            world = Remote(connection)
+            world = RemoteWorld(connection)
             reached, listed = identify_host(world), read_nodelist(world)
             own_entry = reached.find_entry(entry for entry in listed if is_host(entry.name))
             name = self._name(
@@ -246,14 +246,14 @@ class _Surveyor:
     ) -> NodeResult | None:
         """Probes a node from the nodelist, after checking that ssh has reached the right machine."""
         from hadoctor.collect.remote.reach import identify_host
-        from hadoctor.collect.remote.world import Remote
+        from hadoctor.collect.remote.world import RemoteWorld
 
         routes = (
             [self._known[entry.name]] if entry.name in self._known else _routes_to(entry, route)
         )
         while True:
             with self._connections.reach(routes) as connection:
-                world = Remote(connection)
+                world = RemoteWorld(connection)
                 reached = identify_host(world)
                 wrong_host = _describe_wrong_host(reached, entry, listed, first_host.cluster)
                 name = None if wrong_host else self._name(reached, entry.name)
@@ -270,11 +270,11 @@ class _Surveyor:
                 hint = (
                     "check the name in /etc/hosts and ~/.ssh/config, and who else has its address"
                 )
-                raise LostError(
+                raise ConnectionLostError(
                     ConnectionFailure.WRONG_HOST, f"ssh to it reaches {wrong_host}", hint
                 )
 
-    def _probe(self, world: Remote, name: str) -> NodeResult:
+    def _probe(self, world: RemoteWorld, name: str) -> NodeResult:
         with self._probing:
             node = self._collect_node(world)
         # Incomplete facts would look like a node on which many programs are broken.
@@ -322,10 +322,10 @@ def _describe_wrong_host(
         return (
             ""
             if reached_entry == entry or reached.is_named(entry)
-            else last_line(reached_entry.name)
+            else printable_last_line(reached_entry.name)
         )
     foreign = cluster and reached.cluster and reached.cluster != cluster
-    return f"a node of cluster '{last_line(reached.cluster)}'" if foreign else ""
+    return f"a node of cluster '{printable_last_line(reached.cluster)}'" if foreign else ""
 
 
 def running_nodes(

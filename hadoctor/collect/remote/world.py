@@ -24,11 +24,11 @@ from hadoctor.collect.probe.world import (
 from hadoctor.collect.remote.connection import (
     CallTimeoutError,
     Connection,
-    LostError,
+    ConnectionLostError,
     RemoteCallError,
     connect,
     invalid_data_error,
-    last_line,
+    printable_last_line,
 )
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.facts import Missing, Unknown
@@ -63,7 +63,7 @@ MAX_CLOCK_TIME = 2.0**34
 """A time in seconds since the epoch that is later than Linux can set its clock."""
 
 
-class Remote:
+class RemoteWorld:
     """The `World` of a remote node.
 
     If it prefetches, the answers that many probes need are fetched once and kept. Otherwise each answer is
@@ -74,7 +74,7 @@ class Remote:
     answers_instantly = False
     """See `World.answers_instantly`: each answer takes a round trip."""
 
-    def __init__(self, connection: Connection, *, one_poll: bool = True) -> None:
+    def __init__(self, connection: Connection, *, prefetch: bool = True) -> None:
         self.connection = connection
         self.route = connection.route
         self._common: dict[str, Any] = {}
@@ -85,7 +85,7 @@ class Remote:
         started = self._ask(tuple[bool, tuple[int, int]], "start", " ".join(words).encode())
         self.root, self.python = self._require(started)
         with ThreadPoolExecutor(len(COMMON_REQUESTS) + 1) as pool:
-            if one_poll:
+            if prefetch:
                 # What fails here is asked again when it is needed.
                 pool.submit(self._prefetch, *ORDERED_REQUESTS)
                 pool.map(self._prefetch, COMMON_REQUESTS)
@@ -194,7 +194,7 @@ class Remote:
             return self._reject()
         except CallTimeoutError as error:
             return Unknown(str(error), Missing.NO_ANSWER)
-        except (LostError, RemoteCallError) as error:
+        except (ConnectionLostError, RemoteCallError) as error:
             return Unknown(str(error))
 
     def _ask_per_path(
@@ -209,7 +209,9 @@ class Remote:
     def _require(self, answer: T | Unknown) -> T:
         """Returns the answer. If it is unknown, ends the connection and raises LostError."""
         if isinstance(answer, Unknown):
-            error = self.connection.lost or LostError(ConnectionFailure.LOST, last_line(answer.why))
+            error = self.connection.lost or ConnectionLostError(
+                ConnectionFailure.LOST, printable_last_line(answer.why)
+            )
             self.connection.end(error)
             raise error
         return answer
@@ -233,7 +235,7 @@ class Simulator:
 
     def __init__(self, route: SshRoute) -> None:
         self._route = route
-        self._connection: Connection | LostError | None = None
+        self._connection: Connection | ConnectionLostError | None = None
         self._connecting = threading.Lock()
 
     def run(self, job: SandboxJob) -> SandboxResult | str:
@@ -242,12 +244,14 @@ class Simulator:
             result: SandboxResult | str = (
                 answer if isinstance(answer, str) else load(SandboxResult, answer)
             )
-        except (LostError, RemoteCallError) as error:
+        except (ConnectionLostError, RemoteCallError) as error:
             result = str(error)
         except LoadError:
             result = invalid_data_error("an invalid answer").why
         host = self._route.host
-        return f"{host}: {last_line(result)}" if isinstance(result, str) and host else result
+        return (
+            f"{host}: {printable_last_line(result)}" if isinstance(result, str) and host else result
+        )
 
     def close(self) -> None:
         if isinstance(self._connection, Connection):
@@ -257,8 +261,8 @@ class Simulator:
         with self._connecting:
             try:
                 self._connection = self._connection or connect(self._route, SIMULATION_AGENT)
-            except LostError as error:
+            except ConnectionLostError as error:
                 self._connection = error
-        if isinstance(self._connection, LostError):
+        if isinstance(self._connection, ConnectionLostError):
             raise self._connection
         return self._connection

@@ -32,7 +32,7 @@ class NodeEvent(NamedTuple):
 
     @property
     def line(self) -> Line:
-        return Line(self.node, self.event.origin, self.event.number, self.event.line)
+        return Line(self.node, self.event.origin, self.event.line_number, self.event.line)
 
     def get(self, name: str) -> str:
         """Returns a field of the event, or an empty string."""
@@ -115,7 +115,7 @@ class SudoCommand(NamedTuple):
 
     def step(self) -> Step:
         text = f"{self.user} ran: {self.text}"
-        return Step(self.time, self.node, "command", text, (self.line,), decisive=True)
+        return Step(self.time, self.node, "command", text, (self.line,), shows_cause=True)
 
 
 def sudo_commands(logs: Sequence[NodeLog]) -> list[SudoCommand]:

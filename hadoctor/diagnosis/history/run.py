@@ -15,12 +15,12 @@ from hadoctor.diagnosis.history.resources.changes import ChangeIndex
 from hadoctor.diagnosis.history.resources.evidence import FailureEvidence, ServiceTimeline
 from hadoctor.diagnosis.history.resources.operations import read_operations, read_plans
 from hadoctor.facts.logs.events import (
-    MAX_UNRECOGNISED_LINES,
+    MAX_UNREAD_LINES,
     NodeLog,
     find_complaints,
     is_unrecognised_error,
 )
-from hadoctor.facts.logs.incidents import History, Incident, Lead
+from hadoctor.facts.logs.incidents import History, Incident, SuspiciousLine
 from hadoctor.facts.logs.unread import trouble_in
 
 _FENCE_DEVICE_WORDS = ("fenc", "stonith", "sbd", "ipmi")
@@ -131,27 +131,27 @@ def history_of_period(logs: Logs, period: Period, current_time: float) -> Histor
     # incomplete.
     complete = full_history.complete if incidents else not (leads or logs.has_lost_text)
     return full_history._replace(
-        incidents=incidents, first=first, last=last, complete=complete, leads=leads
+        incidents=incidents, first=first, last=last, complete=complete, suspicious_lines=leads
     )
 
 
-def _find_leads(logs: Sequence[NodeLog], since: float, until: float) -> tuple[Lead, ...]:
+def _find_leads(logs: Sequence[NodeLog], since: float, until: float) -> tuple[SuspiciousLine, ...]:
     """Returns the lines of a period that `hadoctor diagnose` would report if they were pasted, the earliest
     of the most severe first."""
     leads = [
-        Lead(complaint.last, log.node, complaint.line)
+        SuspiciousLine(complaint.last, log.node, complaint.line)
         for log in logs
         for complaint in find_complaints([record for record in log.records if record.time >= since])
         if complaint.first <= until
     ]
     leads.sort(key=lambda lead: (-trouble_in(lead.text), lead))
-    return tuple(dict.fromkeys(leads))[:MAX_UNRECOGNISED_LINES]
+    return tuple(dict.fromkeys(leads))[:MAX_UNREAD_LINES]
 
 
 def _has_complete_logs(incident: Incident, logs: Logs) -> bool:
     """Returns whether the relevant logs of the incident's node were read in full. A skipped part of a log
     must not be mistaken for a silent node."""
-    skipped_periods = logs.skipped.get(incident.node or "", ())
+    skipped_periods = logs.skipped_periods.get(incident.node or "", ())
     incomplete = {
         part.origin
         for part in skipped_periods

@@ -33,7 +33,7 @@ from typing import Any, NamedTuple
 
 from hadoctor.engine.rule_page import parse_page
 from hadoctor.rule import Rule
-from hadoctor.target import DEFAULTS, Targets
+from hadoctor.target import DEFAULT_TARGETS, Targets
 from hadoctor.util.compat import read_text
 
 BASES = Path(__file__).parent / "bases"
@@ -89,7 +89,7 @@ def parse_examples(text: str, known: Mapping[str, Example] | None = None) -> lis
         if language == "facts":
             original = (known or {}).get(words[0]) if words else None
             if begins_example or last_has_facts:
-                parsed.append(original or Example("", "", DEFAULTS, {}))
+                parsed.append(original or Example("", "", DEFAULT_TARGETS, {}))
             if words:
                 full_text = (
                     original.facts if original else read_text(str(BASES / f"{words[0]}.json"))
@@ -116,7 +116,7 @@ def parse_examples(text: str, known: Mapping[str, Example] | None = None) -> lis
                 example = example._replace(text=apply_diff(example.text, body))
             else:
                 full_text = replace_sections(load_base(words[0]).text, body) if words else body
-                example = Example(full_text, FILE_NAMES[language], DEFAULTS, {})
+                example = Example(full_text, FILE_NAMES[language], DEFAULT_TARGETS, {})
             parsed.append(example._replace(targets=_parse_targets(example.targets, info)))
             last_has_facts = False
     return parsed
@@ -144,7 +144,7 @@ def _parse_targets(targets: Targets, info: str) -> Targets:
 def load_base(name: str) -> Example:
     """Returns a valid corosync.conf from `bases/`."""
     text = read_text(str(BASES / f"{name}.conf"))
-    return Example(text, FILE_NAMES["corosync"], DEFAULTS, {})
+    return Example(text, FILE_NAMES["corosync"], DEFAULT_TARGETS, {})
 
 
 def replace_sections(base_text: str, shown: str) -> str:

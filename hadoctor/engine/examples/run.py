@@ -16,7 +16,7 @@ from hadoctor.engine.results import Report
 from hadoctor.facts import Facts
 from hadoctor.facts.serialize import dump, load
 from hadoctor.facts.subject import NODE, Input, Subject
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.util.formats import FACTS
 
 CONFIGURATION_SUFFIXES = ("corosync.conf", ".crm", "cib.xml")
@@ -102,7 +102,7 @@ def saved_node_subjects(corosync: str, peers: str) -> list[Subject | Input]:
             },
             "facts": facts,
         }
-        inputs += subjects_in_text(f"{name}.json", json.dumps(node).encode(), DEFAULTS)
+        inputs += subjects_in_text(f"{name}.json", json.dumps(node).encode(), DEFAULT_TARGETS)
     for item in inputs:
         if isinstance(item, Input):
             raise ValueError(f"{item.path}: {item.error}")

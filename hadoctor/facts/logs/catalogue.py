@@ -18,7 +18,7 @@ from hadoctor.condition import Condition
 from hadoctor.facts.logs.records import LINE_MAX
 from hadoctor.facts.logs.scan import SAMPLE
 from hadoctor.facts.logs.unread import CLUSTER_CLUES, TROUBLE_CLUES
-from hadoctor.facts.stored_names import fields_by_stored_name
+from hadoctor.facts.stored_names import fields_by_stored_name, stored_as
 from hadoctor.phrase import listed
 from hadoctor.util.compat import list_folder, read_text
 
@@ -61,6 +61,25 @@ class Wording(NamedTuple):
         return [texts for texts in required if all(map(str.strip, texts))]
 
 
+@stored_as(
+    min_count="least",
+    counted_by="apart",
+    best_line_pattern="best",
+    only_while_stopped="stopped",
+    is_echoed="echoed",
+    explanation="says",
+    next_step="do",
+    where_to_look="look",
+    min_pasted_count="enough",
+    resolved_by="until",
+    followed_by="then",
+    cancelled_by="undone",
+    harmless_with="unless",
+    counts_as_warning="warns",
+    has_own_rule="owned",
+    quotes_other_program="quotes",
+    context_lines="context",
+)
 class MessageKind(NamedTuple):
     """An entry of the catalogue: one kind of log message.
 
@@ -75,51 +94,53 @@ class MessageKind(NamedTuple):
     """The purposes for which it is searched for: one or more values of `Use`, separated by blanks."""
     harmless: bool = False
     """Whether it only looks like trouble."""
-    quotes: bool = False
+    quotes_other_program: bool = False
     """Whether the message quotes another program, so that other entries do not apply to the line."""
-    context: int = 0
+    context_lines: int = 0
     """How many lines before the message are read to find what corosync logged last."""
     meaning: str = ""
     """What the message says about the cluster. Only kinds with a meaning are counted as symptoms."""
-    look: str = ""
+    where_to_look: str = ""
     """Where to look for the cause."""
-    least: int = 1
+    min_count: int = 1
     """The lowest count that matters in the log of a node."""
-    apart: str = ""
+    counted_by: str = ""
     """The names of the values by which events are counted separately."""
-    best: str = ""
+    best_line_pattern: str = ""
     """A regular expression: the last line that matches it is the most informative."""
-    stopped: bool = False
+    only_while_stopped: bool = False
     """Whether the message counts only while corosync does not run."""
-    echoed: bool = False
+    is_echoed: bool = False
     """Whether several daemons log it, so that lines close in time count as one."""
-    says: str = ""
+    explanation: str = ""
     """A template for the sentence that says what is wrong."""
-    do: str = ""
+    next_step: str = ""
     """A template for the next step."""
     causes: str = ""
     """The names of the conditions for which the message gives the reason."""
     shows: str = ""
     """The names of the conditions that it only reports."""
-    enough: int = 1
+    min_pasted_count: int = 1
     """The lowest count that matters in pasted lines."""
-    until: str = ""
+    resolved_by: str = ""
     """The kinds that cancel the message if one of them comes later."""
-    then: str = ""
+    followed_by: str = ""
     """A kind that must follow within a minute for the message to count."""
-    undone: str = ""
+    cancelled_by: str = ""
     """A kind that cancels the lines with the same values, if it comes before the kind that must follow."""
-    unless: str = ""
+    harmless_with: str = ""
     """The kinds that make the message harmless if one of them is logged within a minute of it."""
-    warns: bool = False
+    counts_as_warning: bool = False
     """Whether it counts even if an agent logs it only as a warning."""
-    owned: bool = False
+    has_own_rule: bool = False
     """Whether a specific rule of the family RUN009 reports it, instead of the general rule RUN300."""
 
     @property
     def pattern(self) -> str:
         # The groups lose their names, as a name may occur only once in an expression.
-        return "|".join(re.sub(r"\?P<\w+>", "?:", wording.pattern) for wording in self.wordings)
+        return "|".join(
+            re.sub(r"\?P<\w+>", "?:", wording.pattern) for wording in self.wordings
+        )
 
     def values(self, line: str) -> dict[str, str] | None:
         """Returns the named groups that a line matches; None if the line is not of this kind."""
@@ -139,7 +160,9 @@ def message_kinds(*uses: Use) -> dict[str, MessageKind]:
         return {name: kind for name, kind in kinds if not set(uses).isdisjoint(kind.use.split())}
     texts = (read_text(os.path.join(_FOLDER, file)) for file in list_folder(_FOLDER))
     entries = (_parse_entry(block) for text in texts for block in text.split("\nkind: ")[1:])
-    return {kind.event: kind for kind in sorted(entries, key=lambda kind: not kind.quotes)}
+    return {
+        kind.event: kind for kind in sorted(entries, key=lambda kind: not kind.quotes_other_program)
+    }
 
 
 def match_line(line: str, use: Use) -> Iterator[tuple[MessageKind, dict[str, str]]]:
@@ -147,7 +170,7 @@ def match_line(line: str, use: Use) -> Iterator[tuple[MessageKind, dict[str, str
     for kind in _candidate_kinds(line.translate(_DIGITS).lower(), use):
         if (values := kind.values(line)) is not None:
             yield kind, values
-            if kind.quotes:
+            if kind.quotes_other_program:
                 return
 
 
@@ -177,8 +200,8 @@ def kind_of_symptom(name: str) -> MessageKind | None:
 def clues(*uses: Use) -> dict[str, int]:
     """Returns the texts to search a log for (`Wording.clue`), each with the number of lines before a match
     that are also needed."""
-    kinds = sorted(message_kinds(*uses).values(), key=lambda kind: kind.context)
-    return {wording.clue: kind.context for kind in kinds for wording in kind.wordings}
+    kinds = sorted(message_kinds(*uses).values(), key=lambda kind: kind.context_lines)
+    return {wording.clue: kind.context_lines for kind in kinds for wording in kind.wordings}
 
 
 @cache
@@ -190,10 +213,13 @@ def search_keys(*, pasted: bool = False) -> list[SearchKey]:
     Keys of the kind SAMPLE keep a few examples of the cluster's other lines that look like trouble. With
     `pasted`, these examples come from all programs, and include the messages that name a cause."""
     kinds = message_kinds().values()
-    named = " ".join(f"{kind.until} {kind.unless} {kind.then} {kind.undone}" for kind in kinds)
+    named = " ".join(
+        f"{kind.resolved_by} {kind.harmless_with} {kind.followed_by} {kind.cancelled_by}"
+        for kind in kinds
+    )
     wanted = {*message_kinds("history"), *named.split()}
     keys = [
-        (wording.clue.translate(_DIGITS), wording.required_texts, kind.event, kind.context)
+        (wording.clue.translate(_DIGITS), wording.required_texts, kind.event, kind.context_lines)
         for kind in kinds
         if kind.event in wanted
         for wording in kind.wordings
@@ -284,7 +310,7 @@ def explain_message(message: str, resource: str = "", node: str = "") -> Message
     of_daemons = () if resource else match_line(message, "node")
     for kind, values in (*islice(match_line(message, "cause"), 1), *of_daemons):
         # A single line cannot show that a second message has followed.
-        if kind.causes and not kind.then:
+        if kind.causes and not kind.followed_by:
             meaning = explain_kind(
                 kind.event, {"resource": resource, NODE_PLACEHOLDER: node, **values}
             )
@@ -300,18 +326,20 @@ def explain_kind(
     The result is None if the kind has no explanation, or if only another release of hadoctor knows it.
     `nodes` has the node names by ID."""
     kind = message_kinds().get(name)
-    if kind is None or not kind.says:
+    if kind is None or not kind.explanation:
         return None
-    sentence = _fill_template(kind.says, values, nodes or {}, quote=False)
-    next_step = _fill_template(kind.do, values, {}, quote=True)
+    sentence = _fill_template(kind.explanation, values, nodes or {}, quote=False)
+    next_step = _fill_template(kind.next_step, values, {}, quote=True)
     caused, shown = _parse_conditions(kind.causes), _parse_conditions(kind.shows)
-    return MessageExplanation(kind.name, sentence, next_step, caused, shown, kind.owned)
+    return MessageExplanation(kind.name, sentence, next_step, caused, shown, kind.has_own_rule)
 
 
 def reports_loss_of_quorum(name: str) -> bool:
     """Returns whether a kind of message, or the one that has to follow it, shows that quorum is lost."""
     kind = message_kinds().get(name)
-    return kind is not None and (kind.shows == "NO_QUORUM" or reports_loss_of_quorum(kind.then))
+    return kind is not None and (
+        kind.shows == "NO_QUORUM" or reports_loss_of_quorum(kind.followed_by)
+    )
 
 
 SYSTEM_ERRORS = {

@@ -35,6 +35,7 @@ from hadoctor.facts.logs.failures import (
 )
 from hadoctor.facts.logs.records import DAY, QUARTER_HOUR, Record, wall_time
 from hadoctor.facts.logs.unread import Trouble, after_level, states_level, trouble_in
+from hadoctor.facts.stored_names import stored_as
 from hadoctor.host_name import short_name
 from hadoctor.util.secrets import mask_secrets
 
@@ -55,6 +56,7 @@ STARTS_AND_EXITS = ("corosync", "stopped", "exited")
 _COROSYNC_MESSAGE = re.compile(r"\[[A-Z]+ *\] (.*)")
 
 
+@stored_as(lines_before="before", line_number="number")
 class Event(NamedTuple):
     """A log line that matches a known message."""
 
@@ -67,9 +69,9 @@ class Event(NamedTuple):
     """The command or file that the line comes from. Another log may have the same event."""
     values: Mapping[str, str] = {}
     """The named parts of the message."""
-    before: tuple[str, ...] = ()
+    lines_before: tuple[str, ...] = ()
     """The lines that corosync logged just before this one, if the catalogue asks for them."""
-    number: int = 0
+    line_number: int = 0
     """The line number in the file; 0 if it is not known."""
     program: str = ""
     """The program as the log names it: pacemaker-controld or crmd, corosync, kernel, pgsql(db)."""
@@ -100,7 +102,7 @@ def read_events(
                 masked_line.strip()[:MAX_KEPT_LENGTH],
                 origin,
                 {key: value[:MAX_KEPT_LENGTH] for key, value in values.items()},
-                tuple(map(shorten_and_mask, _context(before))) if kind.context else (),
+                tuple(map(shorten_and_mask, _context(before))) if kind.context_lines else (),
                 number,
                 program,
                 pid,
@@ -145,8 +147,8 @@ RELATED_SECONDS = 60.0
 """Seconds within which two messages belong together."""
 UNKNOWN_ERROR, UNKNOWN_AGENT_ERROR = "unknown-error", "unknown-agent-error"
 """The kinds for lines that look like trouble, but that the catalogue cannot explain."""
-MAX_UNREAD_LINES = 5
-MAX_UNREAD_PER_PROGRAM = 3
+MAX_UNRECOGNISED_LINES = 5
+MAX_UNRECOGNISED_PER_PROGRAM = 3
 """How many such lines are quoted, in all and of one program. The same limit applies to each agent."""
 _NO_ERROR = r"\)(?:\[\d+\])?:\s.{0,30}?\b(?:DEBUG|INFO|NOTICE|WARNING): "
 """Matches an agent's message below the level ERROR. Agents use the same words when a missing device is
@@ -176,14 +178,16 @@ class Complaint(NamedTuple):
     """Seconds since the epoch, as if the log were in UTC; 0 if it has no times."""
 
 
-def find_complaints(records: Sequence[Record], strangers: Sequence[Record] = ()) -> list[Complaint]:
+def find_complaints(
+    records: Sequence[Record], foreign_records: Sequence[Record] = ()
+) -> list[Complaint]:
     """Returns the problems that log lines report: the known ones in order of time, and then the lines that
-    look like trouble, the most severe first. `strangers` are lines of programs that the catalogue does not
+    look like trouble, the most severe first. `foreign_records` are lines of programs that the catalogue does not
     cover."""
     catalogue = message_kinds()
     timeline = sorted(
         (
-            event._replace(time=record.time, number=position)
+            event._replace(time=record.time, line_number=position)
             for position, record in enumerate(records)
             for event in _line_events(record.line)
         ),
@@ -199,27 +203,33 @@ def find_complaints(records: Sequence[Record], strangers: Sequence[Record] = ())
     accounted = set(routine)
     for number, event in enumerate(timeline):
         kind = catalogue[event.kind]
-        resolved = any(last_position.get(name, -1) > number for name in kind.until.split())
-        expected = event.number in routine or any(
+        resolved = any(last_position.get(name, -1) > number for name in kind.resolved_by.split())
+        expected = event.line_number in routine or any(
             _was_logged(times, name, event.time - RELATED_SECONDS, event)
-            for name in kind.unless.split()
+            for name in kind.harmless_with.split()
         )
-        unconfirmed = kind.then and not _was_logged(times, kind.then, event.time, event)
-        if kind.says or kind.harmless or resolved or expected:
-            accounted.add(event.number)
-        if kind.says and not (
+        unconfirmed = kind.followed_by and not _was_logged(
+            times, kind.followed_by, event.time, event
+        )
+        if kind.explanation or kind.harmless or resolved or expected:
+            accounted.add(event.line_number)
+        if kind.explanation and not (
             resolved or expected or unconfirmed or number in cancelled or _is_expected(event, kind)
         ):
             subject = event.values.get("resource") or event.values.get("target", "")
             groups.setdefault((event.kind, subject), []).append(event)
     unrecognised = [record for position, record in enumerate(records) if position not in accounted]
-    unrecognised += (record for record in strangers if not _is_harmless(record.line))
+    unrecognised += (record for record in foreign_records if not _is_harmless(record.line))
     # Several lines repeat what an agent said, but only some of them name its resource. If a kind has a
     # group with a resource, its group without one is a duplicate, and is dropped.
     named = {name for name, subject in groups if subject}
     groups = {key: group for key, group in groups.items() if key[1] or key[0] not in named}
     summaries = (_summarize_events(catalogue[name], group) for (name, _), group in groups.items())
-    known = [summary for summary in summaries if summary.times >= catalogue[summary.kind].enough]
+    known = [
+        summary
+        for summary in summaries
+        if summary.times >= catalogue[summary.kind].min_pasted_count
+    ]
     return [*known, *_unrecognised_complaints(unrecognised)]
 
 
@@ -252,7 +262,11 @@ def _is_harmless(line: str) -> bool:
 def _is_expected(event: Event, kind: MessageKind) -> bool:
     """Returns whether an agent logged this message below the level ERROR, where it is no sign of a problem
     for most kinds."""
-    return kind.use == "cause" and not kind.warns and bool(re.search(_NO_ERROR, event.line))
+    return (
+        kind.use == "cause"
+        and not kind.counts_as_warning
+        and bool(re.search(_NO_ERROR, event.line))
+    )
 
 
 def _unrecognised_complaints(records: Sequence[Record]) -> list[Complaint]:
@@ -295,12 +309,15 @@ def _unrecognised_complaints(records: Sequence[Record]) -> list[Complaint]:
     for _, record, quotes in suspects:
         if quotes:
             complaints += quotes
-        elif quoted.total() < MAX_UNREAD_LINES and quoted[record.program] < MAX_UNREAD_PER_PROGRAM:
+        elif (
+            quoted.total() < MAX_UNRECOGNISED_LINES
+            and quoted[record.program] < MAX_UNRECOGNISED_PER_PROGRAM
+        ):
             quoted[record.program] += 1
             complaints.append(
                 _quote(UNKNOWN_ERROR, record, strip_log_prefix(after_level(record.line)))
             )
-    return complaints[: MAX_UNREAD_LINES * MAX_QUOTED_LINES]
+    return complaints[: MAX_UNRECOGNISED_LINES * MAX_QUOTED_LINES]
 
 
 def _quote(kind: str, record: Record, text: str, resource: str = "") -> Complaint:
@@ -315,14 +332,14 @@ def _cancelled_positions(
 ) -> Iterator[int]:
     """Yields the positions of the events that a later message cancelled before their consequence was
     logged."""
-    for kind in (entry for entry in catalogue.values() if entry.undone):
+    for kind in (entry for entry in catalogue.values() if entry.cancelled_by):
         pending: dict[frozenset[tuple[str, str]], list[int]] = {}
         for number, event in enumerate(timeline):
             if event.kind == kind.event:
                 pending.setdefault(frozenset(event.values.items()), []).append(number)
-            elif event.kind == kind.undone:
+            elif event.kind == kind.cancelled_by:
                 yield from pending.pop(frozenset(event.values.items()), ())
-            elif event.kind == kind.then:
+            elif event.kind == kind.followed_by:
                 pending.clear()
 
 
@@ -337,7 +354,7 @@ def _line_events(line: str) -> list[Event]:
         events[kind.event] = _short_event(kind, masked_line, values)
     for kind, masked_line, values in masked_matches(line, "history"):
         # A line has only one cause, which the loop above has chosen, so no further cause is added here.
-        if "cause" not in kind.use or not kind.says:
+        if "cause" not in kind.use or not kind.explanation:
             events.setdefault(kind.event, _short_event(kind, masked_line, values))
     # The kinds with the use "node" come first, as they are about the line as a whole.
     return sorted(events.values(), key=lambda event: event.kind not in message_kinds("node"))
@@ -368,7 +385,7 @@ def _summarize_events(kind: MessageKind, group: Sequence[Event]) -> Complaint:
     details = group if "resource" in shown.values else ()
     alike = (event for event in details if shown.time - event.time <= SAME_EVENT_SECONDS)
     values = {key: value for event in (*alike, shown) for key, value in event.values.items()}
-    if kind.then:
+    if kind.followed_by:
         # Such a kind lists the values of all lines from its last minute, at most eight for each name.
         together = [event for event in group if shown.time - event.time <= RELATED_SECONDS]
         for key in values:
@@ -377,11 +394,11 @@ def _summarize_events(kind: MessageKind, group: Sequence[Event]) -> Complaint:
     # a time gets a unique negative number instead. Of events that are counted separately, the highest
     # count is used.
     moments = {
-        (int(event.time) or -number, *map(event.values.get, kind.apart.split()))
+        (int(event.time) or -number, *map(event.values.get, kind.counted_by.split()))
         for number, event in enumerate(group)
     }
     count = max(Counter(moment[1:] for moment in moments).values())
-    if kind.then:
+    if kind.followed_by:
         return Complaint(kind.event, shown.line, values, 1, shown.time, shown.time)
     return Complaint(kind.event, shown.line, values, count, group[0].time, shown.time)
 

@@ -44,12 +44,12 @@ class FailedAction(NamedTuple):
     """The unit, if the resource is one."""
     processes: tuple[str, ...] = ()
     """The names under which its service logs to the journal."""
-    noticed: bool = True
+    has_result: bool = True
     """False if Pacemaker has no result yet: for an action that hangs, or a service that is down although no
     monitor has failed."""
-    seconds: float = 0.0
+    running_seconds: float = 0.0
     """For how long an action that hangs has been running at `time`."""
-    overwritten: bool = False
+    is_overwritten: bool = False
     """True to look for a failed monitor before `time`, from which the resource has not recovered. The status
     no longer shows it once an action of the recovery has failed too."""
 
@@ -94,12 +94,12 @@ def read_action(
     systemd and the service, and `files` are the service's own logs."""
     runs = list(executions(cluster.records, action.resource))
     run = find_execution(action, runs)
-    if action.overwritten and not run:
+    if action.is_overwritten and not run:
         return ActionLog(action.resource, action.task, 0.0)
     # The status calls a probe a monitor.
     action = action._replace(task=run.task) if run else action
     ended, node = (run.ended, run.node) if run else (action.time, "")
-    has_agent = (action.noticed or action.seconds) and not action.unit
+    has_agent = (action.has_result or action.running_seconds) and not action.unit
     by_agent = telling_agent_lines(action, cluster.records, runs, run) if has_agent else []
     by_unit, ending = unit_run(action, journal.records, ended) if action.unit else ([], "")
     sources = [LogRecords(journal.origin, by_unit)] if action.unit else []
@@ -160,7 +160,7 @@ def informative_reason(exit_reason: str) -> str:
     return "" if exit_reason in UNIT_STATES or HARMLESS.search(exit_reason) else exit_reason
 
 
-def end_of(action: FailedAction, records: Sequence[Record]) -> float:
+def result_time(action: FailedAction, records: Sequence[Record]) -> float:
     """Returns when Pacemaker logged the result of an action; 0 if the records do not have it."""
     run = find_execution(action, list(executions(records, action.resource)))
     return run.ended if run else 0.0
@@ -239,12 +239,14 @@ def find_execution(action: FailedAction, runs: Sequence[Execution]) -> Execution
             return 0
         return max((run.began or run.ended) - action.time, action.time - run.ended, 0)
 
-    if action.overwritten:
+    if action.is_overwritten:
         earlier = [run for run in runs if run.ended <= action.time + SLACK_SECONDS]
         starts = [n for n, run in enumerate(earlier) if run.task == "start" and not run.failed]
         runs = [run for run in earlier[max(starts, default=0) :] if run.task == "monitor"]
     tasks = ("probe", "monitor") if action.task in ("probe", "monitor") else (action.task,)
-    failed = [run for run in reversed(runs) if run.failed and run.task in tasks and action.noticed]
+    failed = [
+        run for run in reversed(runs) if run.failed and run.task in tasks and action.has_result
+    ]
     nearest = min(failed, key=distance, default=None)
     return nearest if nearest and distance(nearest) <= MAX_FAILURE_DELAY else None
 
@@ -262,8 +264,8 @@ def _period(
             and (earlier.position < run.position if run else earlier.ended <= ended)
         ]
         began = max([ended - MAX_FAILURE_DELAY, *starts])
-    elif action.seconds:
-        began = ended - action.seconds - SLACK_SECONDS
+    elif action.running_seconds:
+        began = ended - action.running_seconds - SLACK_SECONDS
     elif run:
         began = run.began or ended - FINAL_SECONDS
     else:
@@ -435,8 +437,8 @@ def telling_agent_lines(
         return [line for line in lines if line.text and line.task in ("", task)]
 
     later = [record for record in records if not 0 < record.time < action.time - 2 * SLACK_SECONDS]
-    if action.seconds:
-        began = action.time - action.seconds - SLACK_SECONDS
+    if action.running_seconds:
+        began = action.time - action.running_seconds - SLACK_SECONDS
         lines = agent_lines_in(record for record in records if record.time >= began)
     elif run and not (action.timed_out and not run.began):
         part = _records_of(run, records, runs)

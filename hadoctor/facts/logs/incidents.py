@@ -51,7 +51,7 @@ class Step(NamedTuple):
     text: str
     """A phrase that follows the name of the node: "decided to fence node3"."""
     lines: tuple[Line, ...]
-    decisive: bool = False
+    shows_cause: bool = False
     """Whether the lines of this step show the cause of the incident."""
 
 
@@ -59,13 +59,13 @@ class Outage(NamedTuple):
     """A period in which a resource was not available."""
 
     resource: str
-    earliest: float
-    latest: float
+    earliest_start: float
+    latest_start: float
     """The outage began at some time between these two."""
     end: float | None
     """When the resource was started again; None if the logs show no start afterwards."""
-    before: str = ""
-    after: str = ""
+    node_before: str = ""
+    node_after: str = ""
     """The nodes on which the resource ran before and after the outage."""
 
 
@@ -81,7 +81,7 @@ class Incident(NamedTuple):
     end: float
     steps: tuple[Step, ...]
     outages: tuple[Outage, ...] = ()
-    unknown: tuple[str, ...] = ()
+    open_questions: tuple[str, ...] = ()
     """The questions that the logs cannot answer."""
     logs_wanted_from: tuple[str, ...] = ()
     """The nodes whose missing logs would answer those questions."""
@@ -95,7 +95,7 @@ class Incident(NamedTuple):
     """The nodes that left the cluster, or whose daemons died."""
     absent: tuple[str, ...] = ()
     """The nodes in `lost` that have neither rejoined nor tried to rejoin by the end of the logs."""
-    suspect: str = ""
+    probable_reason: str = ""
     """What probably made a resource fail, as a clause that can follow "because"."""
 
     @property
@@ -114,7 +114,7 @@ class Skew(NamedTuple):
     """The lines in which two nodes logged the same event, and from which the offset was measured."""
 
 
-class Lead(NamedTuple):
+class SuspiciousLine(NamedTuple):
     """A log line that looks like trouble, but belongs to no incident."""
 
     time: float
@@ -132,7 +132,7 @@ class History(NamedTuple):
     first: float
     last: float
     """The logs cover the period from `first` to `last`."""
-    clock: str = ""
+    clock_node: str = ""
     """The node whose clock is used."""
     zone: int | None = None
     """The time zone of that node, in seconds east of UTC; None if it is unknown."""
@@ -140,5 +140,5 @@ class History(NamedTuple):
     complete: bool = True
     """False if lines may be missing or were not understood. No incident then says that something did not
     happen."""
-    leads: tuple[Lead, ...] = ()
+    suspicious_lines: tuple[SuspiciousLine, ...] = ()
     """If there is no incident: the lines of the period that look like trouble, the most severe first."""

@@ -178,7 +178,7 @@ DAY = 86400
 QUARTER_HOUR = 900
 
 
-class Stamp(NamedTuple):
+class Timestamp(NamedTuple):
     """The time at the start of a line, as it is written."""
 
     year: int
@@ -205,21 +205,21 @@ class Stamp(NamedTuple):
 
 
 @lru_cache(maxsize=4096)
-def parse_stamp(line: str) -> Stamp | None:
+def parse_stamp(line: str) -> Timestamp | None:
     """Parses the timestamp at the start of a line; returns None if there is none."""
     match = _STAMP.match(line)
     if not match:
         match = _UNIX.match(line)
         # A Unix time is stored as the seconds since midnight of 2 January 1970. The day before cannot be
-        # used: its midnight is 0, which `Stamp.seconds_as_utc` takes for an invalid date.
-        return Stamp(1970, 1, 2, float(match[1]) - DAY, 0, match.end(1)) if match else None
+        # used: its midnight is 0, which `Timestamp.seconds_as_utc` takes for an invalid date.
+        return Timestamp(1970, 1, 2, float(match[1]) - DAY, 0, match.end(1)) if match else None
     name, date, _, year, month, day, hour, minute, second, fraction, offset, zone = match.groups()
     seconds = int(hour) * 3600 + int(minute) * 60 + int(second) + float(f"0.{fraction or 0}")
     month_number = int(month) if month else _month_number(name)
     if not month_number or seconds > DAY:
         return None
     east = _parse_zone(offset or zone or "")
-    return Stamp(int(year or 0), month_number, int(day or date), seconds, east, match.end())
+    return Timestamp(int(year or 0), month_number, int(day or date), seconds, east, match.end())
 
 
 def line_time(line: str, now: float, zone: int | None) -> float:

@@ -15,6 +15,7 @@ from hadoctor.facts.compared import (
     compared,
     never_compared,
 )
+from hadoctor.facts.stored_names import stored_as
 
 
 @compared("agent {agent}", path=NOT_COMPARED, mode=MODE, interpreter="missing interpreter")
@@ -92,25 +93,31 @@ class HanaHook(NamedTuple):
         return f"{self.path.rstrip('/')}/{self.provider}.py"
 
 
-@compared("HANA {sid}", refused="sudo refuses {}", unread=NOT_COMPARED, unasked=NOT_COMPARED)
+@compared(
+    "HANA {sid}",
+    refused_commands="sudo refuses {}",
+    why_hooks_unknown=NOT_COMPARED,
+    why_sudo_unknown=NOT_COMPARED,
+)
+@stored_as(refused_commands="refused", why_hooks_unknown="unread", why_sudo_unknown="unasked")
 class HanaDatabase(NamedTuple):
     """A HANA database. `sid` is its SAP system ID."""
 
     sid: str
     hooks: tuple[HanaHook, ...] | None = ()
-    refused: tuple[str, ...] | None = ()
+    refused_commands: tuple[str, ...] | None = ()
     """The commands of the replication hook that sudo does not allow without a password."""
-    unread: str = ""
+    why_hooks_unknown: str = ""
     """Why global.ini could not be read, if `hooks` is None."""
-    unasked: str = ""
-    """Why sudo could not be queried, if `refused` is None."""
+    why_sudo_unknown: str = ""
+    """Why sudo could not be queried, if `refused_commands` is None."""
 
     @property
     def user(self) -> str:
         return f"{self.sid.lower()}adm"
 
     @property
-    def settings(self) -> str:
+    def global_ini_path(self) -> str:
         """Returns the path of the database's global.ini."""
         return f"/usr/sap/{self.sid}/SYS/global/hdb/custom/config/global.ini"
 
@@ -142,14 +149,17 @@ class ServiceBinds(NamedTuple):
 
 
 @compared(
-    "{path}", digest=NOT_COMPARED, plain=Field("checksum", convert=lambda digest: digest or None)
+    "{path}",
+    neutral_digest=NOT_COMPARED,
+    exact_digest=Field("checksum", convert=lambda digest: digest or None),
 )
+@stored_as(neutral_digest="digest", exact_digest="plain")
 class ServiceConfig(NamedTuple):
     path: str
-    digest: str
+    neutral_digest: str
     """The beginning of the SHA-256 of the file's content: without comments, blank lines and lines
     that may contain a secret, and with placeholders for the host's own names and addresses."""
-    plain: str = ""
+    exact_digest: str = ""
     """The same without those placeholders, so that it is equal for equal files."""
 
 
@@ -181,6 +191,7 @@ class NeedKind(Enum):
 
 
 @never_compared
+@stored_as(prevents_start="certain", why_unchecked="unchecked")
 class Need(NamedTuple):
     """Something that a resource needs, and its state on one node."""
 
@@ -191,7 +202,7 @@ class Need(NamedTuple):
     """What asks for it, such as a parameter or the line of a configuration."""
     problem: str = ""
     """What is wrong, as a predicate such as "is missing"; empty if nothing is."""
-    certain: bool = False
+    prevents_start: bool = False
     """Whether the problem is certain to prevent a start, so that no comparison with the node that runs the
     resource is needed."""
     value: str = ""
@@ -199,7 +210,7 @@ class Need(NamedTuple):
     file is in."""
     lines: tuple[str, ...] = ()
     """The evidence for the problem."""
-    unchecked: str = ""
+    why_unchecked: str = ""
     """Why it could not be checked."""
     alternatives: tuple[str, ...] = ()
     """All paths that would do, if none of them exists."""
@@ -238,15 +249,16 @@ class BoundPort(NamedTuple):
 
 
 @never_compared
+@stored_as(neutral_digest="digest", exact_digest="plain")
 class ComparedSetting(NamedTuple):
     """A setting that is in effect for a service. Its value is only known by digests, without secrets."""
 
     name: str
     place: str
     """The file and the number of the line."""
-    plain: str = ""
+    exact_digest: str = ""
     """The digest of the value."""
-    digest: str = ""
+    neutral_digest: str = ""
     """The same with placeholders for all IP addresses, and for the names of the nodes."""
     addresses: tuple[str, ...] = ()
     """The digests of those addresses."""
@@ -255,11 +267,12 @@ class ComparedSetting(NamedTuple):
 
 
 @never_compared
+@stored_as(unread_files="unread")
 class ServiceSettings(NamedTuple):
     """The settings of a service that must be equal on all nodes, from its configuration and its unit."""
 
     settings: tuple[ComparedSetting, ...] = ()
-    unread: tuple[str, ...] = ()
+    unread_files: tuple[str, ...] = ()
     """The files that could not be read, such as those on shared storage."""
     own_addresses: tuple[str, ...] = ()
     """The digests of the node's addresses, except the floating ones."""
@@ -281,13 +294,14 @@ class Readiness(NamedTuple):
     """By the ID of a mounted Filesystem without force_unmount: what uses it outside the cluster."""
 
 
+@stored_as(active_node="active")
 class StartObstacle(NamedTuple):
     """A need that a node does not meet, or that could not be checked there."""
 
     resource: str
     node: str
     need: Need
-    active: str = ""
+    active_node: str = ""
     """The node on which the resource runs without this problem; empty if there was no comparison."""
 
 
@@ -312,21 +326,21 @@ def start_obstacles(
         if need.kind is not NeedKind.PORT
     ]
     test_passes = any(
-        need.kind is NeedKind.TEST and not (need.problem or need.unchecked) for need in needs
+        need.kind is NeedKind.TEST and not (need.problem or need.why_unchecked) for need in needs
     )
     obstacles = []
     for need in needs:
         other = on_active.get((need.kind, need.name), Need(need.kind, need.name))
-        differs = bool(active_node) and not (other.problem or other.unchecked)
+        differs = bool(active_node) and not (other.problem or other.why_unchecked)
         # A string that only this node's configuration has may look like a path without being one. So the
         # missing file is ignored if the service's own test of its configuration passes.
         if test_passes and need.kind is NeedKind.FILE and (need.kind, need.name) not in on_active:
             differs = False
         # If the active node shows the same error and the resource runs there, the error is not certain to
         # prevent a start.
-        certain = need.certain and not (other.unchecked and other.lines == need.lines)
+        certain = need.prevents_start and not (other.why_unchecked and other.lines == need.lines)
         is_account = need.kind in (NeedKind.USER, NeedKind.GROUP)
-        if need.unchecked or (need.problem and (certain or differs)):
+        if need.why_unchecked or (need.problem and (certain or differs)):
             # The active node is named only if it does not have the problem.
             obstacles.append(
                 StartObstacle(resource, target.node, need, active_node if differs else "")
@@ -338,7 +352,7 @@ def start_obstacles(
                 else "it fails, but was not compared with the active node"
             )
             obstacles.append(
-                StartObstacle(resource, target.node, need._replace(problem="", unchecked=why))
+                StartObstacle(resource, target.node, need._replace(problem="", why_unchecked=why))
             )
         elif is_account and need.value and other.value and need.value != other.value:
             problem = f"has the ID {need.value}, but the shared files are written with the ID {other.value}"
@@ -401,10 +415,11 @@ class TakeoverTarget(NamedTuple):
     """Whether it already runs there, and only needs to be promoted."""
 
 
+@stored_as(lost_node="lost")
 class Failover(NamedTuple):
     """What happens when a node is lost, and whether the nodes that take over can do so."""
 
-    lost: str
+    lost_node: str
     targets: tuple[TakeoverTarget, ...] = ()
     down: tuple[LostResource, ...] = ()
     """The resources for which the scheduler finds no node."""
@@ -421,6 +436,7 @@ class Failover(NamedTuple):
 
 
 @never_compared
+@stored_as(restart_obstacles="restarts")
 class Takeovers(NamedTuple):
     """Whether the other nodes could take over after the loss of each node. It is the result of
     `scheduler.verdict.survive.check_takeovers`, as one node reports it."""
@@ -428,5 +444,5 @@ class Takeovers(NamedTuple):
     node: str = ""
     """The node that reports it."""
     failovers: tuple[Failover, ...] = ()
-    restarts: tuple[StartObstacle, ...] = ()
+    restart_obstacles: tuple[StartObstacle, ...] = ()
     """Why resources would not start again on the nodes where they run or have failed."""

@@ -13,6 +13,7 @@ from typing import NamedTuple
 from hadoctor.defect import Intent
 from hadoctor.facts import Unknown
 from hadoctor.facts.compared import never_compared
+from hadoctor.facts.stored_names import stored_as
 from hadoctor.thing import Thing, ThingKind
 
 
@@ -68,10 +69,11 @@ def topic_of(name: str) -> ChangeTopic:
     return next(matches, ChangeTopic.OTHER)
 
 
+@stored_as(kind="sort", applies_edits="applies")
 class Change(NamedTuple):
     """One change to a node."""
 
-    sort: NodeChangeKind
+    kind: NodeChangeKind
     time: float
     text: str
     """A description as a clause, such as '/etc/hosts was edited'."""
@@ -84,7 +86,7 @@ class Change(NamedTuple):
     changed."""
     details: tuple[str, ...] = ()
     """The lines that describe the difference, without secrets."""
-    applies: bool = False
+    applies_edits: bool = False
     """Whether it puts earlier edits into effect, as a restart does."""
 
     @property
@@ -105,16 +107,17 @@ class ProblemKind(Enum):
     LOG = "log"
 
 
+@stored_as(kind="trouble", working_since="worked")
 class Onset(NamedTuple):
     """The beginning of a problem."""
 
-    trouble: ProblemKind
+    kind: ProblemKind
     name: str
     """The name of the node, link or resource, or the kind of log message."""
     time: float
     text: str
     """A description as a clause, such as 'n2 went missing'."""
-    worked: float = 0.0
+    working_since: float = 0.0
     """When the affected part last started working, in seconds since the epoch; 0 if that is not known."""
 
 
@@ -122,6 +125,7 @@ FORGOTTEN_AFTER = 24 * 3600.0
 """Seconds after which a deliberate setting or stop, such as a standby, is assumed to have been forgotten."""
 
 
+@stored_as(is_exact="exact")
 class Origin(NamedTuple):
     """When a deliberate setting or stop (an `Intent`), such as a standby, began, and who made it."""
 
@@ -129,7 +133,7 @@ class Origin(NamedTuple):
     """The `Intent.key` of the setting or stop."""
     time: float
     """The intent has been in effect without interruption since this time."""
-    exact: bool = False
+    is_exact: bool = False
     """Whether `time` is its beginning. Otherwise the intent may be older."""
     user: str = ""
     node: str = ""
@@ -137,13 +141,14 @@ class Origin(NamedTuple):
 
 
 @never_compared
+@stored_as(why_not_searched="unread")
 class Changes(NamedTuple):
     """The recent changes and problems of a node. `now` is the time at which they were collected."""
 
     changes: tuple[Change, ...] = ()
     onsets: tuple[Onset, ...] = ()
     now: float = 0.0
-    unread: Mapping[str, Unknown] = {}
+    why_not_searched: Mapping[str, Unknown] = {}
     """Why each source, such as 'files', could not be searched for changes."""
     origins: tuple[Origin, ...] = ()
 

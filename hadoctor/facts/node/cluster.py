@@ -10,6 +10,7 @@ from typing import NamedTuple, TypeVar
 from hadoctor.facts.compared import NOT_COMPARED, STATE, Field, Nature, compared, never_compared
 from hadoctor.facts.logs.failures import ActionLog, FailedAction
 from hadoctor.facts.logs.records import wall_time
+from hadoctor.facts.stored_names import stored_as
 from hadoctor.host_name import short_name
 from hadoctor.phrase import listed
 
@@ -31,6 +32,7 @@ EXIT_CODE_NAMES = {
 
 
 @compared("node {name}", feature_set=NOT_COMPARED)
+@stored_as(standby_on_fail="on_fail")
 class NodeState(NamedTuple):
     name: str
     online: bool
@@ -44,7 +46,7 @@ class NodeState(NamedTuple):
     """member, remote, ping or unknown."""
     feature_set: str = ""
     id: str = ""
-    on_fail: bool = False
+    standby_on_fail: bool = False
     """Whether it is on standby because a resource has failed there (`on-fail=standby`)."""
     health: str = ""
     """red, yellow or green; empty if nothing reports its health."""
@@ -57,6 +59,7 @@ class NodeState(NamedTuple):
         return self.online and not (self.pending or self.unclean or self.leaving)
 
 
+@stored_as(parent_kind="around")
 class ResourceState(NamedTuple):
     """One instance of a primitive."""
 
@@ -76,7 +79,7 @@ class ResourceState(NamedTuple):
     failed: bool = False
     ignored: bool = False
     """Whether its failure is ignored, as configured."""
-    around: str = ""
+    parent_kind: str = ""
     """The innermost container of the resource: group, clone or bundle; empty at the top level."""
     parents: tuple[str, ...] = ()
     """The IDs of everything that contains it, outermost first."""
@@ -97,7 +100,7 @@ class ResourceState(NamedTuple):
     def is_clone_instance(self) -> bool:
         """Returns whether it is an instance of a clone or bundle."""
         # Two containers mean a group inside a clone.
-        return self.around in ("clone", "bundle") or len(self.parents) > 1
+        return self.parent_kind in ("clone", "bundle") or len(self.parents) > 1
 
 
 class Failure(NamedTuple):
@@ -228,16 +231,29 @@ def _describe_failures(failures: tuple[Failure, ...]) -> tuple[str, ...]:
     ),
     failures=Field("{}", Nature.STATE, convert=_describe_failures),
 )
+@stored_as(
+    missing_parts="unshown",
+    in_transition="at_work",
+    failed_probes="unfit",
+    has_mixed_releases="mixed",
+    stop_all_resources="stopped",
+    fencing_enabled="fencing",
+    changed_while_probing="changed",
+    inactive_instances="inactive",
+    unparsed_failures="quoted",
+    pending_resources="pending",
+    pending_operations="operations",
+)
 class ClusterState(NamedTuple):
     dc: str
     """The name of the designated controller; empty if there is none."""
     quorate: bool = True
-    mixed: bool = False
+    has_mixed_releases: bool = False
     """Whether the nodes run different releases of Pacemaker, according to the DC."""
     maintenance: bool = False
-    fencing: bool = True
+    fencing_enabled: bool = True
     """Whether fencing is enabled (stonith-enabled)."""
-    stopped: bool = False
+    stop_all_resources: bool = False
     """The cluster property stop-all-resources."""
     no_quorum_policy: str = "stop"
     nodes: tuple[NodeState, ...] = ()
@@ -245,36 +261,36 @@ class ClusterState(NamedTuple):
     failures: tuple[Failure, ...] = ()
     fail_counts: tuple[FailCount, ...] = ()
     bans: tuple[Ban, ...] = ()
-    pending: tuple[str, ...] = ()
+    pending_resources: tuple[str, ...] = ()
     """Resources with a running operation."""
-    unfit: tuple[Failure, ...] = ()
+    failed_probes: tuple[Failure, ...] = ()
     """Errors from the first probe of an agent on a node. The cluster then does not run the resource
     there, but does not count this as a failure."""
-    at_work: bool = False
+    in_transition: bool = False
     """Whether the designated controller is still acting, so that stopped resources may start next. Also
     true if the cluster changed while the probes ran."""
     starting: bool = False
     """Whether there is no designated controller yet because Pacemaker has only just started here."""
-    operations: tuple[Operation, ...] = ()
-    changed: bool = False
+    pending_operations: tuple[Operation, ...] = ()
+    changed_while_probing: bool = False
     """Whether nodes or resources changed while the probes ran, so that other facts may not match."""
     attributes: tuple[Attribute, ...] = ()
     """The node attributes that `relevant_attributes` keeps."""
     lacks_fence_device: bool = False
     """Whether pcs warns that fencing is enabled without a device."""
-    inactive: int = 0
+    inactive_instances: int = 0
     """For a pasted status that lists no resources and only says that none is active: the number of instances
     that should run."""
-    unshown: tuple[str, ...] = ()
+    missing_parts: tuple[str, ...] = ()
     """The parts that a pasted status does not show: always the configuration, and maybe `dc`, `nodes` or
     `resources`. Empty for the status of a live node."""
-    quoted: tuple[str, ...] = ()
+    unparsed_failures: tuple[str, ...] = ()
     """The entries of a pasted status that mention a failure, but fit none of the other fields."""
 
     @property
     def is_pasted(self) -> bool:
         """Returns whether the status comes from pasted text, and so is incomplete."""
-        return bool(self.unshown)
+        return bool(self.missing_parts)
 
     @property
     def online_names(self) -> frozenset[str]:
@@ -282,7 +298,7 @@ class ClusterState(NamedTuple):
         return frozenset(node.name for node in self.nodes if node.online and not node.unclean)
 
     @property
-    def primaries(self) -> int:
+    def promoted_clone_count(self) -> int:
         """Returns how many clones have a promoted instance."""
         promoted = (
             instance for instance in self.resources if instance.role in ("Promoted", "Master")
@@ -301,34 +317,34 @@ class ClusterState(NamedTuple):
         summary, only the later piece counts."""
         if self._shown_items() & later._shown_items():
             return later
-        summary = self if "dc" in later.unshown else later
+        summary = self if "dc" in later.missing_parts else later
         return summary._replace(
             nodes=_union(self.nodes, later.nodes),
             failures=_union(self.failures, later.failures),
             fail_counts=_union(self.fail_counts, later.fail_counts),
             bans=_union(self.bans, later.bans),
-            pending=_union(self.pending, later.pending),
-            unfit=_union(self.unfit, later.unfit),
+            pending_resources=_union(self.pending_resources, later.pending_resources),
+            failed_probes=_union(self.failed_probes, later.failed_probes),
             attributes=_union(self.attributes, later.attributes),
-            quoted=_union(self.quoted, later.quoted),
+            unparsed_failures=_union(self.unparsed_failures, later.unparsed_failures),
             resources=tuple(
                 resource for resource in self.resources + later.resources if resource.role
             ),
             maintenance=self.maintenance or later.maintenance,
-            stopped=self.stopped or later.stopped,
+            stop_all_resources=self.stop_all_resources or later.stop_all_resources,
             lacks_fence_device=self.lacks_fence_device or later.lacks_fence_device,
-            unshown=tuple(part for part in self.unshown if part in later.unshown),
-        ).completed()
+            missing_parts=tuple(part for part in self.missing_parts if part in later.missing_parts),
+        ).with_failed_resources()
 
     def _shown_items(self) -> set[tuple[str, str]]:
         """Returns what this status shows: the summary with the DC, each node and each resource."""
         return {
-            *(() if "dc" in self.unshown else [("dc", "")]),
+            *(() if "dc" in self.missing_parts else [("dc", "")]),
             *(("node", node.name) for node in self.nodes),
             *(("resource", resource.id) for resource in self.resources if resource.role),
         }
 
-    def completed(self) -> ClusterState:
+    def with_failed_resources(self) -> ClusterState:
         """Returns a pasted status whose resources are completed from its failures.
 
         Old releases show a blocked resource as failed and unmanaged, so such a resource with a failed stop
@@ -564,8 +580,12 @@ def can_start_resources(cluster: ClusterState) -> bool:
     quorate = cluster.quorate or cluster.no_quorum_policy == "ignore"
     # Work in progress means that resources may be about to start. That does not apply while a node
     # is unclean: the cluster then stays in transition until fencing succeeds, which may be never.
-    busy = cluster.at_work and not any(node.unclean for node in cluster.nodes)
-    return has_usable_node and quorate and not (cluster.maintenance or cluster.stopped or busy)
+    busy = cluster.in_transition and not any(node.unclean for node in cluster.nodes)
+    return (
+        has_usable_node
+        and quorate
+        and not (cluster.maintenance or cluster.stop_all_resources or busy)
+    )
 
 
 def stopped_resources(cluster: ClusterState) -> dict[str, Instances]:
@@ -582,7 +602,7 @@ def _with_bundles_merged(cluster: ClusterState) -> Iterator[Instances]:
     """Yields the primitives outside of bundles, then each bundle as one resource."""
     bundles: dict[str, list[Instances]] = {}
     for resource in by_resource(cluster):
-        if resource.first.around == "bundle" and resource.first.parents:
+        if resource.first.parent_kind == "bundle" and resource.first.parents:
             bundles.setdefault(resource.first.parents[0], []).append(resource)
         else:
             yield resource

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import NOT_COMPARED, STATE, SymptomTopic, compared, never_compared
+from hadoctor.facts.stored_names import stored_as
 
 
 class Coverage(NamedTuple):
@@ -53,7 +54,9 @@ class FenceEvent(NamedTuple):
 
         try:
             # Python 3.10 accepts neither a Z nor a blank before the offset, and only 3 or 6 decimals.
-            iso_text = re.sub(r"\.\d+| (?=[+-])", "", self.completed.strip().replace("Z", "+00:00"))
+            iso_text = re.sub(
+                r"\.\d+| (?=[+-])", "", self.completed.strip().replace("Z", "+00:00")
+            )
             parsed = datetime.fromisoformat(iso_text)
         except ValueError:
             return None
@@ -81,11 +84,12 @@ class SbdSlot(NamedTuple):
 
 
 @compared("SBD disk {path}", slots=NOT_COMPARED, uuid="UUID")
+@stored_as(why_unusable="trouble")
 class SbdDisk(NamedTuple):
     """The header and the slots of an SBD disk. The timeouts are in seconds."""
 
     path: str
-    trouble: str = ""
+    why_unusable: str = ""
     """Why sbd cannot use it; everything else is then unknown."""
     uuid: str = ""
     """The UUID in the header. Two paths with the same UUID are the same disk."""
@@ -99,7 +103,7 @@ class SbdDisk(NamedTuple):
     """Whether it has no header: it was never initialized, or it was overwritten."""
 
     @property
-    def times(self) -> dict[str, int]:
+    def timeouts(self) -> dict[str, int]:
         """Returns the timeouts by name. sbd expects the same ones on all disks."""
         return {
             "watchdog": self.watchdog,
@@ -126,7 +130,7 @@ class SbdDisks(NamedTuple):
 
     @property
     def usable(self) -> tuple[SbdDisk, ...]:
-        return tuple(disk for disk in self.disks if not disk.trouble)
+        return tuple(disk for disk in self.disks if not disk.why_unusable)
 
     @property
     def first_readable(self) -> SbdDisk | None:
@@ -156,7 +160,8 @@ CLEAN_STOP_MESSAGES = frozenset(("clear", "exit"))
 """The content of a node's slot after sbd has stopped normally."""
 
 
-@compared("{name}", identity="driver", active=STATE, longest=NOT_COMPARED)
+@compared("{name}", identity="driver", active=STATE, max_timeout=NOT_COMPARED)
+@stored_as(max_timeout="longest")
 class Watchdog(NamedTuple):
     """A device in /sys/class/watchdog. Times are in seconds; 0 if the driver does not report them."""
 
@@ -166,7 +171,7 @@ class Watchdog(NamedTuple):
     active: bool | None = None
     """Whether it is armed; None if the driver does not report it."""
     timeout: int = 0
-    longest: int = 0
+    max_timeout: int = 0
     """The longest timeout that it supports; 0 if there is no known limit."""
 
     @property
@@ -176,21 +181,23 @@ class Watchdog(NamedTuple):
 
 
 @compared(topic=SymptomTopic.DAEMONS)
+@stored_as(devices="found")
 class Watchdogs(NamedTuple):
     """The watchdog devices; empty if the machine has none."""
 
-    found: tuple[Watchdog, ...] = ()
+    devices: tuple[Watchdog, ...] = ()
 
 
-@compared("softdog", at_boot="loaded at boot by", denied="denied by")
+@compared("softdog", loaded_at_boot_by="loaded at boot by", denied_by="denied by")
+@stored_as(denied_by="denied", loaded_at_boot_by="at_boot")
 class Softdog(NamedTuple):
     """The kernel's software watchdog, and whether it will also be loaded after a reboot."""
 
     loaded: bool = False
     """Whether the module is loaded. A built-in driver is always available."""
-    at_boot: str = ""
+    loaded_at_boot_by: str = ""
     """The file that loads it at boot; empty if there is none."""
-    denied: str = ""
+    denied_by: str = ""
     """The file in modprobe.d that prevents loading it."""
 
 
@@ -199,8 +206,13 @@ DEFAULT_POWER_KEY_ACTION = "poweroff"
 
 
 @compared(
-    "power key", origin=NOT_COMPARED, line=NOT_COMPARED, active=NOT_COMPARED, running=NOT_COMPARED
+    "power key",
+    origin=NOT_COMPARED,
+    line=NOT_COMPARED,
+    logind_active=NOT_COMPARED,
+    running_action=NOT_COMPARED,
 )
+@stored_as(logind_active="active", running_action="running")
 class PowerKey(NamedTuple):
     action: str = DEFAULT_POWER_KEY_ACTION
     """HandlePowerKey: poweroff, reboot, ignore …"""
@@ -208,8 +220,8 @@ class PowerKey(NamedTuple):
     """The file that sets it; empty if none does."""
     line: str = ""
     """The line of that file."""
-    active: bool = True
+    logind_active: bool = True
     """Whether systemd-logind, which handles the button, is running."""
-    running: str = ""
+    running_action: str = ""
     """The setting that systemd-logind currently uses; empty if unknown. It reads its files only at its
     start or on SIGHUP."""

@@ -15,6 +15,7 @@ from hadoctor.facts.compared import (
     compared,
     never_compared,
 )
+from hadoctor.facts.stored_names import stored_as
 from hadoctor.model.corosync import Corosync
 
 AUTHKEY = "/etc/corosync/authkey"
@@ -69,9 +70,10 @@ class Pmxcfs(NamedTuple):
     files=Field(may_be_incomplete=True),
     missing=NOT_COMPARED,
     absent=NOT_COMPARED,
-    users=NOT_COMPARED,
+    accounts=NOT_COMPARED,
     remote_key="key of Pacemaker Remote",
 )
+@stored_as(shared_memory="shared", accounts="users")
 class ClusterFiles(NamedTuple):
     """The cluster's files and folders. `files` has those that exist, and `missing` the paths that should
     exist but do not."""
@@ -80,11 +82,11 @@ class ClusterFiles(NamedTuple):
     missing: tuple[str, ...] = ()
     absent: tuple[str, ...] = ()
     """Paths that do not exist, including the folders of corosync's log files."""
-    users: tuple[str, ...] = ()
+    accounts: tuple[str, ...] = ()
     """The cluster's accounts that exist: `user hacluster`, `group haclient`."""
     remote_key: str = REMOTE_KEY
     """The expected path of the Pacemaker Remote key."""
-    shared: FileState | None = None
+    shared_memory: FileState | None = None
     """The folder /dev/shm, through whose shared memory the daemons and their clients communicate."""
     pmxcfs: Pmxcfs | None = None
     """The state of /etc/pve; None on hosts without Proxmox VE."""
@@ -95,11 +97,12 @@ class ClusterFiles(NamedTuple):
 
 @compared(
     topic=SymptomTopic.DAEMONS,
-    distinct=NOT_COMPARED,
-    text=NOT_COMPARED,
+    distinct_bytes=NOT_COMPARED,
+    is_printable=NOT_COMPARED,
     configured=NOT_COMPARED,
-    beside_git=NOT_COMPARED,
+    etc_in_git=NOT_COMPARED,
 )
+@stored_as(distinct_bytes="distinct", is_printable="text", etc_in_git="beside_git")
 class Authkey(NamedTuple):
     """The key file of corosync (totem.keyfile, by default /etc/corosync/authkey). The key itself is
     not kept."""
@@ -107,17 +110,17 @@ class Authkey(NamedTuple):
     file: FileState
     folder: FileState | None = None
     """The folder that contains the file."""
-    distinct: int = 256
+    distinct_bytes: int = 256
     """The number of different bytes in the part that is used (at most 4096 bytes)."""
-    text: bool = False
+    is_printable: bool = False
     """Whether it is entirely printable text."""
     configured: bool = False
     """Whether corosync.conf sets its path."""
-    beside_git: bool = False
+    etc_in_git: bool = False
     """Whether /etc is a Git working tree (etckeeper)."""
 
 
-CONF = "/etc/pve/corosync.conf"
+PROXMOX_CONF = "/etc/pve/corosync.conf"
 """The file to edit, with an increased config_version. pmxcfs then replaces
 /etc/corosync/corosync.conf on all nodes and reloads it."""
 LOCAL_CONF = "/etc/corosync/corosync.conf"
@@ -137,10 +140,10 @@ class Proxmox(NamedTuple):
     @staticmethod
     def derived(facts: Facts) -> Proxmox:
         conf, files = facts.get(Corosync), facts.get(ClusterFiles)
-        if isinstance(conf, Corosync) and f"/{conf.source.name}".endswith(CONF):
+        if isinstance(conf, Corosync) and f"/{conf.source.name}".endswith(PROXMOX_CONF):
             return Proxmox(True)
         if not isinstance(files, Unknown):
-            return Proxmox(files.pmxcfs is not None or files.get(CONF) is not None)
+            return Proxmox(files.pmxcfs is not None or files.get(PROXMOX_CONF) is not None)
         return Proxmox(isinstance(conf, Corosync) and _written_by_pvecm(conf))
 
 

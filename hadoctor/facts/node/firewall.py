@@ -22,7 +22,8 @@ from hadoctor.facts.logs.failures import STOPPED
 from hadoctor.facts.node.identity import Identity, LocalNodeFinder, preferred_address
 from hadoctor.facts.node.network import Names, Routes
 from hadoctor.facts.node.traffic import Listener
-from hadoctor.model.address import Literal, Name, parse
+from hadoctor.facts.stored_names import stored_as
+from hadoctor.model.address import HostName, IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall import iptables, nft
 from hadoctor.model.firewall.evaluate import Undecided, verdict
@@ -51,6 +52,7 @@ def _comparable_rules(firewall: Firewall) -> tuple[str, ...] | None:
     other_fields=NOT_COMPARED,
     rules=Field("firewall rule {}", convert=_comparable_rules, moves_with_resources=True),
 )
+@stored_as(why_unreadable="blind")
 class Firewall(NamedTuple):
     """The output of each tool; empty if a tool has no rules."""
 
@@ -62,7 +64,7 @@ class Firewall(NamedTuple):
     legacy: str = ""
     """`iptables-legacy-save`: rules that neither nft nor the other iptables shows."""
     legacy6: str = ""
-    blind: tuple[str, ...] = ()
+    why_unreadable: tuple[str, ...] = ()
     """Why some rules cannot be read; then no packet is certain to pass."""
 
     def rules(self) -> RuleSet:
@@ -73,7 +75,7 @@ class Firewall(NamedTuple):
             iptables.read(self.ip6tables, 6),
             iptables.read(self.legacy, 4),
             iptables.read(self.legacy6, 6),
-            RuleSet(why_unreadable=self.blind),
+            RuleSet(why_unreadable=self.why_unreadable),
         )
 
 
@@ -95,7 +97,13 @@ class BootFirewall(NamedTuple):
     """The rules as the tools would show them after the reboot."""
 
 
-@compared("unit {name}", boots=AT_BOOT, conflicts=NOT_COMPARED, flushes="deletes all rules")
+@compared(
+    "unit {name}",
+    starts_at_boot=AT_BOOT,
+    conflicts=NOT_COMPARED,
+    flushes_ruleset="deletes all rules",
+)
+@stored_as(starts_at_boot="boots", flushes_ruleset="flushes")
 class FirewallUnit(NamedTuple):
     """An installed service that loads rules."""
 
@@ -104,11 +112,11 @@ class FirewallUnit(NamedTuple):
     active: bool
     """Whether systemd reports it as active. ufw also needs ENABLED in ufw.conf, without which its service
     does nothing."""
-    boots: bool | None
+    starts_at_boot: bool | None
     """Whether it loads rules at boot; None if unknown (static, generated …)."""
     conflicts: tuple[str, ...] = ()
     """The units that systemd never runs together with it, e.g. `nftables.service`."""
-    flushes: bool = False
+    flushes_ruleset: bool = False
     """nftables: its file begins by deleting all rules, including those of other programs."""
     failed: bool = False
     """Whether the unit is in the state `failed`."""
@@ -186,7 +194,7 @@ def cluster_host(
         if chosen is not None:
             resolved[name.text] = chosen
     server = corosync.text("quorum.device.net.host") or ""
-    server_addresses = lookup.resolved(server) if isinstance(parse(server), Name) else ()
+    server_addresses = lookup.resolved(server) if isinstance(parse(server), HostName) else ()
     if not isinstance(server_addresses, Unknown) and server_addresses:
         # corosync-qdevice uses the first address of any family.
         resolved.setdefault(server, server_addresses[0])
@@ -208,27 +216,27 @@ def unresolved_names(corosync: Corosync, host: Host) -> tuple[str, ...]:
 
 
 def nodelist_addresses(
-    corosync: Corosync, names: Mapping[str, Literal] | None = None
-) -> set[Literal]:
+    corosync: Corosync, names: Mapping[str, IpLiteral] | None = None
+) -> set[IpLiteral]:
     """Returns the addresses of all nodes. `names` are the resolved names of the nodelist."""
     members = (member.address for link in corosync.links for member in link.members)
-    return {address for address in members if isinstance(address, Literal)} | {
+    return {address for address in members if isinstance(address, IpLiteral)} | {
         *(names or {}).values()
     }
 
 
-def _nodelist_names(corosync: Corosync) -> Iterator[Name]:
+def _nodelist_names(corosync: Corosync) -> Iterator[HostName]:
     for link in corosync.links:
         for member in link.members:
-            if isinstance(member.address, Name):
+            if isinstance(member.address, HostName):
                 yield member.address
 
 
-def _peer_interfaces(routes: Routes) -> Iterator[tuple[tuple[Literal, Literal], str]]:
+def _peer_interfaces(routes: Routes) -> Iterator[tuple[tuple[IpLiteral, IpLiteral], str]]:
     """Yields each pair of this node's and a peer's address, with the interface that leads to the peer."""
     for route in routes.routes:
-        local, peer = parse(route.own), parse(route.peer)
-        if route.interface and isinstance(local, Literal) and isinstance(peer, Literal):
+        local, peer = parse(route.source), parse(route.peer)
+        if route.interface and isinstance(local, IpLiteral) and isinstance(peer, IpLiteral):
             yield (local, peer), route.interface
 
 
@@ -323,10 +331,10 @@ class RunningService(NamedTuple):
         return sorted(ports, key=lambda port: (port not in (*self.usual_ports, *WEB_PORTS), port))
 
     @property
-    def endpoint(self) -> tuple[Literal, int] | None:
+    def endpoint(self) -> tuple[IpLiteral, int] | None:
         """Returns the floating IP and the TCP port at which clients reach it, if it has them."""
         address = parse(self.addresses[0]) if self.addresses else None
-        if isinstance(address, Literal) and (ports := self.ports_at(self.addresses[0])):
+        if isinstance(address, IpLiteral) and (ports := self.ports_at(self.addresses[0])):
             return address, ports[0]
         return None
 
@@ -359,7 +367,7 @@ class RunningServices(NamedTuple):
     """The sockets of all programs on the node; None if they are not known."""
 
     def closed_ports(
-        self, rules: RuleSet, interfaces: Interfaces, peers: Collection[Literal]
+        self, rules: RuleSet, interfaces: Interfaces, peers: Collection[IpLiteral]
     ) -> Iterator[tuple[RunningService, ClosedPort]]:
         """Yields the services that no client could reach through the firewall of a node with these
         interfaces. `peers` are the addresses of the other nodes.
@@ -392,7 +400,7 @@ class RunningServices(NamedTuple):
 
 
 def _closed_port(
-    service: RunningService, rules: RuleSet, interfaces: Interfaces, peers: Collection[Literal]
+    service: RunningService, rules: RuleSet, interfaces: Interfaces, peers: Collection[IpLiteral]
 ) -> ClosedPort | None:
     """Returns the main port of a service if it is closed at all its addresses."""
     targets = list(service.addresses)
@@ -403,7 +411,7 @@ def _closed_port(
     results = []
     for target in targets[:8]:
         ports, literal = service.ports_at(target), parse(target)
-        if not ports or not isinstance(literal, Literal):
+        if not ports or not isinstance(literal, IpLiteral):
             continue
         near = interfaces.find_address(literal) or next(
             iter(interfaces.in_network_of(literal)), None

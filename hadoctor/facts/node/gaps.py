@@ -24,7 +24,7 @@ class Gaps(NamedTuple):
     by_fact: Mapping[str, Unknown] = {}
     """Why each fact is incomplete, by the name of its class."""
 
-    def of(self, kinds: Iterable[type]) -> Unknown | None:
+    def why_incomplete(self, kinds: Iterable[type]) -> Unknown | None:
         """Returns why the first incomplete one of these facts is incomplete; None if all are complete."""
         return next(filter(None, (self.by_fact.get(kind.__name__) for kind in kinds)), None)
 
@@ -151,7 +151,7 @@ def _unexamined_pacemaker_parts(facts: Facts, down: Unknown | None) -> Iterator[
     yield from _part_if_unknown(ClusterPart.RESOURCES, cluster, down)
     yield from _part_if_unknown(ClusterPart.FENCING, facts.get(FenceHistory), down)
     if isinstance(cluster, ClusterState):
-        if cluster.starting or cluster.at_work:
+        if cluster.starting or cluster.in_transition:
             yield Unseen(ClusterPart.RESOURCES, STARTING if cluster.starting else IN_TRANSITION)
         discarded = facts.get(DiscardedCibs)
         # An empty configuration may mean that Pacemaker has discarded the real one. Without the

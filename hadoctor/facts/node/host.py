@@ -17,10 +17,12 @@ from hadoctor.facts.compared import (
     never_compared,
 )
 from hadoctor.facts.node.services import Service
+from hadoctor.facts.stored_names import stored_as
 from hadoctor.model.host_files import BootMount
 
 
 @compared("time service {kind}", enabled=AT_BOOT, conflicts=NOT_COMPARED, service=NOT_COMPARED)
+@stored_as(config_error="refuses")
 class TimeDaemon(NamedTuple):
     """A program that sets the clock. `kind` is chrony, ntp (ntpd of ntp and ntpsec), timesyncd or
     openntpd."""
@@ -35,7 +37,7 @@ class TimeDaemon(NamedTuple):
     """The units that conflict with its unit."""
     failed: bool = False
     """Whether it ended with an error, according to systemd."""
-    refuses: str = ""
+    config_error: str = ""
     """The error in its configuration because of which it refuses to start, if it has failed and reports
     one."""
     service: Service | None = None
@@ -60,6 +62,7 @@ class TimeSource(NamedTuple):
 
 
 @compared("clock", other_fields=NOT_COMPARED, synchronized=STATE)
+@stored_as(unselected_sources="unselected", unresolved_names="unresolved")
 class Synchronization(NamedTuple):
     """The status that the time daemon reports. `command` is the command that queried it."""
 
@@ -78,9 +81,9 @@ class Synchronization(NamedTuple):
     """The number of sources that have answered recently."""
     servers: tuple[str, ...] = ()
     """The addresses of its sources; a reference clock has a name instead."""
-    unselected: tuple[TimeSource, ...] = ()
+    unselected_sources: tuple[TimeSource, ...] = ()
     """The sources, if the daemon has selected none of them."""
-    unresolved: tuple[str, ...] = ()
+    unresolved_names: tuple[str, ...] = ()
     """The names of the sources without an address, if there is no other source."""
     offline: bool = False
     """Whether chronyd has been told not to poll its sources."""
@@ -97,7 +100,7 @@ class Synchronization(NamedTuple):
             sources=len(sources),
             reachable=sum(source.answers for source in sources),
             servers=tuple(source.address for source in sources),
-            unselected=() if selected else tuple(sources),
+            unselected_sources=() if selected else tuple(sources),
         )
 
 
@@ -113,20 +116,25 @@ class ClockStep(NamedTuple):
     accepts any offset)."""
 
 
-@compared(helpers="program {} that sets the clock", why=NOT_COMPARED, virtual="virtual machine")
+@compared(
+    other_setters="program {} that sets the clock",
+    why_no_state=NOT_COMPARED,
+    virtual="virtual machine",
+)
+@stored_as(other_setters="helpers", why_no_state="why", daemon_age="age")
 class Clock(NamedTuple):
     """How the clock of this node is set, and whether it is synchronized."""
 
     daemons: tuple[TimeDaemon, ...] = ()
     """The time daemons that are installed or running."""
-    helpers: tuple[str, ...] = ()
+    other_setters: tuple[str, ...] = ()
     """Other running programs that may set the clock: ptp4l, phc2sys, vmtoolsd …"""
     state: Synchronization | None = None
     """None if no daemon could be asked."""
-    why: str = ""
+    why_no_state: str = ""
     """Why no daemon could be asked."""
     steps: tuple[ClockStep, ...] = ()
-    age: float | None = None
+    daemon_age: float | None = None
     """Seconds since the start of the daemon that was asked; None if unknown."""
     container: bool = False
     """Whether the node shares the clock of another host."""
@@ -151,6 +159,7 @@ class ClockOffset(NamedTuple):
 
 
 @compared("CPU quota of {group}", other_fields=NOT_COMPARED, share=Field("processors", convert=str))
+@stored_as(throttled_periods="held", throttled_seconds="held_seconds", recently_throttled="new")
 class Quota(NamedTuple):
     """A control group (v2) with a limit on CPU time."""
 
@@ -158,19 +167,20 @@ class Quota(NamedTuple):
     """E.g. /system.slice/corosync.service."""
     share: float
     """The limit in processors: 0.2 for `cpu.max` with 20000 100000."""
-    held: int
+    throttled_periods: int
     """The number of periods in which the group was throttled since it was created."""
-    held_seconds: float
+    throttled_seconds: float
     """The total time for which it was throttled."""
-    new: int = 0
+    recently_throttled: int = 0
     """The number of such periods within the last `CpuTime.seconds`."""
 
 
 @compared(
     topic=SymptomTopic.DAEMONS,
     policy=Field("scheduling policy of corosync", convert=lambda policy: policy or None),
-    locked=NOT_COMPARED,
+    memory_locked=NOT_COMPARED,
 )
+@stored_as(memory_locked="locked")
 class CpuTime(NamedTuple):
     """The CPU load of the host, and the scheduling of the corosync process if it runs."""
 
@@ -186,7 +196,7 @@ class CpuTime(NamedTuple):
     policy: str = ""
     """The scheduling policy of corosync: SCHED_RR, which it sets itself, or SCHED_OTHER, the
     default; empty if unknown."""
-    locked: bool = True
+    memory_locked: bool = True
     """Whether corosync's memory is locked, so that it cannot be swapped out."""
     quotas: tuple[Quota, ...] = ()
     """The limits of corosync's control group and of its parent groups."""
@@ -238,8 +248,9 @@ class Confinement(NamedTuple):
 
 
 @compared(
-    "file system of {path}", other_fields=NOT_COMPARED, read_only="read-only", temporary="in memory"
+    "file system of {path}", other_fields=NOT_COMPARED, read_only="read-only", in_memory="in memory"
 )
+@stored_as(in_memory="temporary")
 class Room(NamedTuple):
     """The capacity of the file system that contains the folder `path`. Sizes are in bytes. The inode counts
     are 0 if their number is not fixed."""
@@ -250,17 +261,20 @@ class Room(NamedTuple):
     inodes: int = 0
     inodes_free: int = 0
     read_only: bool = False
-    temporary: bool = False
+    in_memory: bool = False
     """Whether it is in memory (tmpfs)."""
     mount: str = ""
     """Its mount point."""
 
 
-@compared(topic=SymptomTopic.DAEMONS | SymptomTopic.RESOURCES, rooms=Field(may_be_incomplete=True))
+@compared(
+    topic=SymptomTopic.DAEMONS | SymptomTopic.RESOURCES, file_systems=Field(may_be_incomplete=True)
+)
+@stored_as(file_systems="rooms")
 class Storage(NamedTuple):
     """The free space on the file systems that the cluster writes to."""
 
-    rooms: tuple[Room, ...]
+    file_systems: tuple[Room, ...]
     """The capacity of each file system."""
 
 

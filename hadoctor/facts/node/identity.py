@@ -9,10 +9,11 @@ from typing import TYPE_CHECKING, NamedTuple
 from hadoctor.facts import Unknown
 from hadoctor.facts.compared import NOT_COMPARED, Field, Nature, SymptomTopic, compared
 from hadoctor.facts.interfaces import Hosts, Interfaces
-from hadoctor.facts.interfaces import Mapping as HostsMapping
+from hadoctor.facts.interfaces import HostsMapping
 from hadoctor.facts.node.network import Names
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.model.address import Literal, Name, parse
+from hadoctor.facts.stored_names import stored_as
+from hadoctor.model.address import HostName, IpLiteral, parse
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import NodelistNode
@@ -25,7 +26,7 @@ if TYPE_CHECKING:
     topic=SymptomTopic.DAEMONS | SymptomTopic.RESOURCES,
     hostname=Field("host name", Nature.NODE_SPECIFIC),
     stored_hostname=Field("/etc/hostname", Nature.NODE_SPECIFIC),
-    machine=Field("machine ID", Nature.NODE_SPECIFIC),
+    machine_id_hash=Field("machine ID", Nature.NODE_SPECIFIC),
     os_id=NOT_COMPARED,
     os_version=NOT_COMPARED,
     os_name="operating system",
@@ -39,12 +40,13 @@ if TYPE_CHECKING:
     host_nqn=Field("NVMe host name", Nature.NODE_SPECIFIC),
     pcs=Field("pcs installed", topic=SymptomTopic.NONE),
 )
+@stored_as(machine_id_hash="machine", probed_at="taken")
 class Identity(NamedTuple):
     hostname: str
     """The kernel's host name (`uname -n`)."""
     stored_hostname: str | None = None
     """The first line of /etc/hostname that is not a comment: the name after the next reboot."""
-    machine: str | None = None
+    machine_id_hash: str | None = None
     """The beginning of the hash of /etc/machine-id, which shows whether two hosts are clones of one image."""
     os_id: str = ""
     """ID of /etc/os-release: debian, ubuntu, rhel, sles …"""
@@ -72,7 +74,7 @@ class Identity(NamedTuple):
     """The host's name for iSCSI targets: InitiatorName in /etc/iscsi/initiatorname.iscsi."""
     host_nqn: str | None = None
     """The host's name for NVMe over a network: /etc/nvme/hostnqn."""
-    taken: float = 0.0
+    probed_at: float = 0.0
     """The time of the probe in seconds since the epoch."""
     os_like: tuple[str, ...] = ()
     """ID_LIKE of /etc/os-release: the distributions that this one derives from."""
@@ -111,7 +113,7 @@ class LocalNodeFinder:
                 return node
         unknown: Unknown | None = None
         for node, entry in entries:
-            if isinstance(parse(entry.text), Name):
+            if isinstance(parse(entry.text), HostName):
                 literals = self.resolved(entry.text)
                 if isinstance(literals, Unknown):
                     unknown = unknown or literals
@@ -139,18 +141,18 @@ class LocalNodeFinder:
                 return node
         return None
 
-    def resolved(self, name: str) -> tuple[Literal, ...] | Unknown:
+    def resolved(self, name: str) -> tuple[IpLiteral, ...] | Unknown:
         """Returns the addresses that the resolver gives for a name, the preferred one first."""
         answer = self.names.of(name)
         if answer is None or answer.timeout:
             return Unknown(answer.why if answer else f"{name} was not looked up")
         literals = (parse(text) for text in answer.addresses)
-        return tuple(literal for literal in literals if isinstance(literal, Literal))
+        return tuple(literal for literal in literals if isinstance(literal, IpLiteral))
 
-    def address(self, entry: Entry, families: tuple[int, ...]) -> Literal | Unknown | None:
+    def address(self, entry: Entry, families: tuple[int, ...]) -> IpLiteral | Unknown | None:
         """Returns the address that corosync uses for an entry; None if there is none."""
         literal = parse(entry.text)
-        if isinstance(literal, Literal):
+        if isinstance(literal, IpLiteral):
             return literal
         literals = self.resolved(entry.text)
         if isinstance(literals, Unknown):
@@ -158,7 +160,9 @@ class LocalNodeFinder:
         return preferred_address(literals, families)
 
 
-def preferred_address(literals: tuple[Literal, ...], families: tuple[int, ...]) -> Literal | None:
+def preferred_address(
+    literals: tuple[IpLiteral, ...], families: tuple[int, ...]
+) -> IpLiteral | None:
     """Returns the first address of the first family in `families` that has one."""
     return next(
         (literal for family in families for literal in literals if literal.family == family), None
@@ -194,7 +198,7 @@ class CorrectAddresses:
         self._members = dict(_member_addresses(running)) if running else {}
         """The addresses that the running corosync uses, by node ID and link."""
 
-    def of(self, node: NodelistNode) -> dict[str, Literal | None]:
+    def of(self, node: NodelistNode) -> dict[str, IpLiteral | None]:
         """Returns the correct address for each name of a node in the nodelist; None where it is unknown."""
         links = {
             entry.text: self._link_address(node, link)
@@ -208,9 +212,9 @@ class CorrectAddresses:
         addresses = [self._link_address(node, link) for link in node.addresses]
         return {**links, node.name.text: next((address for address in addresses if address), None)}
 
-    def owners(self) -> dict[Literal, set[int]]:
+    def owners(self) -> dict[IpLiteral, set[int]]:
         """Returns each known address with the nodelist positions of the nodes that have it."""
-        owners: dict[Literal, set[int]] = {}
+        owners: dict[IpLiteral, set[int]] = {}
         for node in self._corosync.nodes:
             for link in node.addresses:
                 literal = self._certain_address(node, link)
@@ -218,14 +222,14 @@ class CorrectAddresses:
                     owners.setdefault(literal, set()).add(node.position)
         return owners
 
-    def is_ruled_out(self, node: NodelistNode, literal: Literal) -> bool:
+    def is_ruled_out(self, node: NodelistNode, literal: IpLiteral) -> bool:
         """Returns whether this host's addresses show that `literal` cannot belong to `node`."""
         return self._interfaces.contradicts(node, literal, self._local)
 
     def mappings(self, name: str) -> tuple[HostsMapping, ...]:
         return self._hosts.mappings(name)
 
-    def _link_address(self, node: NodelistNode, link: int) -> Literal | None:
+    def _link_address(self, node: NodelistNode, link: int) -> IpLiteral | None:
         """Returns the address of a node on a link: the certain one, else the only plausible one in the
         hosts file, else for the local node the one in its peers' network."""
         certain = self._certain_address(node, link)
@@ -241,11 +245,11 @@ class CorrectAddresses:
             return candidates.pop()
         return None if candidates or node is not self._local else self._address_near_peers(link)
 
-    def _certain_address(self, node: NodelistNode, link: int) -> Literal | None:
+    def _certain_address(self, node: NodelistNode, link: int) -> IpLiteral | None:
         """Returns the address of a node on a link according to the nodelist, or to the running corosync if
         the node is a member. The result is None if this host's addresses contradict it."""
         literal = parse(node.addresses[link].text)
-        if not isinstance(literal, Literal):
+        if not isinstance(literal, IpLiteral):
             literal = self._members.get((node.nodeid or 0, link))
             if literal is None or not self._is_usable(literal):
                 return None
@@ -253,18 +257,18 @@ class CorrectAddresses:
         # its address is also checked against this host's interfaces.
         return None if self.is_ruled_out(node, literal) else literal
 
-    def _from_hosts_file(self, node: NodelistNode, link: int) -> Iterator[Literal]:
+    def _from_hosts_file(self, node: NodelistNode, link: int) -> Iterator[IpLiteral]:
         """Yields the plausible addresses that the hosts file has for a node on a link."""
         for mapping in self._hosts.mappings(node.addresses[link].text):
             if self._is_usable(mapping.literal) and not self.is_ruled_out(node, mapping.literal):
                 yield mapping.literal
 
-    def _is_usable(self, literal: Literal) -> bool:
+    def _is_usable(self, literal: IpLiteral) -> bool:
         return not literal.loopback and literal.family in self._corosync.families
 
-    def _address_near_peers(self, link: int) -> Literal | None:
+    def _address_near_peers(self, link: int) -> IpLiteral | None:
         """Returns the only address of this host that shares a network with all known peers on a link."""
-        peers: set[Literal] = set()
+        peers: set[IpLiteral] = set()
         for node in self._corosync.nodes:
             if node is not self._local and link in node.addresses:
                 certain = self._certain_address(node, link)
@@ -281,14 +285,14 @@ class CorrectAddresses:
 
 def is_host_name(entry: Entry) -> bool:
     """Returns whether an entry is a host name that a hosts file can contain."""
-    return isinstance(parse(entry.text), Name) and "%" not in entry.text
+    return isinstance(parse(entry.text), HostName) and "%" not in entry.text
 
 
-def _member_addresses(running: RunningMap) -> Iterator[tuple[tuple[int, int], Literal]]:
+def _member_addresses(running: RunningMap) -> Iterator[tuple[tuple[int, int], IpLiteral]]:
     """Yields (node ID, link) with the address that corosync uses there, for each current member."""
     for member in running.members:
         if member.status == "joined":
             for link, text in _RING_ADDRESS.findall(member.address):
                 literal = parse(text)
-                if isinstance(literal, Literal):
+                if isinstance(literal, IpLiteral):
                     yield (member.nodeid, int(link)), literal

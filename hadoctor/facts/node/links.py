@@ -9,8 +9,10 @@ from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import never_compared
 from hadoctor.facts.node.log import LinkDowns, Log
 from hadoctor.facts.node.running import RunningMap, parse_unsigned
+from hadoctor.facts.stored_names import stored_as
 
 
+@stored_as(pings_received="heard")
 class LinkState(NamedTuple):
     """The link from this node to another one, according to knet's statistics
     (`corosync-cmapctl -m stats`)."""
@@ -36,7 +38,7 @@ class LinkState(NamedTuple):
     latency_now: int = 0
     """The round trip of pings during the probe, calculated from the change of the average, and so
     only accurate to a millisecond or two. 0 if there was none."""
-    heard: int = 0
+    pings_received: int = 0
     """Pings received from the other node since corosync started."""
     one_way: bool = False
     """Whether pings from the other node arrived during the probe, but no answers to this node's pings."""
@@ -46,7 +48,7 @@ class LinkState(NamedTuple):
         """Describes a link that works in one direction only, with its counters."""
         return (
             "its packets arrive here, but ours do not arrive there"
-            f" ({self.pings} pings sent, {self.pongs} answered, {self.heard} received)"
+            f" ({self.pings} pings sent, {self.pongs} answered, {self.pings_received} received)"
         )
 
 
@@ -66,6 +68,7 @@ class KnetLinks(NamedTuple):
         return KnetLinks(tuple(by_link.values()))
 
 
+@stored_as(recently_retransmitted="again")
 class Ring(NamedTuple):
     """Totem's counters since corosync started (`stats.srp`; 2.x: `runtime.totem.pg.mrp.srp`)."""
 
@@ -76,7 +79,7 @@ class Ring(NamedTuple):
     tokens_lost: int = 0
     retransmitted: int = 0
     """The number of retransmitted messages."""
-    again: int = 0
+    recently_retransmitted: int = 0
     """The number of messages retransmitted within the last `seconds`."""
     seconds: float = 0.0
     token_age: int = 0
@@ -123,7 +126,7 @@ class LinkHealth(NamedTuple):
         only the output of corosync-cfgtool."""
         running, knet, rings = facts.get(RunningMap), facts.get(KnetLinks), facts.get(RingAddresses)
         if isinstance(rings, Unknown):
-            mapped = {} if isinstance(running, Unknown) else running.rings
+            mapped = {} if isinstance(running, Unknown) else running.faulty_by_ring
             rings = RingAddresses(tuple(RingAddress(n, "", faulty) for n, faulty in mapped.items()))
         if isinstance(running, Unknown) and isinstance(knet, Unknown) and not rings.links:
             return running
@@ -151,9 +154,9 @@ class Flapping(NamedTuple):
     """How often the link went down since corosync started, without the times when the node itself left."""
     log: LinkDowns
     """The matching messages in the log of the last hour."""
-    ago: float
+    seconds_ago: float
     """Seconds since the link last went down."""
-    lost: str = ""
+    lost_pings_text: str = ""
     """A sentence about the pings that were lost although another link shows that the node was up; may be
     empty."""
 

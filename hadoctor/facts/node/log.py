@@ -11,6 +11,7 @@ from typing import NamedTuple
 from hadoctor.facts.compared import NOT_COMPARED, compared, never_compared
 from hadoctor.facts.logs.catalogue import kind_of_symptom, message_kinds
 from hadoctor.facts.logs.events import STARTS_AND_EXITS, Complaint, CoveredPeriod, Event, NodeLog
+from hadoctor.facts.stored_names import stored_as
 from hadoctor.host_name import short_name
 
 SAME_EVENT_SECONDS = 5.0
@@ -90,6 +91,13 @@ class AgentError(NamedTuple):
 
 
 @never_compared
+@stored_as(
+    origins="read",
+    is_truncated="cut",
+    link_downs="downs",
+    stuck_retransmit="stuck",
+    corosync_running="running",
+)
 class Log(NamedTuple):
     """What the logs of a node say.
 
@@ -97,17 +105,17 @@ class Log(NamedTuple):
     Facts saved by hadoctor 0.1 have only the summaries."""
 
     symptoms: tuple[Symptom, ...] = ()
-    read: tuple[str, ...] = ()
+    origins: tuple[str, ...] = ()
     """The commands and files that were read."""
     since: float = 0.0
     """The start of the current period: an hour ago, or the start of corosync if that was later."""
     now: float = 0.0
     """When the logs were read, in seconds since the epoch."""
-    cut: bool = False
+    is_truncated: bool = False
     """Whether some of the log was not read because of its size."""
-    downs: tuple[LinkDowns, ...] = ()
+    link_downs: tuple[LinkDowns, ...] = ()
     """One entry for each link that went down."""
-    stuck: Stuck | None = None
+    stuck_retransmit: Stuck | None = None
     failed_exit: FailedExit | None = None
     """None if corosync runs, or exited normally."""
     agent_errors: tuple[AgentError, ...] = ()
@@ -117,7 +125,7 @@ class Log(NamedTuple):
     """All events in the order of each log, including those from before a restart or reboot."""
     names: Mapping[str, str] = {}
     """The names of the nodes, by ID."""
-    running: bool = True
+    corosync_running: bool = True
     """Whether corosync runs."""
     pasted: bool = False
     """Whether the user pasted these lines. They then make up the period, and `now` is the time of the last
@@ -131,7 +139,9 @@ class Log(NamedTuple):
 
     def symptoms_between(self, since: float, until: float = float("inf")) -> tuple[Symptom, ...]:
         """Returns the symptoms in a period."""
-        return tuple(_count_symptoms(self.events_between(since, until), running=self.running))
+        return tuple(
+            _count_symptoms(self.events_between(since, until), running=self.corosync_running)
+        )
 
     def recent_events(self, seconds: float, kind: str, **values: str) -> list[Event]:
         """Returns the events of a kind that have these values, from the last `seconds` of the current
@@ -154,10 +164,12 @@ class Log(NamedTuple):
             if event.kind == "agent-error" and (self.pasted or not event.values.get("probe"))
         }
         return self._replace(
-            symptoms=tuple(_count_symptoms(recent, running=self.running)),
-            downs=tuple(sorted(_link_downs(recent))),
-            stuck=max(_stuck_retransmits(recent), key=lambda stuck: stuck.times, default=None),
-            failed_exit=None if self.running else next(_failed_exits(recent), None),
+            symptoms=tuple(_count_symptoms(recent, running=self.corosync_running)),
+            link_downs=tuple(sorted(_link_downs(recent))),
+            stuck_retransmit=max(
+                _stuck_retransmits(recent), key=lambda stuck: stuck.times, default=None
+            ),
+            failed_exit=None if self.corosync_running else next(_failed_exits(recent), None),
             agent_errors=tuple(
                 AgentError(resource, action, event.values.get("text", ""), origin)
                 for (origin, resource, action), event in errors.items()
@@ -170,7 +182,7 @@ class Log(NamedTuple):
 
     def down(self, nodeid: int, link: int) -> LinkDowns | None:
         return next(
-            (down for down in self.downs if (down.nodeid, down.link) == (nodeid, link)), None
+            (down for down in self.link_downs if (down.nodeid, down.link) == (nodeid, link)), None
         )
 
 
@@ -197,9 +209,10 @@ class RecentLog(NamedTuple):
     "journal",
     origin=NOT_COMPARED,
     line=NOT_COMPARED,
-    folder="/var/log/journal exists",
-    other="other log {}",
+    has_folder="/var/log/journal exists",
+    other_logs="other log {}",
 )
+@stored_as(other_logs="other", has_folder="folder")
 class LogStorage(NamedTuple):
     """Where the systemd journal is stored."""
 
@@ -209,15 +222,17 @@ class LogStorage(NamedTuple):
     """The file that sets it; empty if none does."""
     line: str = ""
     """The line of that file."""
-    folder: bool = True
+    has_folder: bool = True
     """Whether /var/log/journal exists."""
-    other: tuple[str, ...] = ()
+    other_logs: tuple[str, ...] = ()
     """Other persistent logs: rsyslogd, syslog-ng, or corosync's log file."""
 
     @property
     def is_lost_at_reboot(self) -> bool:
         """Returns whether a reboot deletes the journal."""
-        return self.storage in ("volatile", "none") or (self.storage == "auto" and not self.folder)
+        return self.storage in ("volatile", "none") or (
+            self.storage == "auto" and not self.has_folder
+        )
 
 
 def _group_by_log(events: Iterable[Event], *wanted: str) -> list[list[Event]]:
@@ -233,7 +248,10 @@ def _group_by_log(events: Iterable[Event], *wanted: str) -> list[list[Event]]:
 def _without_earlier_failures(events: Sequence[Event]) -> list[Event]:
     """Removes the failures from before the last start of corosync, which do not explain why it is down
     now."""
-    failures = {"exited", *(kind.event for kind in message_kinds().values() if kind.stopped)}
+    failures = {
+        "exited",
+        *(kind.event for kind in message_kinds().values() if kind.only_while_stopped),
+    }
     # A log file has only whole seconds, while the journal has fractions. One second is subtracted, so that
     # a failure in the file does not seem to precede the start in the journal.
     start = max((event.time for event in events if event.kind == "corosync"), default=0.0) - 1
@@ -244,20 +262,27 @@ def _count_symptoms(events: Sequence[Event], *, running: bool) -> Iterator[Sympt
     for kind in filter(
         None, map(message_kinds().get, dict.fromkeys(event.kind for event in events))
     ):
-        if not kind.meaning or (kind.stopped and running):
+        if not kind.meaning or (kind.only_while_stopped and running):
             continue
         per_log = []
         for group in _group_by_log(events, kind.event):
             times = sorted(event.time for event in group if event.time)
-            alike = Counter(tuple(map(event.values.get, kind.apart.split())) for event in group)
+            alike = Counter(
+                tuple(map(event.values.get, kind.counted_by.split())) for event in group
+            )
             count = max(alike.values())
             # Lines of several daemons that are close in time count as one.
-            if kind.echoed and times:
+            if kind.is_echoed and times:
                 count = 1 + sum(
                     later - earlier > SAME_EVENT_SECONDS for earlier, later in pairwise(times)
                 )
             best = next(
-                (event for event in reversed(group) if re.search(kind.best, event.line)), group[-1]
+                (
+                    event
+                    for event in reversed(group)
+                    if re.search(kind.best_line_pattern, event.line)
+                ),
+                group[-1],
             )
             span = min(times, default=None), max(times, default=None)
             per_log.append(Symptom(kind.name, count, best.line, best.origin, *span))
@@ -288,4 +313,4 @@ def _stuck_retransmits(events: Sequence[Event]) -> Iterator[Stuck]:
 def _failed_exits(events: Sequence[Event]) -> Iterator[FailedExit]:
     for *_, last in _group_by_log(events, *STARTS_AND_EXITS):
         if last.kind == "exited":
-            yield FailedExit(last.before, last.origin, last.time or None)
+            yield FailedExit(last.lines_before, last.origin, last.time or None)

@@ -17,7 +17,7 @@ from hadoctor.facts.node.running import (
     RunningNode,
     parse_unsigned,
 )
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 
 
@@ -52,7 +52,7 @@ class WaitsForAll(NamedTuple):
     """The advice on how to go on, for nodes that were stopped on purpose."""
 
 
-def absent(
+def absent_nodes(
     running: RunningMap, links: KnetLinks | None, routes: Routes | None = None
 ) -> tuple[Absent, ...]:
     """Returns the nodes in the nodelist that are not members, except those whose ID is unknown."""
@@ -82,7 +82,7 @@ def seconds_since_loss(route: Route, running: RunningMap, log: Log | Unknown) ->
         return 0.0
     owner = running.owner(route.peer_in_nodelist)
     losses = (
-        *(down.last for down in log.downs if owner and down.nodeid == owner.nodeid),
+        *(down.last for down in log.link_downs if owner and down.nodeid == owner.nodeid),
         *(symptom.last for symptom in log.symptoms if symptom.kind == "node-lost"),
     )
     return log.now - max((log.since, *filter(None, losses)))
@@ -94,8 +94,8 @@ def without_old_answers(routes: Routes, running: RunningMap, log: Log | Unknown)
 
     return Routes(
         tuple(
-            route._replace(neighbour="STALE")
-            if route.neighbour == "REACHABLE"
+            route._replace(neighbour_state="STALE")
+            if route.neighbour_state == "REACHABLE"
             and seconds_since_loss(route, running, log) <= REACHABLE_SECONDS
             else route
             for route in routes.routes
@@ -146,7 +146,7 @@ def _describe_links(name: str, states: list[LinkState]) -> str:
 
 
 def _describe_neighbours(hops: tuple[Route, ...]) -> list[str]:
-    reachable = [hop for hop in hops if hop.neighbour == "REACHABLE"]
+    reachable = [hop for hop in hops if hop.neighbour_state == "REACHABLE"]
     unanswered = [hop for hop in hops if hop.is_next_hop_unresolved]
     lines = [
         f"{hop.peer}{_mac_suffix(hop)} answered on {hop.interface} within the last minute"
@@ -165,8 +165,8 @@ def _mac_suffix(route: Route) -> str:
 def _name_suffix(route: Route) -> str:
     """Formats the name from the nodelist, if it has one, because this host may resolve it to a wrong
     address."""
-    is_name = route.written and not isinstance(parse(route.written), Literal)
-    return f", this host's address for '{route.written}'," if is_name else ""
+    is_name = route.nodelist_text and not isinstance(parse(route.nodelist_text), IpLiteral)
+    return f", this host's address for '{route.nodelist_text}'," if is_name else ""
 
 
 class Members(NamedTuple):
@@ -196,7 +196,7 @@ class Membership(NamedTuple):
         running, knet, routes = facts.get(RunningMap), facts.get(KnetLinks), facts.get(Routes)
         if isinstance(running, Unknown):
             return _membership_without_cmap(facts) or running
-        missing = absent(
+        missing = absent_nodes(
             running,
             None if isinstance(knet, Unknown) else knet,
             None

@@ -15,6 +15,7 @@ from hadoctor.facts.compared import (
     never_compared,
 )
 from hadoctor.facts.interfaces import Interface, Interfaces
+from hadoctor.facts.stored_names import stored_as
 
 
 @compared(
@@ -24,11 +25,18 @@ from hadoctor.facts.interfaces import Interface, Interfaces
     gateway="gateway",
     forbidden="blocked",
 )
+@stored_as(
+    source="own",
+    expected_interface="expected",
+    why_unreachable="why",
+    nodelist_text="written",
+    neighbour_state="neighbour",
+)
 class Route(NamedTuple):
     """The route from this node to another one on a corosync link."""
 
     link: int
-    own: str
+    source: str
     """This node's address on the link."""
     peer: str
     """The other node's address on the link."""
@@ -36,16 +44,16 @@ class Route(NamedTuple):
     """The outgoing interface; empty if there is no route."""
     gateway: str = ""
     """The next hop; empty if the peer is in the same network."""
-    expected: str = ""
+    expected_interface: str = ""
     """The interface that has this node's address, if the peer is in the network of that address. A host
     address (/32, /128) has no network."""
-    why: str = ""
+    why_unreachable: str = ""
     """Why there is no route, in the kernel's words."""
-    neighbour: str = ""
+    neighbour_state: str = ""
     """The kernel's state of the next hop (`ip neigh`): REACHABLE, STALE, FAILED, PERMANENT …"""
     mac: str = ""
     """The hardware address that the kernel has for the next hop."""
-    written: str = ""
+    nodelist_text: str = ""
     """The peer as written in the nodelist, if that is a name or another form of the address."""
     forbidden: bool = False
     """Whether a route or rule of type blackhole, prohibit or unreachable is why there is no route."""
@@ -53,12 +61,12 @@ class Route(NamedTuple):
     @property
     def peer_in_nodelist(self) -> str:
         """Returns the peer as the nodelist has it."""
-        return self.written or self.peer
+        return self.nodelist_text or self.peer
 
     @property
     def is_next_hop_unresolved(self) -> bool:
         """Returns whether the kernel has failed to find the hardware address of the next hop."""
-        return self.neighbour in ("FAILED", "INCOMPLETE")
+        return self.neighbour_state in ("FAILED", "INCOMPLETE")
 
 
 @compared(topic=SymptomTopic.NETWORK, routes=Field(may_be_incomplete=True))
@@ -180,6 +188,7 @@ class Bond(NamedTuple):
     ports: tuple[Port, ...] = ()
 
 
+@stored_as(recent_errors="new", carrier_losses="losses")
 class Carrier(NamedTuple):
     """The counters of an interface from /sys/class/net. `errors` counts packets since the interface was
     created."""
@@ -187,9 +196,9 @@ class Carrier(NamedTuple):
     name: str
     errors: Mapping[str, int] = {}
     """The errors by kind (rx_errors, tx_errors, rx_crc_errors …)."""
-    new: Mapping[str, int] = {}
+    recent_errors: Mapping[str, int] = {}
     """The errors within the last `Carriers.seconds`; counters that did not change are left out."""
-    losses: int = 0
+    carrier_losses: int = 0
     """How often it has lost its carrier."""
     bonds: tuple[str, ...] = ()
     """The bonds that carry its traffic: the interface itself, or those below it."""
@@ -239,12 +248,13 @@ class LinkSetup(NamedTuple):
     """The text of that line."""
 
 
-@compared(waits="unit {} that waits for the network", known=NOT_COMPARED)
+@compared(wait_online_units="unit {} that waits for the network", units_known=NOT_COMPARED)
+@stored_as(wait_online_units="waits", units_known="known")
 class NetworkSetup(NamedTuple):
     links: tuple[LinkSetup, ...] = ()
-    waits: tuple[str, ...] = ()
+    wait_online_units: tuple[str, ...] = ()
     """The enabled units that make network-online.target wait for interfaces."""
-    known: bool = True
+    units_known: bool = True
     """Whether the units could be checked."""
 
 

@@ -11,7 +11,7 @@ from hadoctor.facts.node.pings import Ping, Pings
 from hadoctor.facts.node.running import RunningMap, RunningNode, parse_unsigned
 from hadoctor.facts.node.traffic import Capture, Exchange, Flow, Refusal, Traffic
 from hadoctor.model import corosync
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 
 CAPTURE_ORIGIN = "packet headers"
@@ -36,27 +36,27 @@ class Trail(NamedTuple):
     route: Route
     port: int
     """corosync's port on this link."""
-    member: bool = False
+    is_member: bool = False
     """Whether the other node is a member of this node's ring."""
     arrived: int = 0
     """The packets that reached an interface of this node, for corosync's address and port."""
-    passed: int | None = None
+    passed_firewall: int | None = None
     """The packets that got through the firewall; None for SCTP."""
     accepted: int | None = None
     """Pings and answers that knet counted; None for other transports."""
-    left: int | None = None
+    left_host: int | None = None
     """The packets that left this node through an interface; None if none had to be sent, or they would not
     be visible."""
     silent: bool = False
     """Whether a corosync on that node would have sent something in this time, but nothing came."""
     incoming: Flow | None = None
     """A flow from the other node that is addressed to this node's corosync, if there is one."""
-    astray: Flow | None = None
+    misdirected: Flow | None = None
     """Packets that the other node's corosync sends to a port or multicast address that this node does not
     use."""
-    rewritten: str = ""
+    rewritten_source: str = ""
     """The source address that this node's packets leave with, if it is not corosync's."""
-    alias: str = ""
+    unlisted_source: str = ""
     """The source address that the other node's packets come with, if it is not the one in the nodelist."""
     refusal: Refusal | None = None
     """An ICMP error that another host returned for this node's packets."""
@@ -64,35 +64,35 @@ class Trail(NamedTuple):
     """Whether the other node's packets to this node's multicast address arrive."""
     answered: bool = False
     """Whether knet got answers to its pings."""
-    transport: str = ""
+    peer_transport: str = ""
     """The transport that the other node's source ports indicate, if it differs from this node's."""
-    at_fault: bool = False
+    peer_at_fault: bool = False
     """In the data of a finding: whether the defect is on the other node's side."""
 
     @property
     def dropped(self) -> int:
         """Returns the number of packets that the firewall dropped."""
-        return 0 if self.passed is None else max(0, self.arrived - self.passed)
+        return 0 if self.passed_firewall is None else max(0, self.arrived - self.passed_firewall)
 
     @property
     def is_filtered(self) -> bool:
         """Returns whether the firewall dropped enough packets to count as evidence. If some passed, one more
         dropped packet is required."""
         return self.dropped >= max(
-            MIN_PACKETS + bool(self.passed), MIN_DROPPED_SHARE * self.arrived
+            MIN_PACKETS + bool(self.passed_firewall), MIN_DROPPED_SHARE * self.arrived
         )
 
     @property
-    def rejected(self) -> bool:
+    def is_rejected_by_knet(self) -> bool:
         """Returns whether packets got through the firewall, but knet accepted none of them."""
-        return self.accepted == 0 and (self.passed or 0) >= MIN_PACKETS
+        return self.accepted == 0 and (self.passed_firewall or 0) >= MIN_PACKETS
 
 
 class PacketPaths(NamedTuple):
     """The packet paths to all other nodes, from a capture that lasted `seconds`."""
 
     trails: tuple[Trail, ...] = ()
-    strangers: tuple[Flow, ...] = ()
+    foreign_flows: tuple[Flow, ...] = ()
     """Packets that reach corosync's sockets from hosts outside the nodelist."""
     seconds: float = 0.0
     counters: Mapping[str, int] = {}
@@ -124,9 +124,9 @@ class PacketPaths(NamedTuple):
         trails = tuple(
             _packet_path(node, route, running, traffic, bound_ports, strangers, detour=detour)
             for node, route in node_routes
-            if traffic.followed
+            if traffic.traced_peers
         )
-        aliases = {trail.alias for trail in trails}
+        aliases = {trail.unlisted_source for trail in trails}
         others = tuple(stranger for stranger in strangers if stranger.source not in aliases)
         return PacketPaths(trails, others, traffic.capture.seconds, traffic.counters)
 
@@ -162,7 +162,7 @@ def _paths_from_conf(traffic: Traffic, facts: Facts) -> PacketPaths | Unknown:
         incoming = [
             flow
             for flow in _flows_from_peer(capture, route)
-            if (flow.target, flow.port) == (route.own, port)
+            if (flow.target, flow.port) == (route.source, port)
         ]
         passed, sent = (
             _count_passed(capture, route, port),
@@ -175,19 +175,21 @@ def _paths_from_conf(traffic: Traffic, facts: Facts) -> PacketPaths | Unknown:
                 route,
                 port,
                 arrived=max(passed, _count_packets(incoming)),
-                passed=passed
+                passed_firewall=passed
                 if capture.complete and not any(flow.sctp for flow in incoming)
                 else None,
                 # That no packet left is evidence only if the kernel counted errors and the capture would
                 # show them.
-                left=sent if sent or (failing and _would_be_captured(route, traffic)) else None,
+                left_host=sent
+                if sent or (failing and _would_be_captured(route, traffic))
+                else None,
                 incoming=incoming[0] if incoming else None,
             )
         )
     # If packets leave on some paths, these may be the only ones on which the daemon has tried to send. A
     # count of 0 on the others then proves nothing, and becomes None.
-    if any(trail.left for trail in trails):
-        trails = [trail._replace(left=trail.left or None) for trail in trails]
+    if any(trail.left_host for trail in trails):
+        trails = [trail._replace(left_host=trail.left_host or None) for trail in trails]
     return PacketPaths(tuple(trails), (), capture.seconds, traffic.counters)
 
 
@@ -225,13 +227,13 @@ def peer_routes(running: RunningMap, routes: Routes) -> Iterator[tuple[RunningNo
         member = running.member(node.nodeid)
         for link, text in running.addresses(node).items():
             route, peer = route_by_peer.get((link, text)), parse(text)
-            if member and not isinstance(peer, Literal):
+            if member and not isinstance(peer, IpLiteral):
                 # The name may have had another address when corosync started, so use the one that corosync
                 # reports.
                 peer = parse(member.addresses.get(link, ""))
-            if route and (not isinstance(peer, Literal) or str(peer) == route.peer):
+            if route and (not isinstance(peer, IpLiteral) or str(peer) == route.peer):
                 yield node, route
-            elif local_member and link in local_member.addresses and isinstance(peer, Literal):
+            elif local_member and link in local_member.addresses and isinstance(peer, IpLiteral):
                 yield node, Route(link, local_member.addresses[link], str(peer))
 
 
@@ -245,7 +247,7 @@ def _flows_not_in_nodelist(
     )
     if not node_routes or len(node_routes) < listed:
         return ()
-    local = {route.own for _, route in node_routes}
+    local = {route.source for _, route in node_routes}
     known = local | {route.peer for _, route in node_routes}
     passed = {(counted.source, counted.port) for counted in capture.passed}
     return tuple(
@@ -276,7 +278,7 @@ def _packet_path(
     addressed = [
         flow
         for flow in incoming
-        if flow.port == port and flow.target in (route.own, running.multicast_address)
+        if flow.port == port and flow.target in (route.source, running.multicast_address)
     ]
     outgoing, passed = _flows_to_peer(capture, route, port), _count_passed(capture, route, port)
     knet = next(
@@ -309,39 +311,41 @@ def _packet_path(
         node.nodeid,
         route,
         port,
-        member=node.nodeid in running.member_ids,
+        is_member=node.nodeid in running.member_ids,
         arrived=arrived,
-        passed=passed if capture.complete and not any(flow.sctp for flow in addressed) else None,
+        passed_firewall=passed
+        if capture.complete and not any(flow.sctp for flow in addressed)
+        else None,
         accepted=knet.accepted if knet else None,
-        left=sent if sent or must_send else None,
+        left_host=sent if sent or must_send else None,
         # Only knet pings every node all the time. With the other transports, only one node of
         # each ring sends to the nodes outside of it, so silence proves nothing.
         silent=bool(knet)
         and long_enough
         and not (arrived or astray or alias or (knet and knet.accepted)),
         incoming=addressed[0] if addressed else None,
-        astray=astray,
-        rewritten=next(
+        misdirected=astray,
+        rewritten_source=next(
             (
                 flow.source
                 for flow in outgoing
-                if all(other.source != route.own for other in outgoing)
+                if all(other.source != route.source for other in outgoing)
             ),
             "",
         ),
-        alias=alias,
+        unlisted_source=alias,
         refusal=next(
             (
                 refusal
                 for refusal in capture.refusals
                 if (refusal.target, refusal.port) == (route.peer, port)
-                and refusal.sender != route.own
+                and refusal.sender != route.source
             ),
             None,
         ),
         multicast=any(flow.target == running.multicast_address for flow in addressed),
         answered=bool(knet and knet.answered),
-        transport=""
+        peer_transport=""
         if node.nodeid in running.member_ids
         else _other_transport(addressed, capture, running),
     )
@@ -373,7 +377,7 @@ def _is_misdirected(flow: Flow, port: int, bound_ports: set[int] | None) -> bool
     # Ports below 1024 belong to system services.
     if flow.packets < MIN_PACKETS or min(flow.port, flow.source_port) < 1024:
         return False
-    if isinstance(target, Literal) and (target.multicast or flow.target == "255.255.255.255"):
+    if isinstance(target, IpLiteral) and (target.multicast or flow.target == "255.255.255.255"):
         return flow.port == port or flow.source_port == flow.port - 1
     unused = bound_ports is not None and flow.port not in bound_ports and flow.port != port
     return unused and (flow.source_port == flow.port or flow.port in USUAL_PORTS)
@@ -392,7 +396,7 @@ def _would_be_captured(route: Route, traffic: Traffic) -> bool:
     """Returns whether the capture would show packets sent on this route. Packets to a host that does not
     answer ARP requests stay in the kernel, and IPsec hides packets."""
     waiting = route.is_next_hop_unresolved or (route.gateway or route.peer) in traffic.unresolved
-    return bool(route.interface) and not (waiting or traffic.encrypted)
+    return bool(route.interface) and not (waiting or traffic.may_use_ipsec)
 
 
 NOT_MEASURED = Unknown("needs test packets: hadoctor diagnose --probe", Missing.NOT_GIVEN)
@@ -404,7 +408,7 @@ class OnPath(NamedTuple):
     """The `Finding.data` of a finding about the network paths from the reporting node to the nodes that the
     finding names."""
 
-    owner: bool = False
+    is_about_address_owner: bool = False
     """Whether the finding is about which host answers for the named node's address. If that node has checked
     its address itself, its result is more reliable."""
 
@@ -458,14 +462,16 @@ class MeasuredPaths(NamedTuple):
     def broken(self, ping: Ping) -> bool:
         return self.too_slow(ping) or self.too_lossy(ping)
 
-    def without_spare(self, ping: Ping) -> bool:
+    def lacks_spare_link(self, ping: Ping) -> bool:
         """Returns whether no other link to that node is known to work."""
         others = (
             other for other in self.pings.pings if other.node == ping.node and other is not ping
         )
         return not any(other.answered and not self.broken(other) for other in others)
 
-    def by_link(self, faulty: Callable[[Ping], bool]) -> Iterator[tuple[list[Ping], list[Ping]]]:
+    def faulty_and_good_by_link(
+        self, faulty: Callable[[Ping], bool]
+    ) -> Iterator[tuple[list[Ping], list[Ping]]]:
         """Yields, for each link with a faulty path, the answered pings that are faulty and those that are
         not."""
         for link in sorted({ping.link for ping in self.pings.pings if faulty(ping)}):

@@ -5,10 +5,13 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from hadoctor.facts.stored_names import stored_as
+
 LOSSY_SHARE = 0.08
 """The share of lost pings from which a path counts as lossy."""
 
 
+@stored_as(maybe_rate_limited="limited", answering_macs="macs", source="own")
 class Ping(NamedTuple):
     """The path to one node on one link, as measured with ICMP. A firewall may treat UDP differently."""
 
@@ -25,16 +28,16 @@ class Ping(NamedTuple):
     received: int = 0
     """The numbers of small pings sent and answered. Both are 0 in facts saved by releases of hadoctor that
     did not count them."""
-    limited: bool = False
+    maybe_rate_limited: bool = False
     """Whether a rate limit for ICMP may explain why fewer pings were received than sent."""
     round_trip: float = 0.0
     """The median round trip in milliseconds; 0 without an answer."""
     largest: int = 0
     """The largest packet that was answered, in bytes with its headers; 0 if that is not known."""
-    macs: tuple[str, ...] | None = None
+    answering_macs: tuple[str, ...] | None = None
     """The hardware addresses that answered for `peer` by ARP. None if that is not known, as with IPv6
     or behind a router. Empty if neither ARP nor a ping was answered."""
-    own: str = ""
+    source: str = ""
     """This node's address."""
     node: str = ""
     """The other node's name in the nodelist."""
@@ -50,7 +53,7 @@ class Ping(NamedTuple):
             return f"; the largest that passes has {self.largest} bytes"
         return ", but small ones arrive"
 
-    def stalls(self, transport: str) -> bool:
+    def stalls_corosync(self, transport: str) -> bool:
         """Returns whether packets are lost that corosync cannot do without. Only knet adapts their size."""
         # knet shrinks its packets to fit, and starts with 576 bytes, so only a path below that stops it.
         # udp and udpu keep sending full-sized packets, and count as stalled if less than 1400 bytes pass.
@@ -66,17 +69,22 @@ class Ping(NamedTuple):
     def lossy(self) -> bool:
         """Returns whether some pings are lost, but not all. Fewer than three lost pings never count."""
         lost = self.sent - self.received
-        return self.received > 0 and not self.limited and lost >= max(3, LOSSY_SHARE * self.sent)
+        return (
+            self.received > 0
+            and not self.maybe_rate_limited
+            and lost >= max(3, LOSSY_SHARE * self.sent)
+        )
 
     @property
     def has_several_macs(self) -> bool:
         """Returns whether several hardware addresses answered."""
-        return len(self.macs or ()) > 1
+        return len(self.answering_macs or ()) > 1
 
 
+@stored_as(address_rivals="rivals")
 class Pings(NamedTuple):
     pings: tuple[Ping, ...]
-    rivals: tuple[ArpAnswer, ...] = ()
+    address_rivals: tuple[ArpAnswer, ...] = ()
     """Other hosts that answer for this node's own addresses in the nodelist."""
     node: str = ""
     """This node's name in the nodelist."""

@@ -18,6 +18,7 @@ from hadoctor.facts.node.cluster import (
     by_resource,
     without_instance_number,
 )
+from hadoctor.facts.stored_names import stored_as
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import HANA_AGENTS, is_agent, setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -86,6 +87,7 @@ class RequiredReplicas(NamedTuple):
 
 
 @never_compared
+@stored_as(other_nodes="others")
 class ReplicaReports(NamedTuple):
     """What the services on a node say about their replicas."""
 
@@ -94,7 +96,7 @@ class ReplicaReports(NamedTuple):
     """For a broken replica on this node, the last error about replication in the service's log."""
     node: str = ""
     """The node that was asked."""
-    others: tuple[str, ...] = ()
+    other_nodes: tuple[str, ...] = ()
     """The other nodes whose answers are included."""
     required: tuple[RequiredReplicas, ...] = ()
     """What the instances on this node require. They are only asked before planned work, and for the
@@ -110,7 +112,7 @@ class ReplicaReports(NamedTuple):
         # The last report about each copy, which ranks highest, wins.
         best = {(report.resource, report.node): report for _, report in ranked}
         others = tuple(answer.node for answer in answers if answer.node != self.node)
-        return self._replace(reports=tuple(best.values()), others=others)
+        return self._replace(reports=tuple(best.values()), other_nodes=others)
 
 
 class DataCopy(NamedTuple):
@@ -122,7 +124,7 @@ class DataCopy(NamedTuple):
     score: int | None
     """The promotion score; None if the agent has set none."""
     report: ReplicaReport
-    objection: str = ""
+    why_not_promotable: str = ""
     """Why a running replica must not be promoted; empty if nothing is known against that."""
 
     @property
@@ -138,7 +140,7 @@ class Replication(NamedTuple):
     """How the service shows its replication, such as `pgsql`, `hana` or `drbd`; empty if it only sets
     promotion scores."""
     copies: tuple[DataCopy, ...]
-    settling: bool = False
+    roles_just_changed: bool = False
     """Whether an instance has started or changed its role so recently that the replicas may not have
     connected yet, or their agent may not have noticed it."""
 
@@ -156,9 +158,9 @@ class Replication(NamedTuple):
         """Returns the nodes that are known to have the newest data."""
         return [copy.node for copy in self.copies if copy.is_current]
 
-    def objection(self, node: str) -> str:
+    def why_not_promotable(self, node: str) -> str:
         """Returns why the copy on a node must not be promoted, or an empty string."""
-        return next((copy.objection for copy in self.copies if copy.node == node), "")
+        return next((copy.why_not_promotable for copy in self.copies if copy.node == node), "")
 
 
 class Replications(NamedTuple):
@@ -184,10 +186,10 @@ class Replications(NamedTuple):
     def objections(self) -> dict[tuple[str, str], str]:
         """Returns why each copy must not be promoted, by resource and node."""
         return {
-            (id_, copy.node): copy.objection
+            (id_, copy.node): copy.why_not_promotable
             for id_, replication in self.by_id.items()
             for copy in replication.copies
-            if copy.objection
+            if copy.why_not_promotable
         }
 
 
@@ -218,7 +220,7 @@ def read_replications(
             asked = {report.node: report for report in reports if report.resource == instances.id}
             copies = reader.copies([node.name for node in cluster.nodes], asked)
             recent = now - _last_role_change(cib, instances.id) < _settling_seconds(resource, asked)
-            settling = cluster.at_work or (recent and now > 0)
+            settling = cluster.in_transition or (recent and now > 0)
             replications[instances.id] = Replication(instances.id, reader.kind, copies, settling)
     return Replications(replications)
 

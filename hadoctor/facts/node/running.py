@@ -170,7 +170,7 @@ class RunningMap(NamedTuple):
         return any(key.startswith("runtime.totem.pg.") for key in self.keys)
 
     @property
-    def rings(self) -> dict[int, bool]:
+    def faulty_by_ring(self) -> dict[int, bool]:
         """Returns, for each ring of corosync 2, whether it is marked as faulty."""
         keys = {ring: FAULTY_RING_KEY.format(ring) for ring in (0, 1)}
         return {ring: self.keys[key] == "1" for ring, key in keys.items() if key in self.keys}
@@ -362,12 +362,12 @@ class Difference(NamedTuple):
     """Its place in the file."""
     option: Option | None
     """None for an unknown key."""
-    needs: Requires = Requires.RELOAD
+    required_action: Requires = Requires.RELOAD
     """The action, such as a reload or a restart, that makes the daemon use the value in the file."""
 
     @property
     def reloadable(self) -> bool:
-        return self.needs <= Requires.RELOAD
+        return self.required_action <= Requires.RELOAD
 
     def __str__(self) -> str:
         if self.running is None:
@@ -404,7 +404,7 @@ def differences(
             # in the cmap, so only a restart removes the difference.
             device = difference.key.startswith("quorum.device.")
             need = Requires.DEVICE_RESTART if device else Requires.ROLLING_RESTART
-        return difference._replace(needs=need or Requires.RELOAD)
+        return difference._replace(required_action=need or Requires.RELOAD)
 
     return tuple(map(with_needs, changed))
 

@@ -18,6 +18,7 @@ from hadoctor.facts.compared import (
     never_compared,
 )
 from hadoctor.facts.node.wording import ago, evidence
+from hadoctor.facts.stored_names import stored_as
 from hadoctor.finding import Finding, Note
 
 
@@ -55,7 +56,7 @@ SYSTEMD_EXIT_CODES = {
     233: "systemd cannot create its runtime directory",
 }
 """The exit codes that systemd itself assigns, from systemd.exec(5)."""
-RESULTS = {
+UNIT_RESULTS = {
     "oom-kill": "the kernel killed it because memory ran out",
     "timeout": "it did not start or stop in time",
     "watchdog": "it stopped answering systemd's watchdog",
@@ -79,8 +80,8 @@ def _permanent_drop_ins(drop_ins: tuple[str, ...]) -> tuple[str, ...]:
 @compared(
     "unit {name}",
     other_fields=NOT_COMPARED,
-    state=Field("at boot", topic=SymptomTopic.NONE),
-    active=Field("state", Nature.STATE),
+    unit_file_state=Field("at boot", topic=SymptomTopic.NONE),
+    active_state=Field("state", Nature.STATE),
     drop_ins=Field("drop-in {}", convert=_permanent_drop_ins),
     path="file",
     kill_mode="KillMode",
@@ -90,6 +91,14 @@ def _permanent_drop_ins(drop_ins: tuple[str, ...]) -> tuple[str, ...]:
     memory_max=Field("MemoryMax", convert=_format_limit),
     overrides=Field(),
 )
+@stored_as(
+    sub_state="sub",
+    unit_file_state="state",
+    active_state="active",
+    exit_status="status",
+    needs_daemon_reload="stale",
+    has_bad_setting="refused",
+)
 class Service(NamedTuple):
     """An installed unit. Without systemd, only `name`, `enabled` and `origin` are known."""
 
@@ -97,15 +106,15 @@ class Service(NamedTuple):
     """E.g. corosync, without `.service`."""
     enabled: bool | None = None
     """Whether it starts at boot; None if unknown (static, generated …)."""
-    state: str = ""
+    unit_file_state: str = ""
     """UnitFileState: enabled, disabled, static, masked …"""
-    active: str = ""
+    active_state: str = ""
     """ActiveState: active, inactive, failed, activating …"""
-    sub: str = ""
+    sub_state: str = ""
     """SubState: running, dead, auto-restart …"""
     result: str = ""
     """Why it is not active: success, exit-code, start-limit-hit …"""
-    status: int = 0
+    exit_status: int = 0
     """The exit code of its process (ExecMainStatus); 200 to 245 come from systemd itself."""
     restarts: int = 0
     """How often systemd has restarted it automatically."""
@@ -113,7 +122,7 @@ class Service(NamedTuple):
     """Drop-in files that change the unit."""
     path: str = ""
     """The unit's own file."""
-    stale: bool = False
+    needs_daemon_reload: bool = False
     """Whether its files have changed since systemd read them."""
     after: tuple[str, ...] = ()
     """The units that it starts after (After)."""
@@ -129,7 +138,7 @@ class Service(NamedTuple):
     """In bytes; None if there is no limit."""
     origin: str = ""
     """The command or folder that this information comes from."""
-    refused: bool = False
+    has_bad_setting: bool = False
     """Whether systemd found errors in its files, and so cannot start it."""
     overrides: tuple[Override, ...] = ()
     last_lines: tuple[str, ...] = ()
@@ -144,7 +153,7 @@ class Service(NamedTuple):
     signal: str = ""
     """The signal that ended its process, such as SEGV."""
     failed_command: str = ""
-    """The program of an ExecStartPre or ExecStartPost that has failed. `status` is then its exit code."""
+    """The program of an ExecStartPre or ExecStartPost that has failed. `exit_status` is then its exit code."""
     kernel_line: str = ""
     """What the kernel logged about the end of its process."""
     unmet_setting: str = ""
@@ -164,21 +173,21 @@ class Service(NamedTuple):
         if self.failed_command:
             return f"its command {self.failed_command} ended with {self._exit_code}"
         if self.out_of_memory:
-            return RESULTS["oom-kill"]
-        if self.result in RESULTS:
-            return RESULTS[self.result]
+            return UNIT_RESULTS["oom-kill"]
+        if self.result in UNIT_RESULTS:
+            return UNIT_RESULTS[self.result]
         if self.signal in _CRASH_SIGNALS:
             return f"it crashed with signal {self.signal}"
         if self.signal in _LIMIT_SIGNALS:
             return f"{_LIMIT_SIGNALS[self.signal]} ended it with signal {self.signal}"
         if self.signal:
             return f"it was killed with signal {self.signal}"
-        return self._exit_code if self.status else ""
+        return self._exit_code if self.exit_status else ""
 
     @property
     def _exit_code(self) -> str:
-        meaning = SYSTEMD_EXIT_CODES.get(self.status)
-        return f"exit code {self.status}" + (f": {meaning}" if meaning else "")
+        meaning = SYSTEMD_EXIT_CODES.get(self.exit_status)
+        return f"exit code {self.exit_status}" + (f": {meaning}" if meaning else "")
 
     @property
     def out_of_memory(self) -> bool:
@@ -189,7 +198,7 @@ class Service(NamedTuple):
         return self.signal in _CRASH_SIGNALS
 
     @property
-    def blockage(self) -> str:
+    def blocker_phrase(self) -> str:
         """Returns which other unit keeps systemd from starting this one, as a phrase such as "requires X,
         which has failed"; empty if there is none."""
         if not self.blockers:
@@ -214,15 +223,15 @@ class Service(NamedTuple):
         return self.queued or any(unit not in also_started for unit in causes)
 
     @property
-    def gave_up(self) -> bool:
+    def exited_fatally(self) -> bool:
         """Returns whether Pacemaker has exited with 100, as it does after a fatal error. Its unit treats
         that as a success, so that systemd does not restart it."""
-        return (self.name, self.active, self.status) == ("pacemaker", "inactive", 100)
+        return (self.name, self.active_state, self.exit_status) == ("pacemaker", "inactive", 100)
 
     @property
     def masked(self) -> bool:
         """Returns whether somebody has masked it, so that it cannot be started."""
-        return self.state.startswith("masked")
+        return self.unit_file_state.startswith("masked")
 
     @property
     def repair_advice(self) -> str:
@@ -254,7 +263,7 @@ def log_notes(unit: Service) -> Iterator[Note]:
         for line in blocker.last_lines:
             yield log_note(sh("journalctl -u {}", blocker.unit), line, f"from {blocker.unit}")
     age = "" if unit.log_age is None else f", {ago(unit.log_age)}"
-    exited = unit.active in ("failed", "inactive") or unit.sub == "auto-restart"
+    exited = unit.active_state in ("failed", "inactive") or unit.sub_state == "auto-restart"
     for line in dict.fromkeys(unit.last_lines):
         when = "before it exited" if exited else f"among its last lines{age}"
         yield log_note(sh("journalctl -u {}", unit.name), line, when)
@@ -281,13 +290,14 @@ class Services(NamedTuple):
 
 
 @compared("process {name}", other_fields=STATE, pid=NOT_COMPARED, state=NOT_COMPARED)
+@stored_as(config_path="configuration")
 class Process(NamedTuple):
     """A running daemon. `name` is the kernel's name for it, truncated to 15 characters
     (`pacemaker-contr`)."""
 
     name: str
     pid: int
-    configuration: str = ""
+    config_path: str = ""
     """The corosync.conf from its arguments or environment; empty for the default one."""
     state: str = ""
     """The kernel's process state, proc_pid_status(5): S (sleeping), R, D (waiting for a disk), T
@@ -300,20 +310,21 @@ class Process(NamedTuple):
 
     @property
     def full_name(self) -> str:
-        return DAEMONS.get(self.name) or TRUNCATED_NAMES.get(self.name, self.name)
+        return PACEMAKER_DAEMONS.get(self.name) or TRUNCATED_NAMES.get(self.name, self.name)
 
 
 @compared(topic=SymptomTopic.DAEMONS, other_fields=NOT_COMPARED, processes=STATE)
+@stored_as(has_corosync_conf="configured", has_qdevice_certificates="device_certified")
 class Stack(NamedTuple):
     """The running daemons of the cluster stack, and those of other cluster software such as keepalived."""
 
     processes: tuple[Process, ...] = ()
-    configured: bool = True
+    has_corosync_conf: bool = True
     """Whether /etc/corosync/corosync.conf exists, or may exist."""
     pacemaker_installed: bool = True
     pacemaker_used: bool = True
     """Whether Pacemaker has stored a CIB, and so has run here before."""
-    device_certified: bool = True
+    has_qdevice_certificates: bool = True
     """Whether there are certificates for the connection to the quorum device's server."""
 
     def process(self, *names: str) -> Process | None:
@@ -338,15 +349,15 @@ class Stack(NamedTuple):
         """Returns the daemons that pacemakerd should have started but that are not running. It works only
         for Pacemaker 2 and later, as the daemons of 1.1 have other names."""
         running = {process.name for process in self.processes}
-        if self.pacemaker is None or not running & set(DAEMONS):
+        if self.pacemaker is None or not running & set(PACEMAKER_DAEMONS):
             return ()
-        return tuple(full for name, full in DAEMONS.items() if name not in running)
+        return tuple(full for name, full in PACEMAKER_DAEMONS.items() if name not in running)
 
 
-CONF = "/etc/corosync/corosync.conf"
+COROSYNC_CONF = "/etc/corosync/corosync.conf"
 NSSDB = "/etc/corosync/qdevice/net/nssdb"
 """The folder with corosync-qdevice's certificates."""
-DAEMONS = {
+PACEMAKER_DAEMONS = {
     "pacemaker-based": "pacemaker-based",
     "pacemaker-fence": "pacemaker-fenced",
     "pacemaker-execd": "pacemaker-execd",
@@ -412,12 +423,12 @@ class Daemons(NamedTuple):
         unit = self.services.get(name)
         if unit is None:
             return self.tool_error(name) is not None
-        return unit.active == "failed" or unit.sub == "auto-restart"
+        return unit.active_state == "failed" or unit.sub_state == "auto-restart"
 
     def stopped(self, name: str) -> bool:
         """Returns whether a daemon has failed, or was not started."""
         unit = self.services.get(name)
-        return self.failed(name) or (unit is not None and unit.active == "inactive")
+        return self.failed(name) or (unit is not None and unit.active_state == "inactive")
 
 
 UNIT_TYPES = ("service", "socket", "timer", "path")

@@ -6,6 +6,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from hadoctor.facts.stored_names import stored_as
+
 CLOSED, PROHIBITED, UNREACHABLE, LOOP = "closed", "prohibited", "unreachable", "loop"
 """The values of `Refusal.kind`."""
 
@@ -33,6 +35,7 @@ class Passed(NamedTuple):
     packets: int
 
 
+@stored_as(sender_was_sending="meanwhile")
 class Refusal(NamedTuple):
     """ICMP errors about packets of this node."""
 
@@ -43,7 +46,7 @@ class Refusal(NamedTuple):
     target: str
     port: int
     """The port that the refused packets were sent to; `target` is their address."""
-    meanwhile: bool = False
+    sender_was_sending: bool = False
     """Whether the host that refused the packets sent its own to the same port on this node, both before and
     after an error."""
 
@@ -71,6 +74,7 @@ class Exchange(NamedTuple):
     """The answers from the other node, without its pings."""
 
 
+@stored_as(traced_peers="followed", may_use_ipsec="encrypted")
 class Traffic(NamedTuple):
     """A capture, with what knet and the kernel counted during it."""
 
@@ -79,10 +83,10 @@ class Traffic(NamedTuple):
     counters: Mapping[str, int] = {}
     """The kernel's error counters that grew during the capture, by their names in nstat(8). `SocketDrops`
     counts the packets that corosync's own sockets dropped."""
-    followed: bool = False
+    traced_peers: bool = False
     """Whether the packets to and from each other node were traced. Otherwise the capture only shows who
     sends to this node's ports."""
-    encrypted: bool = False
+    may_use_ipsec: bool = False
     """Whether IPsec may hide outgoing packets."""
     unresolved: tuple[str, ...] = ()
     """The neighbours whose hardware address was unknown at the end."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hadoctor.source import Evidence, Span
 
 
-def amount(number: float) -> str:
+def format_bytes(number: float) -> str:
     """Formats a number of bytes, such as `1.5 GiB`."""
     for unit in ("bytes", "KiB", "MiB", "GiB"):
         if number < 1024 or unit == "GiB":

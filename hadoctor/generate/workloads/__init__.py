@@ -15,74 +15,76 @@ from hadoctor.generate.description import (
     CloneSpec,
     ColocationSpec,
     Description,
-    Element,
+    ElementSpec,
     FloatingIp,
     GroupSpec,
     OrderSpec,
     PrimitiveSpec,
-    roles,
+    role_names,
 )
 from hadoctor.generate.read_nodes import AddressReader
-from hadoctor.generate.values import Form, Path, Values, dotted_path, format_value
+from hadoctor.generate.values import TextFormat, TomlPath, Validator, dotted_path, format_value
 from hadoctor.model.pacemaker.agents import agent
 
 
 class WorkloadTable(NamedTuple):
     """The TOML table of a workload, with methods that read and validate its keys."""
 
-    values: Values
+    validator: Validator
     table: dict[str, Any]
-    path: Path
+    path: TomlPath
     """The TOML path of `table`."""
-    addresses: AddressReader
+    address_reader: AddressReader
     """The reader for floating IPs, which remembers the addresses that are in use."""
 
-    def allow(self, *keys: str) -> None:
+    def allow_keys(self, *keys: str) -> None:
         """Reports every key of the table that is not in `keys`."""
-        self.values.keys(self.table, self.path, keys)
+        self.validator.check_keys(self.table, self.path, keys)
 
     def subtable(self, key: str) -> WorkloadTable:
         """Returns the nested table `key`."""
         path = (*self.path, key)
-        return self._replace(table=self.values.table(self.table.get(key, {}), path), path=path)
+        return self._replace(table=self.validator.table(self.table.get(key, {}), path), path=path)
 
-    def required(self, key: str, form: Form) -> str:
+    def required(self, key: str, form: TextFormat) -> str:
         """Returns the value of a required key; empty after an error."""
         if self.table.get(key, "") == "":
-            self.values.report_key(
+            self.validator.report_key(
                 self.path, f"[{dotted_path(self.path)}] needs '{key}': {form.expected}"
             )
-        return self.values.text(self.table, (*self.path, key), form, "")
+        return self.validator.text(self.table, (*self.path, key), form, "")
 
     def port(self, key: str, default: int) -> int:
-        return self.values.number(self.table, (*self.path, key), 1, 65535, default) or default
+        return self.validator.number(self.table, (*self.path, key), 1, 65535, default) or default
 
     def address(self, name: str) -> FloatingIp | None:
         """Returns the floating IP that the table's keys describe, as a resource called `name`; None after
         an error."""
-        return self.addresses.read(self.table, self.path, name)
+        return self.address_reader.read(self.table, self.path, name)
 
     def parameters(self, agent_name: str, fixed: dict[str, str], **defaults: str) -> dict[str, str]:
         """Returns the parameters of an OCF agent. The table's key `parameters` can add parameters and
         override `defaults`, but not `fixed`."""
         path = (*self.path, "parameters")
-        configured = dict(self.values.parameters(self.table.get("parameters", {}), path))
+        configured = dict(self.validator.parameters(self.table.get("parameters", {}), path))
         metadata = agent(*agent_name.split(":"))
         assert metadata is not None, "workloads use known agents"
-        self.values.keys(configured, path, tuple(metadata.parameters))
+        self.validator.check_keys(configured, path, tuple(metadata.parameters))
         for name in configured.keys() & fixed.keys():
-            self.values.report_key((*path, name), f"remove {name}: it follows from the other keys")
+            self.validator.report_key(
+                (*path, name), f"remove {name}: it follows from the other keys"
+            )
         return {**fixed, **defaults, **configured}
 
     def require_nodes(self, cluster: Description, *, count_fits: bool, required_count: str) -> None:
         """Reports an error unless the number of nodes fits. `required_count` is that number in words."""
         if cluster.nodes and not count_fits:
             message = f"[{dotted_path(self.path)}] needs {required_count}, not {len(cluster.nodes)}"
-            self.values.report_key(self.path, message)
+            self.validator.report_key(self.path, message)
 
     def require_distribution(self, cluster: Description, names: tuple[str, ...]) -> None:
         if cluster.distribution not in names:
-            self.values.report_key(
+            self.validator.report_key(
                 ("host", "distribution") if cluster.distribution else self.path,
                 (
                     f"[{dotted_path(self.path)}] needs [host] distribution ="
@@ -102,7 +104,7 @@ def with_promoted(
     resources: Sequence[PrimitiveSpec],
     cluster: Description,
     score: str = INFINITY,
-) -> Iterator[Element]:
+) -> Iterator[ElementSpec]:
     """Yields the resources, and the constraints that place them with the promoted instance. If the
     colocation is mandatory, the resources also wait for the promotion."""
     yield from resources
@@ -110,7 +112,7 @@ def with_promoted(
     if len(resources) > 1:
         name = f"{clone.resource}-group"
         yield GroupSpec(name, tuple(resource.id for resource in resources))
-    promoted_role, _ = roles(cluster.targets)
+    promoted_role, _ = role_names(cluster.targets)
     yield ColocationSpec(f"{name}-with-primary", score, name, clone.id, promoted_role)
     if score == INFINITY:
         yield OrderSpec(

@@ -18,12 +18,12 @@ from hadoctor.generate.description import (
     role_monitors,
     timeouts,
 )
-from hadoctor.generate.read_nodes import ADDRESS_KEYS, ID
-from hadoctor.generate.values import Form
+from hadoctor.generate.read_nodes import ADDRESS_KEYS, IDENTIFIER
+from hadoctor.generate.values import TextFormat
 from hadoctor.generate.workloads import WorkloadTable, promotable, with_promoted
 
 _POSTGRESQL_AGENT = "ocf:heartbeat:pgsql"
-_ABSOLUTE_PATH = Form(
+_ABSOLUTE_PATH = TextFormat(
     re.compile(r"(?:/[A-Za-z0-9_][A-Za-z0-9_.-]*)+").fullmatch, "an absolute path such as /srv/data"
 )
 
@@ -31,7 +31,7 @@ _ABSOLUTE_PATH = Form(
 def drbd_postgresql(section: WorkloadTable, cluster: Description) -> Workload | None:
     """Reads the table `[drbd_postgresql]`: a promotable DRBD clone, and a group of file system, floating IP
     and database on its promoted node."""
-    section.allow(
+    section.allow_keys(
         "resource",
         "version",
         "directory",
@@ -42,7 +42,7 @@ def drbd_postgresql(section: WorkloadTable, cluster: Description) -> Workload | 
     )
     section.require_nodes(cluster, count_fits=len(cluster.nodes) == 2, required_count="2 nodes")
     section.require_distribution(cluster, DISTRIBUTIONS)
-    resource = section.required("resource", ID)
+    resource = section.required("resource", IDENTIFIER)
     port = section.port("replication_port", 7788)
     home, paths = _postgresql_paths(section, cluster)
     parameters = section.parameters(_POSTGRESQL_AGENT, fixed={}, **paths)
@@ -74,7 +74,7 @@ def drbd_postgresql(section: WorkloadTable, cluster: Description) -> Workload | 
     return Workload(
         elements=(disk, clone, *with_promoted(clone, members, cluster)),
         addresses=(address,),
-        defaults={
+        resource_defaults={
             "resource-stickiness": "200",
             "migration-threshold": "3",
             "failure-timeout": "1h",
@@ -83,8 +83,8 @@ def drbd_postgresql(section: WorkloadTable, cluster: Description) -> Workload | 
         properties={},
         ports=((port, port),),
         preparations=tuple(_postgresql_preparations(resource, port, filesystem, parameters)),
-        healthy="drbd promoted on one node, drbd-group started on the same node",
-        takeover=sh(
+        healthy_status="drbd promoted on one node, drbd-group started on the same node",
+        takeover_advice=sh(
             "Before each test, wait until `drbdadm status {}` shows both disks UpToDate.", resource
         ),
     )
@@ -93,7 +93,7 @@ def drbd_postgresql(section: WorkloadTable, cluster: Description) -> Workload | 
 def _postgresql_paths(section: WorkloadTable, cluster: Description) -> tuple[str, dict[str, str]]:
     """Returns the home directory of PostgreSQL in the distribution's packages, and the matching agent
     parameters."""
-    validator, path = section.values, (*section.path, "version")
+    validator, path = section.validator, (*section.path, "version")
     if cluster.distribution != "debian":
         if cluster.distribution and "version" in section.table:
             validator.report_key(
@@ -127,7 +127,7 @@ def _filesystem_parameters(
     return {
         "device": f"/dev/drbd/by-res/{resource}/0",
         "directory": directory,
-        "fstype": validator.word(table, (*path, "fstype"), ("xfs", "ext4"), "xfs"),
+        "fstype": validator.choice(table, (*path, "fstype"), ("xfs", "ext4"), "xfs"),
     }
 
 
@@ -166,13 +166,13 @@ _SQLSERVER_AGENT = "ocf:mssql:ag"
 def sqlserver(section: WorkloadTable, cluster: Description) -> Workload | None:
     """Reads the table `[sqlserver]`: a promotable clone for the availability group, and a floating IP on
     its primary replica."""
-    section.allow("availability_group", *ADDRESS_KEYS, "replication_port", "parameters")
+    section.allow_keys("availability_group", *ADDRESS_KEYS, "replication_port", "parameters")
     section.require_nodes(
         cluster,
         count_fits=len(cluster.nodes) >= 3,
         required_count="at least 3 nodes (one may be a configuration-only replica)",
     )
-    name = section.required("availability_group", ID)
+    name = section.required("availability_group", IDENTIFIER)
     port = section.port("replication_port", 5022)
     parameters = section.parameters(_SQLSERVER_AGENT, {"ag_name": name})
     address = section.address("ag-ip")
@@ -197,7 +197,7 @@ def sqlserver(section: WorkloadTable, cluster: Description) -> Workload | None:
         # The stickiness is kept low. The address is colocated with the promoted replica, so its stickiness
         # counts towards that replica's promotion score. The agent's own scores are small, and more stickiness
         # would outweigh them.
-        defaults={"resource-stickiness": "1"},
+        resource_defaults={"resource-stickiness": "1"},
         operation_defaults={"timeout": "60s"},
         properties={"cluster-recheck-interval": "2min", "start-failure-is-fatal": "true"},
         ports=((port, port),),
@@ -213,7 +213,7 @@ def sqlserver(section: WorkloadTable, cluster: Description) -> Workload | None:
             " readable only by root.",
             f"Create the listener with the address {address.address}, and register its name in DNS.",
         ),
-        healthy="ag promoted on the primary replica, ag-ip on the same node",
-        takeover="Before each test, wait until the secondary replicas are SYNCHRONIZED. Always fail over"
+        healthy_status="ag promoted on the primary replica, ag-ip on the same node",
+        takeover_advice="Before each test, wait until the secondary replicas are SYNCHRONIZED. Always fail over"
         " with the cluster's tools, never with Transact-SQL.",
     )

@@ -11,7 +11,7 @@ from hadoctor.generate.description import (
     CloneSpec,
     ColocationSpec,
     Description,
-    Element,
+    ElementSpec,
     FloatingIp,
     GroupSpec,
     OrderSpec,
@@ -22,15 +22,17 @@ from hadoctor.generate.description import (
     timeouts,
 )
 from hadoctor.generate.read_nodes import ADDRESS_KEYS
-from hadoctor.generate.values import Form
+from hadoctor.generate.values import TextFormat
 from hadoctor.generate.workloads import WorkloadTable, promotable, with_promoted
 from hadoctor.host_name import comparable_name
 
-SID = Form(
+SID = TextFormat(
     re.compile(r"[A-Z][A-Z0-9]{2}").fullmatch,
     'a capital letter, then two capitals or digits, such as "HA1"',
 )
-INSTANCE = Form(re.compile(r"[0-8][0-9]|9[0-7]").fullmatch, 'two digits in quotes, "00" to "97"')
+INSTANCE = TextFormat(
+    re.compile(r"[0-8][0-9]|9[0-7]").fullmatch, 'two digits in quotes, "00" to "97"'
+)
 TOKEN_TIMEOUT_MS = 5000
 PROPERTIES = {"fencing-timeout": "150s", "start-failure-is-fatal": "true"}
 OPERATION_DEFAULTS = {"timeout": "600s", "record-pending": "true"}
@@ -43,7 +45,7 @@ def sap_provider(section: WorkloadTable, cluster: Description) -> str:
     return "ocf:heartbeat" if cluster.distribution == "rhel" else "ocf:suse"
 
 
-def defaults(*, stickiness: int, threshold: int) -> dict[str, str]:
+def sap_resource_defaults(*, stickiness: int, threshold: int) -> dict[str, str]:
     """Returns the resource defaults of an SAP workload."""
     return {
         "resource-stickiness": str(stickiness),
@@ -52,7 +54,7 @@ def defaults(*, stickiness: int, threshold: int) -> dict[str, str]:
     }
 
 
-_HANA_AGENTS = Form(
+_HANA_AGENTS = TextFormat(
     ("angi", "classic").__contains__, '"angi" (SAPHanaController) or "classic" (SAPHana)'
 )
 _CLONE_META = {"clone-node-max": "1", "interleave": "true"}
@@ -65,14 +67,14 @@ With INFINITY the whole stickiness would be added, which would prevent the takeo
 def hana(section: WorkloadTable, cluster: Description) -> Workload | None:
     """Reads the table `[hana]`: a promotable clone for the database, the clones that watch it, and a
     floating IP on the primary."""
-    section.allow("sid", "instance", "agents", *ADDRESS_KEYS, "parameters")
+    section.allow_keys("sid", "instance", "agents", *ADDRESS_KEYS, "parameters")
     section.require_nodes(cluster, count_fits=len(cluster.nodes) == 2, required_count="2 nodes")
     provider = sap_provider(section, cluster)
     sid, number = section.required("sid", SID), section.required("instance", INSTANCE)
     uses_angi = section.required("agents", _HANA_AGENTS) != "classic"
     # SUSE with corosync 3 is SLES 16.
     if not uses_angi and cluster.distribution == "suse" and not cluster.corosync_2:
-        section.values.report_value(
+        section.validator.report_value(
             (*section.path, "agents"),
             'SLES 16 no longer has the classic agents: use "angi", or [host] distribution = "sles15"',
         )
@@ -110,7 +112,7 @@ def hana(section: WorkloadTable, cluster: Description) -> Workload | None:
             ),
         ),
         addresses=(address,),
-        defaults=defaults(stickiness=1000, threshold=5000),
+        resource_defaults=sap_resource_defaults(stickiness=1000, threshold=5000),
         operation_defaults=OPERATION_DEFAULTS,
         properties=PROPERTIES,
         # HANA's ports are 3NN00 to 3NN99 and 4NN00 to 4NN99, where NN is the instance number.
@@ -119,8 +121,8 @@ def hana(section: WorkloadTable, cluster: Description) -> Workload | None:
             for first_digit in (3, 4)
         ),
         preparations=tuple(_hana_preparations(sid, number, uses_angi=uses_angi)),
-        healthy="hana promoted on the primary, hana-ip on the same node",
-        takeover="Before each test, wait until `SAPHanaSR-showAttr` shows SOK for the secondary: there"
+        healthy_status="hana promoted on the primary, hana-ip on the same node",
+        takeover_advice="Before each test, wait until `SAPHanaSR-showAttr` shows SOK for the secondary: there"
         " is no takeover without it. Unless AUTOMATED_REGISTER is true, register the former primary"
         " after a takeover (`hdbnsutil -sr_register`), then run `crm_resource --cleanup --resource hana`.",
         token=TOKEN_TIMEOUT_MS,
@@ -134,7 +136,7 @@ def _hana_monitoring(
     cluster: Description,
     *,
     uses_angi: bool,
-) -> Iterator[Element]:
+) -> Iterator[ElementSpec]:
     """Yields the resources that watch HANA on each node, with their constraints."""
     operations = (
         monitor(interval=50 if uses_angi else 10, timeout=600),
@@ -153,7 +155,7 @@ def _hana_monitoring(
     yield order
     # SAPHanaFilesystem can only react to a failure by having the node fenced, so it is left out without
     # fencing.
-    if uses_angi and cluster.fenced:
+    if uses_angi and cluster.has_fencing:
         operations = (monitor(interval=120, timeout=120), *timeouts(start=10, stop=20))
         yield PrimitiveSpec(
             "hana-filesystem", f"{provider}:SAPHanaFilesystem", instance_parameters, operations
@@ -186,7 +188,7 @@ def _hana_preparations(sid: str, number: str, *, uses_angi: bool) -> Iterator[st
     )
 
 
-_HOSTNAME = Form(
+_HOSTNAME = TextFormat(
     re.compile(r"[A-Za-z][A-Za-z0-9-]{0,12}").fullmatch,
     "the virtual host name without a domain, at most 13 characters",
 )
@@ -212,7 +214,7 @@ class _Instance(NamedTuple):
 
 def s4hana(section: WorkloadTable, cluster: Description) -> Workload | None:
     """Reads the table `[s4hana]`: a group for ASCS and one for ERS, which avoid each other's node."""
-    section.allow("sid", "ascs", "ers")
+    section.allow_keys("sid", "ascs", "ers")
     section.require_nodes(
         cluster, count_fits=len(cluster.nodes) >= 2, required_count="at least 2 nodes"
     )
@@ -228,7 +230,7 @@ def s4hana(section: WorkloadTable, cluster: Description) -> Workload | None:
         ("hostname", ascs.hostname.lower() == ers.hostname.lower()),
     ):
         if same:
-            section.values.report_value(
+            section.validator.report_value(
                 (*section.path, "ers", key), f"ASCS and ERS have the same {key}"
             )
     ports = [int(port.format(instance.number)) for instance in (ascs, ers) for port in _PORTS]
@@ -248,13 +250,13 @@ def s4hana(section: WorkloadTable, cluster: Description) -> Workload | None:
             ),
         ),
         addresses=(ascs.address, ers.address),
-        defaults=defaults(stickiness=1, threshold=3),
+        resource_defaults=sap_resource_defaults(stickiness=1, threshold=3),
         operation_defaults=OPERATION_DEFAULTS,
         properties=PROPERTIES,
         ports=tuple((port, port) for port in sorted(ports)),
         preparations=tuple(_s4hana_preparations(sid, ascs, ers)),
-        healthy="ascs-group and ers-group started on different nodes",
-        takeover="Hold a lock while ASCS moves, and check in transaction SM12 that it survives. If ASCS"
+        healthy_status="ascs-group and ers-group started on different nodes",
+        takeover_advice="Hold a lock while ASCS moves, and check in transaction SM12 that it survives. If ASCS"
         " starts on the node of the ERS, the ERS moves away as soon as another node is online.",
         token=TOKEN_TIMEOUT_MS,
     )
@@ -263,11 +265,11 @@ def s4hana(section: WorkloadTable, cluster: Description) -> Workload | None:
 def _read_instance(
     section: WorkloadTable, key: str, sid: str, cluster: Description
 ) -> _Instance | None:
-    section.allow("instance", "hostname", *ADDRESS_KEYS, "parameters")
+    section.allow_keys("instance", "hostname", *ADDRESS_KEYS, "parameters")
     number = section.required("instance", INSTANCE)
     hostname = section.required("hostname", _HOSTNAME)
     if hostname.lower() in (comparable_name(node.name) for node in cluster.nodes):
-        section.values.report_value(
+        section.validator.report_value(
             (*section.path, "hostname"), f"'{hostname}' is a node: use the name of the floating IP"
         )
     name = f"{sid}_{key.upper()}{number}_{hostname}"
@@ -284,7 +286,9 @@ def _read_instance(
     return _Instance(key, number, hostname, address, parameters)
 
 
-def _instance_group(instance: _Instance, provider: str, cluster: Description) -> Iterator[Element]:
+def _instance_group(
+    instance: _Instance, provider: str, cluster: Description
+) -> Iterator[ElementSpec]:
     is_ascs = instance.id == "ascs"
     start_timeout, stop_timeout = (600, 600) if cluster.distribution == "rhel" else (180, 240)
     members = (

@@ -7,9 +7,9 @@ from typing import NamedTuple
 
 from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.source import Source
-from hadoctor.syntax.element import Budget, Element
+from hadoctor.syntax.element import Element, SizeBudget
 from hadoctor.syntax.xml import XmlProblem, parse
-from hadoctor.target import DEFAULTS, Release, Target, Targets, release
+from hadoctor.target import DEFAULT_TARGETS, Release, Target, Targets, release
 
 ROOT_TAGS = ("cib", "configuration")
 _REQUIRED_SECTIONS = ("crm_config", "nodes", "resources", "constraints")
@@ -50,9 +50,9 @@ class LoadedCib(NamedTuple):
         return not any(refusal.rejects_configuration for refusal in self.refusals)
 
 
-def load(source: Source, targets: Targets = DEFAULTS) -> LoadedCib:
+def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCib:
     """Parses CIB XML and validates its configuration against the schema."""
-    document = parse(source, Budget(source))
+    document = parse(source, SizeBudget(source))
     root = document.root
     refusals = [_refusal_of_xml_problem(problem) for problem in document.problems]
     if root is None:

@@ -34,8 +34,8 @@ from hadoctor.model.crm.session import Unwrapped, check_shell_quoting, group_cha
 from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.source import Source, Span, TooLargeError
 from hadoctor.syntax.crm import CrmScript, parse
-from hadoctor.syntax.element import Budget, Element, Value
-from hadoctor.target import DEFAULTS, PACEMAKER_TARGETS, Target, Targets
+from hadoctor.syntax.element import Element, SizeBudget, Value
+from hadoctor.target import DEFAULT_TARGETS, PACEMAKER_TARGETS, Target, Targets
 
 
 class LoadedCrm(NamedTuple):
@@ -46,15 +46,15 @@ class LoadedCrm(NamedTuple):
     script: CrmScript
     configuration: Element
     refusals: tuple[ConfigRefusal, ...]
-    session: Span | None = None
+    session_at: Span | None = None
     """The first place that shows that the text is a pasted session rather than a file to load. If there is
     such a place, the text was read as the commands of that session."""
-    commented: bool = False
+    is_commented_out: bool = False
     """Whether the lines of the pasted session begin with `#`, so that `crm configure load` would take them
     for comments and accept the text."""
-    variables: tuple[Span, ...] = ()
+    statements_with_variables: tuple[Span, ...] = ()
     """Statements of a script that contain shell variables; they are not read."""
-    batch: bool = False
+    is_batch: bool = False
     """Whether the session is input for `crm configure < FILE`."""
     undefined_names: tuple[Span, ...] = ()
     """Names that a session uses but does not define: they may exist in the cluster."""
@@ -62,19 +62,19 @@ class LoadedCrm(NamedTuple):
     @property
     def accepted(self) -> bool:
         """Returns whether `crm -F configure load update` accepts the text for an empty CIB."""
-        if self.session is not None:
-            return self.commented
+        if self.session_at is not None:
+            return self.is_commented_out
         return not any(refusal.rejects_configuration for refusal in self.refusals)
 
     @property
     def is_fully_parsed(self) -> bool:
         """Returns whether every statement was read, so that `configuration` has everything in the text."""
-        return not self.variables and not any(
+        return not self.statements_with_variables and not any(
             refusal.stage in (RefusalStage.SYNTAX, RefusalStage.CRASH) for refusal in self.refusals
         )
 
 
-def load(source: Source, targets: Targets = DEFAULTS) -> LoadedCrm:
+def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCrm:
     """Parses crm text, builds its configuration, and validates that against the CIB schema."""
     from hadoctor.model.cib.schema import validate
 
@@ -83,20 +83,22 @@ def load(source: Source, targets: Targets = DEFAULTS) -> LoadedCrm:
     # An empty CIB has the newest schema.
     schema = schema_version_text(newest_schema(targets.pacemaker))
     dialect = Dialect(
-        targets.crmsh, session=unwrapped.at is not None, schema_values=schema_values(schema)
+        targets.crmsh,
+        session=unwrapped.first_wrapping is not None,
+        schema_values=schema_values(schema),
     )
     elements: list[Element] = []
     refusals = list(_text_faults(script, unwrapped))
     unread: list[str] = []
     variables: list[Span] = []
-    budget, shell_lines = Budget(source), dict(unwrapped.shell_lines)
+    budget, shell_lines = SizeBudget(source), dict(unwrapped.shell_lines)
     for statement in script.statements:
         if statement.comments:
             # Comments count towards the size limit too, each like ten attributes.
             budget.spend("", 10 * len(statement.comments))
         if (
             dialect.session
-            and not unwrapped.batch
+            and not unwrapped.is_batch
             and _SHELL_EXPANSION.search(" ".join(word.text for word in statement.words))
         ):
             variables.append(statement.span)
@@ -141,10 +143,10 @@ def load(source: Source, targets: Targets = DEFAULTS) -> LoadedCrm:
         script,
         assembly.configuration,
         tuple(refusals),
-        unwrapped.at,
+        unwrapped.first_wrapping,
         unwrapped.is_commented_out,
         tuple(variables),
-        unwrapped.batch,
+        unwrapped.is_batch,
         undefined_names,
     )
 
@@ -173,7 +175,7 @@ def _change_groups(assembly: Assembly, source: Source) -> None:
             new.children = [*new.children[:index], member, *new.children[index:]]
 
 
-def _charge_budget(statement: Element, budget: Budget) -> None:
+def _charge_budget(statement: Element, budget: SizeBudget) -> None:
     """Charges the elements of a statement to the size budget."""
     # Each element will get an id that begins with the id of its statement. That id counts as one attribute,
     # plus one for every 64 characters.
@@ -213,11 +215,11 @@ def _incomplete_containers(elements: list[Element]) -> set[int]:
 
 def _text_faults(script: CrmScript, unwrapped: Unwrapped) -> Iterator[ConfigRefusal]:
     """Yields the errors that concern the text as a whole rather than one statement."""
-    if unwrapped.colours is not None:
+    if unwrapped.first_escape_sequence is not None:
         yield ConfigRefusal(
             RefusalStage.SYNTAX,
             "colour codes of a terminal in the text",
-            unwrapped.colours,
+            unwrapped.first_escape_sequence,
             "the output of 'crm -D plain configure show'",
         )
     yield from script_errors(script)

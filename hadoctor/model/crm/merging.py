@@ -312,7 +312,7 @@ def merge_options(target: CrmObject, source: Element, ids: IdRegistry) -> None:
     for comment in source.comments:
         if comment.text not in seen:
             seen.add(comment.text)
-            option_set.add_comment(comment._replace(before=len(option_set.children)))
+            option_set.add_comment(comment._replace(next_child_index=len(option_set.children)))
     for child in source.children:
         if child.tag == "nvpair" and "value" in child.attributes:
             existing = known.get(_name_key(child))

@@ -23,7 +23,7 @@ from typing import NamedTuple
 from hadoctor.model.crm.objects import KINDS
 from hadoctor.model.refusal import ConfigRefusal, RefusalStage
 from hadoctor.source import Source, Span, suggest
-from hadoctor.syntax.derived import origin
+from hadoctor.syntax.derived import original_span
 
 COMMANDS = frozenset(
     "assist bye cd cib cibstatus commit default-timeouts delete down edit end erase exit filter"
@@ -73,15 +73,15 @@ class Unwrapped(NamedTuple):
     the wrappings."""
 
     source: Source
-    at: Span | None = None
+    first_wrapping: Span | None = None
     """The first wrapping; None if there is none."""
     is_commented_out: bool = False
     """Whether the wrappings begin with `#` in the user's file, so that `crm configure load` treats their
     lines as comments. Only the first wrapping is tested."""
-    colours: Span | None = None
+    first_escape_sequence: Span | None = None
     """The first escape sequence of a terminal. Escape sequences are removed, so that columns match
     what is visible."""
-    batch: bool = False
+    is_batch: bool = False
     """Whether the only wrappings are commands such as `commit`."""
     shell_lines: tuple[tuple[int, bool], ...] = ()
     """The lines that pass through a POSIX shell. Each entry is a line number and whether the line is in a
@@ -99,11 +99,11 @@ def unwrap(source: Source) -> Unwrapped:
         masked = _MaskedText(source)
         if masked.at is not None:
             at = _with_text(source, masked.text).span(*masked.at)
-            is_commented_out = origin(at).text.startswith("#")
+            is_commented_out = original_span(at).text.startswith("#")
             return Unwrapped(
                 at.source, at, is_commented_out, colours, shell_lines=tuple(masked.shell_lines)
             )
-    return _unwrap_batch(source)._replace(colours=colours)
+    return _unwrap_batch(source)._replace(first_escape_sequence=colours)
 
 
 def statement_of(command: str) -> str:
@@ -174,7 +174,7 @@ def _unwrap_batch(source: Source) -> Unwrapped:
     if first is None:
         return Unwrapped(source)
     at = _with_text(source, "".join(pieces) + text[position:]).span(*first)
-    return Unwrapped(at.source, at, batch=True)
+    return Unwrapped(at.source, at, is_batch=True)
 
 
 class _MaskedText:
@@ -200,7 +200,9 @@ class _MaskedText:
             if continued:
                 # A continued line is blanked out if its first line was. Otherwise only the continuation
                 # prompt `> ` is removed.
-                masked = _blank_out(line) if hidden else re.sub(r"\A([ \t]*)> ", r"\1  ", line)
+                masked = (
+                    _blank_out(line) if hidden else re.sub(r"\A([ \t]*)> ", r"\1  ", line)
+                )
                 if self.at is None:
                     masked = line
             else:

@@ -225,7 +225,7 @@ class _TableEvaluator:
         """Returns whether the rule applies to the packet: False if a condition fails, or None and the
         reason if a condition is uncertain."""
         why = ""
-        for condition in rule.tests:
+        for condition in rule.conditions:
             holds = condition.holds(self._packet)
             if holds is False:
                 return False, ""
@@ -431,7 +431,7 @@ def field_values(packet: Packet, step: PathStep, is_untracked: bool | None) -> F
         PacketField.DADDR: (packet.destination.value, packet.destination.value),
         PacketField.SPORT: (ports[0].low, ports[0].high),
         PacketField.DPORT: (ports[1].low, ports[1].high),
-        PacketField.MESSAGE: (icmp_type.low, icmp_type.high),
+        PacketField.ICMPV6_TYPE: (icmp_type.low, icmp_type.high),
         PacketField.IIF: (interface if incoming else "") if knows_interface else None,
         PacketField.OIF: ("" if incoming else interface) if knows_interface else None,
         PacketField.STATE: state,

@@ -246,7 +246,9 @@ def match_icmpv6_type(text: str, family: int, negated: bool) -> RuleCondition:
     """Returns the condition for `--icmpv6-type`. iptables-save writes the type as a number. A type followed
     by a code gives an uncertain condition."""
     number = ruleset.parse_icmpv6_type(text)
-    return _condition(PacketField.MESSAGE, [None if number is None else (number, number)], negated)
+    return _condition(
+        PacketField.ICMPV6_TYPE, [None if number is None else (number, number)], negated
+    )
 
 
 def match_ct_direction(text: str, family: int, negated: bool) -> RuleCondition:

@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.model.address import Literal
+from hadoctor.model.address import IpLiteral
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall import ruleset
 from hadoctor.model.firewall.evaluate import Blocked, chain_verdicts
@@ -203,7 +203,7 @@ def _with_setting(zone: Zone, key: str, value: str) -> Zone:
     return zone._replace(ports=items) if key == "ports" else zone
 
 
-def zone_of(all_zones: Sequence[Zone], interface: str, source: Literal) -> Zone | None:
+def zone_of(all_zones: Sequence[Zone], interface: str, source: IpLiteral) -> Zone | None:
     """Returns the zone that applies to a packet: by its source first, then by its interface, otherwise the
     default zone.
 
@@ -232,15 +232,15 @@ class ZoneDifference(NamedTuple):
     """An entry of a zone that is in only one of firewalld's runtime and permanent configurations."""
 
     zone: str
-    what: str
+    entry: str
     """`service high-availability`, `port 5405/udp`, or a rich rule."""
-    now: bool
+    is_only_at_runtime: bool
     """True if the entry is only in the runtime configuration, False if only in the permanent one."""
 
     def option(self, verb: str) -> str:
         """Returns the option of firewall-cmd to `add`, `remove` or `query` the entry."""
-        kind, _, value = self.what.partition(" ")
-        return f"--{verb}-rich-rule={self.what}" if kind == "rule" else f"--{verb}-{kind}={value}"
+        kind, _, value = self.entry.partition(" ")
+        return f"--{verb}-rich-rule={self.entry}" if kind == "rule" else f"--{verb}-{kind}={value}"
 
 
 def link_ports(corosync: Corosync) -> set[int]:
@@ -302,7 +302,7 @@ class PeerFlow(NamedTuple):
 
     direction: Direction
     protocol: str
-    peer: Literal
+    peer: IpLiteral
     """The sender of incoming packets, or the receiver of outgoing ones."""
     interface: str
     low: int
@@ -366,7 +366,7 @@ def blocking_chains(
 
 def group_flows(packets: Iterable[Packet]) -> tuple[PeerFlow, ...]:
     """Returns the packets grouped by peer and interface, with consecutive ports combined."""
-    ports: dict[tuple[Direction, str, Literal, str], set[int]] = {}
+    ports: dict[tuple[Direction, str, IpLiteral, str], set[int]] = {}
     for packet in packets:
         key = packet.direction, packet.protocol, packet.peer_address, packet.interface
         port_range = packet.destination_port

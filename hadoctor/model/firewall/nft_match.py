@@ -9,11 +9,11 @@ from hadoctor.model.firewall import ruleset
 from hadoctor.model.firewall.ruleset import (
     PROTOCOLS,
     Component,
-    Element,
     FieldCondition,
     NumberSet,
     PacketField,
     RuleCondition,
+    SetElement,
     UncertainCondition,
     ValueSet,
     value_set,
@@ -62,7 +62,9 @@ class NamedSets:
     def get(self, name: str) -> NamedSet | None:
         return self._sets.get(name)
 
-    def pool(self, name: str, fields: tuple[PacketField, ...], family: int) -> ValueSet | None:
+    def parsed_values(
+        self, name: str, fields: tuple[PacketField, ...], family: int
+    ) -> ValueSet | None:
         """Returns the named set, parsed as values of `fields`; None if it is missing or cannot be read."""
         key = name, fields, family
         if key not in self._parsed:
@@ -96,7 +98,7 @@ def parse_match(statement: Any, sets: NamedSets) -> list[RuleCondition]:
     family = family_of(left)
     if isinstance(right, str) and right.startswith("@"):
         named = sets.get(right[1:])
-        values = sets.pool(right[1:], left.fields, family)
+        values = sets.parsed_values(right[1:], left.fields, family)
         if named is not None and named.why_uncertain:
             # The set may have more elements than those listed, so in general the result is uncertain. A
             # packet with a listed value does certainly match, unless the match is negated or an element has a
@@ -160,7 +162,7 @@ def _comparison_range(
 def parse_elements(items: Any, fields: tuple[PacketField, ...], family: int) -> ValueSet | None:
     """Parses the elements of a set. Returns None if an element cannot be read, as the set could then
     contain any value."""
-    elements: list[Element] = []
+    elements: list[SetElement] = []
     for item in items:
         parsed = parse_element(item, fields, family)
         if parsed is None:
@@ -169,7 +171,7 @@ def parse_elements(items: Any, fields: tuple[PacketField, ...], family: int) -> 
     return value_set(elements)
 
 
-def parse_element(item: Any, fields: tuple[PacketField, ...], family: int) -> Element | None:
+def parse_element(item: Any, fields: tuple[PacketField, ...], family: int) -> SetElement | None:
     """Parses an element of a set into one value per field, or returns None if it cannot be read."""
     if isinstance(item, dict) and isinstance(item.get("elem"), dict):
         item = item["elem"].get("val")
@@ -237,7 +239,7 @@ def _parse_number(item: Any, field: PacketField, family: int) -> int | None:
         return _FAMILIES.get(item) if isinstance(item, str) else ruleset.parse_number(item)
     return (
         ruleset.parse_icmpv6_type(item)
-        if field is PacketField.MESSAGE
+        if field is PacketField.ICMPV6_TYPE
         else ruleset.parse_port(item)
     )
 
@@ -275,7 +277,7 @@ _PAYLOAD_FIELDS = {
     # A cluster's packets have no extension headers, so the next header is the protocol.
     ("ip6", "nexthdr"): PacketField.PROTOCOL,
     ("ip6", "version"): PacketField.FAMILY,
-    ("icmpv6", "type"): PacketField.MESSAGE,
+    ("icmpv6", "type"): PacketField.ICMPV6_TYPE,
 }
 
 

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from enum import Enum
 from typing import NamedTuple
 
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.evaluate import (
     Allowed,
@@ -30,12 +30,12 @@ from hadoctor.model.firewall.packets import (
     single_port,
 )
 from hadoctor.model.firewall.ruleset import (
-    Element,
     FieldCondition,
     FirewallRule,
     NumberSet,
     PacketField,
     RuleSet,
+    SetElement,
     TupleSet,
     VerdictMap,
 )
@@ -129,7 +129,7 @@ def exposed_ports(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterator[
     for packet, allowed in accepted_from_anywhere(ruleset, packets(corosync, host)):
         rule = allowed.rule
         # Skips the absence of any rule, policies (number 0), and rules without conditions.
-        if rule is None or not rule.number or not rule.tests:
+        if rule is None or not rule.number or not rule.conditions:
             continue
         key = (rule.place, rule.number, packet.protocol_and_port)
         if key not in seen and str(packet.destination_port) in named_ports(rule.text, packet):
@@ -151,7 +151,7 @@ def named_ports(text: str, packet: Packet) -> set[str]:
 class ClosedPort(NamedTuple):
     """A TCP port to which no client can connect, and the rule or policy that drops their packets."""
 
-    address: Literal
+    address: IpLiteral
     port: int
     rule: FirewallRule
     rule_names_port: bool
@@ -166,10 +166,10 @@ _MAX_SOURCES = 200
 
 def closed_port(
     ruleset: RuleSet,
-    address: Literal,
+    address: IpLiteral,
     port: int,
     interfaces: Sequence[str],
-    peers: Collection[Literal],
+    peers: Collection[IpLiteral],
 ) -> ClosedPort | None:
     """Returns the port if it is certainly closed for all clients. The first of `interfaces` is the one on
     which they are expected.
@@ -178,7 +178,7 @@ def closed_port(
     outside address and from one address of each range that any rule names."""
     outsider = _outsider(address.family)
 
-    def attempt(source: Literal, interface: str) -> tuple[Verdict, bool]:
+    def attempt(source: IpLiteral, interface: str) -> tuple[Verdict, bool]:
         """Returns the verdict on a connection from `source`, and whether its rule names the port."""
         packet = client_packet(source, address, port, interface)
         result = verdict(ruleset, packet)
@@ -207,43 +207,47 @@ def closed_port(
     return ClosedPort(address, port, first.rule, by_number, open_to_peers)
 
 
-def client_sources(ruleset: RuleSet, family: int) -> list[Literal]:
+def client_sources(ruleset: RuleSet, family: int) -> list[IpLiteral]:
     """Returns an outside address, and one address of each range of sources that these rules name."""
     named = _named_sources(ruleset, family)
     return [*dict.fromkeys((_outsider(family), *named))][:_MAX_SOURCES]
 
 
-def _outsider(family: int) -> Literal:
+def _outsider(family: int) -> IpLiteral:
     outsider = parse("203.0.113.9" if family == 4 else "2001:db8:ffff::9")
-    assert isinstance(outsider, Literal)
+    assert isinstance(outsider, IpLiteral)
     return outsider
 
 
-def client_packet(source: Literal, address: Literal, port: int, interface: str) -> Packet:
+def client_packet(source: IpLiteral, address: IpLiteral, port: int, interface: str) -> Packet:
     """Returns the first packet of a client's TCP connection."""
     ports = EPHEMERAL, single_port(port)
     return Packet(Direction.IN, "tcp", source, address, *ports, interface, has_symmetric_route=True)
 
 
-def _named_sources(ruleset: RuleSet, family: int) -> Iterator[Literal]:
+def _named_sources(ruleset: RuleSet, family: int) -> Iterator[IpLiteral]:
     """Yields the last address of each range of sources that a rule or a verdict map names."""
     for rule in ruleset.rules:
-        rows: list[tuple[tuple[PacketField, ...], Element]] = []
+        rows: list[tuple[tuple[PacketField, ...], SetElement]] = []
         if isinstance(rule.action, VerdictMap):
             rows += ((rule.action.fields, element) for element, _ in rule.action.entries)
-        for condition in rule.tests:
+        for condition in rule.conditions:
             if not isinstance(condition, FieldCondition):
                 continue
-            if isinstance(condition.pool, TupleSet):
-                rows += ((condition.fields, row) for row in condition.pool.rows)
-            elif isinstance(condition.pool, NumberSet) and condition.fields == (PacketField.SADDR,):
-                rows += ((condition.fields, ((high, high),)) for high in condition.pool.highs)
+            if isinstance(condition.listed_values, TupleSet):
+                rows += ((condition.fields, row) for row in condition.listed_values.rows)
+            elif isinstance(condition.listed_values, NumberSet) and condition.fields == (
+                PacketField.SADDR,
+            ):
+                rows += (
+                    (condition.fields, ((high, high),)) for high in condition.listed_values.highs
+                )
         for fields, row in rows:
             for field, value in zip(fields, row, strict=False):
                 is_source = field is PacketField.SADDR
                 # A value is a range (first, last) of numbers; one that ends below 2**32 is taken for IPv4.
                 if is_source and isinstance(value, tuple) and (value[1] < 1 << 32) == (family == 4):
-                    yield Literal(family, value[1])
+                    yield IpLiteral(family, value[1])
 
 
 class Passage(Enum):
@@ -313,7 +317,7 @@ def _passage_of(outcome: Verdict) -> Passage:
 OUTSIDE_ADDRESSES = tuple(
     _address
     for text in ("198.51.100.77", "2001:db8:ffff::77")
-    if isinstance(_address := parse(text), Literal)
+    if isinstance(_address := parse(text), IpLiteral)
 )
 """Documentation addresses, which no host has (RFC 5737, RFC 3849). A firewall that accepts these
 accepts everybody."""

@@ -7,7 +7,7 @@ from enum import Enum
 from typing import NamedTuple
 
 from hadoctor.model import address
-from hadoctor.model.address import Literal
+from hadoctor.model.address import IpLiteral
 from hadoctor.model.clusters import BROADCAST, multicast_groups
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import Link, NodelistNode
@@ -59,8 +59,8 @@ class Packet(NamedTuple):
     direction: Direction
     protocol: str
     """udp, tcp, sctp, or icmpv6, which has the message type instead of ports."""
-    source: Literal
-    destination: Literal
+    source: IpLiteral
+    destination: IpLiteral
     source_port: Ports
     destination_port: Ports
     interface: str = ""
@@ -83,7 +83,7 @@ class Packet(NamedTuple):
         return self.destination.family
 
     @property
-    def peer_address(self) -> Literal:
+    def peer_address(self) -> IpLiteral:
         """Returns the address of the peer."""
         return self.source if self.direction is Direction.IN else self.destination
 
@@ -105,7 +105,7 @@ class Packet(NamedTuple):
         )
 
 
-def _format_endpoint(ip_address: Literal, ports: Ports) -> str:
+def _format_endpoint(ip_address: IpLiteral, ports: Ports) -> str:
     """Formats an address with its port; an unknown port is left out."""
     if ports.low != ports.high:
         return str(ip_address)
@@ -135,20 +135,20 @@ class Host(NamedTuple):
 
     node: NodelistNode
     """The node's entry in the nodelist."""
-    interfaces: Mapping[Literal, str] = {}
+    interfaces: Mapping[IpLiteral, str] = {}
     """The node's addresses, with their interfaces."""
-    names: Mapping[str, Literal] = {}
+    names: Mapping[str, IpLiteral] = {}
     """The resolved names of the nodelist."""
-    interfaces_to_peers: Mapping[tuple[Literal, Literal], str] = {}
+    interfaces_to_peers: Mapping[tuple[IpLiteral, IpLiteral], str] = {}
     """The outgoing interface for packets to a peer, by local address and peer address."""
 
 
 class PeerConnection(NamedTuple):
     """Both addresses of a link to a peer, and the interface between them."""
 
-    local_address: Literal
+    local_address: IpLiteral
     """The local address."""
-    peer: Literal
+    peer: IpLiteral
     interface: str
     has_symmetric_route: bool | None
     """Whether the route to the peer uses `interface`; None if unknown."""
@@ -198,7 +198,7 @@ def link_connections(link: Link, host: Host) -> Iterator[PeerConnection]:
             yield connection_to(host, local_addresses[0], peer, member.node.label)
 
 
-def connection_to(host: Host, local: Literal, peer: Literal, label: str) -> PeerConnection:
+def connection_to(host: Host, local: IpLiteral, peer: IpLiteral, label: str) -> PeerConnection:
     """Returns the connection from a local address to a peer, with its interface and whether the route to
     the peer uses that interface."""
     interface = host.interfaces.get(local, "")
@@ -212,10 +212,10 @@ def connection_to(host: Host, local: Literal, peer: Literal, label: str) -> Peer
     )
 
 
-def _resolve(host_address: Literal | address.Name | None, host: Host) -> Literal | None:
+def _resolve(host_address: IpLiteral | address.HostName | None, host: Host) -> IpLiteral | None:
     return (
         host.names.get(host_address.text)
-        if isinstance(host_address, address.Name)
+        if isinstance(host_address, address.HostName)
         else host_address
     )
 
@@ -279,7 +279,7 @@ def _unicast_packets(
         )
 
 
-def _group_addresses(corosync: Corosync) -> dict[int, Literal]:
+def _group_addresses(corosync: Corosync) -> dict[int, IpLiteral]:
     """Returns the multicast or broadcast address of each link, by link number. Only the udp transport has
     such addresses."""
     if corosync.transport != "udp":
@@ -289,7 +289,7 @@ def _group_addresses(corosync: Corosync) -> dict[int, Literal]:
 
 
 def _group_packets(
-    link: Link, connection: PeerConnection, group: Literal, service: str
+    link: Link, connection: PeerConnection, group: IpLiteral, service: str
 ) -> Iterator[Packet]:
     kind = DestinationKind.BROADCAST if group == BROADCAST else DestinationKind.MULTICAST
     for packet in packet_pair(
@@ -315,7 +315,7 @@ class NetworkService(NamedTuple):
     """Whether peers connect to this node."""
     outgoing: bool
     """Whether this node connects to peers."""
-    own_port: bool = False
+    sends_from_port: bool = False
     """Whether the service also sends from `port`, so that replies arrive there."""
 
 
@@ -325,7 +325,7 @@ REMOTE = NetworkService("pacemaker_remote", "tcp", 3121, False, True)
 """pacemaker_remote as seen from a cluster node: the cluster connects to the remote node."""
 REMOTE_NODE = NetworkService("pacemaker_remote", "tcp", 3121, True, False)
 """pacemaker_remote as seen from the remote node."""
-BOOTH = NetworkService("booth", "udp", 9929, True, True, own_port=True)
+BOOTH = NetworkService("booth", "udp", 9929, True, True, sends_from_port=True)
 DLM = NetworkService("dlm", "tcp", 21064, True, True)
 DLM_SCTP = NetworkService("dlm", "sctp", 21064, True, True)
 """dlm with more than one ring or link."""
@@ -338,10 +338,15 @@ def service_packets(
 ) -> Iterator[Packet]:
     """Yields the packets that open a service's connections to these peers."""
     to_port = single_port(service.port)
-    from_port: Ports = to_port if service.own_port else EPHEMERAL
+    from_port: Ports = to_port if service.sends_from_port else EPHEMERAL
     for connection in connections:
         both_directions = packet_pair(
-            connection, service.protocol, from_port, to_port, service.name, replies=service.own_port
+            connection,
+            service.protocol,
+            from_port,
+            to_port,
+            service.name,
+            replies=service.sends_from_port,
         )
         for packet in both_directions:
             if service.incoming if packet.direction is Direction.IN else service.outgoing:
@@ -377,7 +382,7 @@ def qnetd_packets(corosync: Corosync, host: Host) -> tuple[Packet, ...]:
     if corosync.text("quorum.device.model") != "net" or not name:
         return ()
     parsed = address.parse(name)
-    peer = host.names.get(name) if isinstance(parsed, address.Name) else parsed
+    peer = host.names.get(name) if isinstance(parsed, address.HostName) else parsed
     if peer is None:
         return ()
     number = strtol(corosync.text("quorum.device.net.port") or "") or QNETD.port
@@ -388,7 +393,7 @@ def qnetd_packets(corosync: Corosync, host: Host) -> tuple[Packet, ...]:
     return tuple(service_packets(QNETD._replace(port=number), (connection,)))
 
 
-def _local_address(host: Host, peer: Literal) -> Literal | None:
+def _local_address(host: Host, peer: IpLiteral) -> IpLiteral | None:
     """Returns the local address with a known route to the peer, or else the first one that may reach it."""
     for local, routed_peer in host.interfaces_to_peers:
         if routed_peer == peer:
@@ -396,5 +401,5 @@ def _local_address(host: Host, peer: Literal) -> Literal | None:
     return next((local for local in host.interfaces if _may_reach(local, peer)), None)
 
 
-def _may_reach(local: Literal, peer: Literal) -> bool:
+def _may_reach(local: IpLiteral, peer: IpLiteral) -> bool:
     return local.family == peer.family and not local.loopback

@@ -15,7 +15,7 @@ from enum import Enum, auto
 from functools import lru_cache
 from typing import NamedTuple
 
-from hadoctor.model.addresses import BITS
+from hadoctor.model.addresses import ADDRESS_BITS
 
 
 class PacketField(Enum):
@@ -28,7 +28,7 @@ class PacketField(Enum):
     DADDR = auto()
     SPORT = auto()
     DPORT = auto()
-    MESSAGE = auto()
+    ICMPV6_TYPE = auto()
     """The type of an ICMPv6 message."""
     IIF = auto()
     """The name of the incoming interface; empty if the packet comes from the node itself."""
@@ -58,16 +58,16 @@ class FieldCondition(NamedTuple):
     `negated`."""
 
     fields: tuple[PacketField, ...]
-    pool: ValueSet
+    listed_values: ValueSet
     """The values that the rule lists."""
     negated: bool = False
 
     def holds(self, values: FieldValues) -> bool | None:
         """Returns whether the condition holds for a packet; None if uncertain."""
-        if isinstance(self.pool, TupleSet):
-            matches = self.pool.holds([values[field] for field in self.fields])
+        if isinstance(self.listed_values, TupleSet):
+            matches = self.listed_values.holds([values[field] for field in self.fields])
         elif len(self.fields) == 1:
-            matches = self.pool.holds(values[self.fields[0]])
+            matches = self.listed_values.holds(values[self.fields[0]])
         else:
             # Several fields without a TupleSet: `value_set` returns a NumberSet for an empty set, which
             # matches nothing.
@@ -119,21 +119,21 @@ class VerdictMap(NamedTuple):
     """A verdict map: the action depends on the values of these fields."""
 
     fields: tuple[PacketField, ...]
-    entries: tuple[tuple[Element, Action], ...]
+    entries: tuple[tuple[SetElement, Action], ...]
     """The keys of the map, each with its action."""
     otherwise: Action | None = None
     """The action of the catch-all key `*`, if there is one."""
     why_uncertain: str = ""
     """Why the list of entries is uncertain."""
 
-    def matches(self, element: Element, values: FieldValues) -> bool | None:
+    def matches(self, element: SetElement, values: FieldValues) -> bool | None:
         return matches_element([values[field] for field in self.fields], element)
 
 
 class FirewallRule(NamedTuple):
     text: str
     """The text as the tool shows it."""
-    tests: tuple[RuleCondition, ...]
+    conditions: tuple[RuleCondition, ...]
     """The conditions, all of which must hold for the rule to apply."""
     action: Action | VerdictMap
     table: str = ""
@@ -234,7 +234,7 @@ NumberRange = tuple[int, int]
 Component = NumberRange | str
 """One value of an element: a range of numbers, or a name. A name that ends in `*` matches any name with
 that prefix."""
-Element = tuple[Component, ...]
+SetElement = tuple[Component, ...]
 """An element of a set, with one value per field; most sets have one field."""
 
 
@@ -279,7 +279,7 @@ class NameSet(NamedTuple):
 class TupleSet(NamedTuple):
     """A set whose elements have several fields."""
 
-    rows: tuple[Element, ...]
+    rows: tuple[SetElement, ...]
 
     def holds(self, values: Sequence[Component | None]) -> bool | None:
         uncertain = False
@@ -294,7 +294,7 @@ class TupleSet(NamedTuple):
 ValueSet = NumberSet | NameSet | TupleSet
 
 
-def value_set(elements: Iterable[Element]) -> ValueSet:
+def value_set(elements: Iterable[SetElement]) -> ValueSet:
     """Returns the elements as a set in the form that is fastest to search."""
     rows = tuple(elements)
     if any(len(row) != 1 for row in rows):
@@ -321,7 +321,7 @@ def _merge_ranges(spans: list[NumberRange]) -> NumberSet:
     return NumberSet(lows, highs)
 
 
-def matches_element(values: Sequence[Component | None], row: Element) -> bool | None:
+def matches_element(values: Sequence[Component | None], row: SetElement) -> bool | None:
     """Returns whether the values match one element."""
     if len(values) != len(row):
         return None
@@ -448,7 +448,7 @@ def parse_network(text: object, length: object, family: int) -> NumberRange | No
 def parse_cidr(text: str, family: int) -> NumberRange | None:
     """Returns the first and last address of a network such as `10.0.0.0/24`, or of a single address."""
     first, _, length = text.partition("/")
-    return parse_network(first, length or BITS[family], family)
+    return parse_network(first, length or ADDRESS_BITS[family], family)
 
 
 @lru_cache(typed=True)
@@ -462,4 +462,4 @@ def _host_mask(length: int | str, family: int) -> int | None:
         mask = IPAddress(str(length)) if parse_address(length, family) is not None else None
         # -1 marks an invalid netmask, and fails the range check below.
         bits = mask.netmask_bits() if mask is not None and mask.is_netmask() else -1
-    return (1 << (BITS[family] - bits)) - 1 if 0 <= bits <= BITS[family] else None
+    return (1 << (ADDRESS_BITS[family] - bits)) - 1 if 0 <= bits <= ADDRESS_BITS[family] else None

@@ -36,7 +36,7 @@ def _keyword_option(
         meaning,
         default=default,
         words=words,
-        refused_at=refused_at,
+        rejection_stage=refused_at,
         reloadable=True,
         source=source,
     )
@@ -98,7 +98,7 @@ _TIMESTAMP = Option(
     "put the time before every message",
     default="off",
     words=ON_OFF,
-    refused_at="load",
+    rejection_stage="load",
     until="3.0",
     reloadable=True,
     source=MANUAL,

@@ -131,7 +131,7 @@ OPTIONS: tuple[Option, ...] = (
         Kind.WORD,
         "the quorum service; without it there is no quorum",
         words=("corosync_votequorum", "corosync_ykd"),
-        refused_at="start",
+        rejection_stage="start",
         source="daemon",
     ),
     Option(

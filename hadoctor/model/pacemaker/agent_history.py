@@ -291,7 +291,7 @@ class DroppedFeatures(NamedTuple):
     file_systems: Mapping[str, str] = {}
     uncertain_agents: Mapping[str, str] = {}
     """The agents for which the name alone does not tell whether they work, each with the condition."""
-    kind_without_list: str = ""
+    unlisted_agent_kinds: str = ""
     """The kinds of agents, as words for a message, for which hadoctor has no complete list of what the
     release has dropped; empty if the lists are complete."""
 
@@ -341,12 +341,12 @@ _DROPPED = {
         },
     ),
     # fence-agents.spec of OpenELA: el9 has every agent of el8.
-    "rhel9": DroppedFeatures(kind_without_list="resource agents"),
+    "rhel9": DroppedFeatures(unlisted_agent_kinds="resource agents"),
     # "Considerations in adopting RHEL 10": the Resilient Storage Add-On is removed.
     "rhel10": DroppedFeatures(
         agents={"ocf:pacemaker:controld": "", "ocf:heartbeat:lvmlockd": ""},
         file_systems={"gfs2": ""},
-        kind_without_list=_ALL_AGENT_KINDS,
+        unlisted_agent_kinds=_ALL_AGENT_KINDS,
     ),
     # The files in the packages resource-agents, pacemaker-resource-agents, cluster-glue and
     # fence-agents*, compared with the release before.
@@ -358,8 +358,8 @@ _DROPPED = {
             " not install"
         },
     ),
-    "ubuntu24.04": DroppedFeatures(kind_without_list=_ALL_AGENT_KINDS),
-    "ubuntu26.04": DroppedFeatures(kind_without_list=_ALL_AGENT_KINDS),
+    "ubuntu24.04": DroppedFeatures(unlisted_agent_kinds=_ALL_AGENT_KINDS),
+    "ubuntu26.04": DroppedFeatures(unlisted_agent_kinds=_ALL_AGENT_KINDS),
 }
 _BASED_ON = {"pve8": "debian12", "pve9": "debian13"}
 """The Debian release whose agents each release of Proxmox VE has."""
@@ -371,7 +371,7 @@ def dropped_features(name: str) -> DroppedFeatures:
     if not name:
         return DroppedFeatures()
     latest = _DROPPED.get(_BASED_ON.get(name, name), DroppedFeatures())
-    earlier = dropped_features(DISTRIBUTIONS[name].follows)
+    earlier = dropped_features(DISTRIBUTIONS[name].previous_release)
     return latest._replace(
         agents={**earlier.agents, **latest.agents},
         classes={**earlier.classes, **latest.classes},

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator
 from functools import cached_property
 
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agents import Agent
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -32,13 +32,15 @@ def agent_metadata(resource: Resource) -> Agent | None:
 
 def is_agent(resource: Resource, *names: str) -> bool:
     """Returns whether the resource uses one of these agents or a copy of it, e.g. ocf:heartbeat:IPaddr2."""
-    return resource.agent is not None and resource.agent.original in names
+    return resource.agent is not None and resource.agent.original_name in names
 
 
 def is_address(resource: Resource) -> bool:
     """Returns whether the resource manages a floating IP address."""
     agent = resource.agent
-    return agent is not None and agent.type in ADDRESS_AGENTS and ":heartbeat:" in agent.original
+    return (
+        agent is not None and agent.type in ADDRESS_AGENTS and ":heartbeat:" in agent.original_name
+    )
 
 
 def loses_data_if_run_twice(resource: Resource) -> bool:
@@ -141,8 +143,8 @@ class FloatingAddress:
         is unknown."""
         return any(
             resource.own_params.depends_on_rule(name)
-            for resource in self.resource.lineage
-            if resource.own_params.conditional
+            for resource in self.resource.self_and_ancestors
+            if resource.own_params.has_rules
             for name in ("ip", "cidr_netmask", "netmask", "nic", "iflabel")
         )
 
@@ -152,10 +154,10 @@ class FloatingAddress:
         return setting_text(self.ip)
 
     @cached_property
-    def literal(self) -> Literal | None:
+    def literal(self) -> IpLiteral | None:
         """Returns the parsed address; None if it is invalid."""
         parsed = parse(self.text)
-        return parsed if isinstance(parsed, Literal) else None
+        return parsed if isinstance(parsed, IpLiteral) else None
 
     @cached_property
     def length(self) -> int | None:

@@ -358,7 +358,9 @@ def _parse_action(row: list[str]) -> AgentAction:
 def _unescape(text: str) -> str:
     """Returns a value of a table with its escaped tabs, newlines and backslashes restored."""
     escapes = {"t": "\t", "n": "\n", "\\": "\\"}
-    return re.sub(r"\\([tn\\])", lambda match: escapes[match[1]], text) if "\\" in text else text
+    return (
+        re.sub(r"\\([tn\\])", lambda match: escapes[match[1]], text) if "\\" in text else text
+    )
 
 
 class CloneRequirement(NamedTuple):
@@ -366,15 +368,15 @@ class CloneRequirement(NamedTuple):
     refuses to run."""
 
     name: str
-    values: tuple[str, ...]
-    waived_by: str = ""
+    allowed_values: tuple[str, ...]
+    waiver_parameter: str = ""
     """A parameter that turns the check off."""
 
 
-class Traits(NamedTuple):
+class AgentTraits(NamedTuple):
     """How an agent must be configured, beyond what its meta-data say."""
 
-    runs_as: Literal["", "clone", "promotable clone"] = ""
+    required_clone_kind: Literal["", "clone", "promotable clone"] = ""
     """The kind of clone that the agent must be in; empty if it also works on its own."""
     clone_requirements: tuple[CloneRequirement, ...] = ()
     """The meta attributes that the agent requires of its clone."""
@@ -387,7 +389,7 @@ class Traits(NamedTuple):
     """Actions for which the vendor's guides set a shorter timeout than the meta-data, in milliseconds."""
     colocated_without_order: bool = False
     """Whether the vendor's guides colocate resources with its promoted instance without an order."""
-    generated: bool = False
+    is_configured_by_vendor_tool: bool = False
     """Whether a tool of the vendor writes the constraints and defaults of the whole cluster."""
     node_attributes: tuple[str, ...] = ()
     """Patterns for the node attributes that the agent sets, except those that a parameter names in full.
@@ -409,61 +411,65 @@ _WITH_MANY_ATTRIBUTES = """
     linbit:drbd-attr pacemaker:SysInfo seapath:ntpstatus seapath:ptpstatus
 """.split()
 
-_DEFAULT_TRAITS = Traits()
-TRAITS: Mapping[str, Traits] = {
-    **{f"ocf:{name}": Traits(node_attributes=("*",)) for name in _WITH_MANY_ATTRIBUTES},
+_DEFAULT_TRAITS = AgentTraits()
+TRAITS: Mapping[str, AgentTraits] = {
+    **{f"ocf:{name}": AgentTraits(node_attributes=("*",)) for name in _WITH_MANY_ATTRIBUTES},
     **{
-        f"ocf:heartbeat:{name}": Traits(failure_timeout=10_000, generated=True)
+        f"ocf:heartbeat:{name}": AgentTraits(
+            failure_timeout=10_000, is_configured_by_vendor_tool=True
+        )
         for name in ("db2ethmon", "db2hadr", "db2inst")
     },
-    "ocf:heartbeat:MailTo": Traits(monitor="optional"),
-    "ocf:heartbeat:SAPInstance": Traits(
+    "ocf:heartbeat:MailTo": AgentTraits(monitor="optional"),
+    "ocf:heartbeat:SAPInstance": AgentTraits(
         failure_timeout=60_000, node_attributes=("runs_ers_{InstanceName:.3}",)
     ),
-    "ocf:heartbeat:azure-events-az": Traits(
+    "ocf:heartbeat:azure-events-az": AgentTraits(
         "clone", failure_timeout=120_000, node_attributes=("azure-events*",)
     ),
-    "ocf:heartbeat:ethmonitor": Traits(node_attributes=("ethmonitor-{interface}",)),
-    "ocf:heartbeat:ovsmonitor": Traits(node_attributes=("ovsmonitor-*",)),
-    "ocf:heartbeat:pgsql": Traits(node_attributes=("{id}-*",)),
-    "ocf:heartbeat:pgsqlms": Traits("promotable clone", (_NOTIFY, _ONE_PROMOTED)),
-    "ocf:linbit:drbd": Traits(
+    "ocf:heartbeat:ethmonitor": AgentTraits(node_attributes=("ethmonitor-{interface}",)),
+    "ocf:heartbeat:ovsmonitor": AgentTraits(node_attributes=("ovsmonitor-*",)),
+    "ocf:heartbeat:pgsql": AgentTraits(node_attributes=("{id}-*",)),
+    "ocf:heartbeat:pgsqlms": AgentTraits("promotable clone", (_NOTIFY, _ONE_PROMOTED)),
+    "ocf:linbit:drbd": AgentTraits(
         "promotable clone",
         (
-            _NOTIFY._replace(waived_by="ignore_missing_notifications"),
+            _NOTIFY._replace(waiver_parameter="ignore_missing_notifications"),
             *_ONE_PER_NODE,
             CloneRequirement("promoted-max", ("1", "2", "0")),
         ),
     ),
-    "ocf:mssql:ag": Traits(
+    "ocf:mssql:ag": AgentTraits(
         "promotable clone", (_NOTIFY,), failure_timeout=30_000, node_attributes=("{id}-*",)
     ),
-    "ocf:mssql:agv2": Traits("promotable clone", failure_timeout=30_000),
-    "ocf:ovn:ovndb-servers": Traits("promotable clone"),
-    "ocf:pacemaker:attribute": Traits(node_attributes=("opa-{id}*",)),
-    "ocf:pacemaker:remote": Traits(monitor="optional"),
-    "ocf:rabbitmq:rabbitmq-server-ha": Traits("promotable clone", node_attributes=("rabbit-*",)),
-    "ocf:suse:SAPHana": Traits(
+    "ocf:mssql:agv2": AgentTraits("promotable clone", failure_timeout=30_000),
+    "ocf:ovn:ovndb-servers": AgentTraits("promotable clone"),
+    "ocf:pacemaker:attribute": AgentTraits(node_attributes=("opa-{id}*",)),
+    "ocf:pacemaker:remote": AgentTraits(monitor="optional"),
+    "ocf:rabbitmq:rabbitmq-server-ha": AgentTraits(
+        "promotable clone", node_attributes=("rabbit-*",)
+    ),
+    "ocf:suse:SAPHana": AgentTraits(
         "promotable clone",
         (CloneRequirement("clone-max", ("2",)), *_ONE_PER_NODE, _ONE_PROMOTED),
         timeouts=(("stop", 600_000), ("promote", 900_000)),
         colocated_without_order=True,
     ),
-    "ocf:suse:SAPHanaController": Traits(
+    "ocf:suse:SAPHanaController": AgentTraits(
         "promotable clone", (*_ONE_PER_NODE, _ONE_PROMOTED), colocated_without_order=True
     ),
-    "ocf:suse:SAPHanaFilesystem": Traits("clone"),
-    "ocf:suse:SAPHanaTopology": Traits(
+    "ocf:suse:SAPHanaFilesystem": AgentTraits("clone"),
+    "ocf:suse:SAPHanaTopology": AgentTraits(
         # This clone is not promotable, so only the first requirement applies: clone-node-max.
         "clone",
         _ONE_PER_NODE[:1],
         node_attributes=("hana_{SID}_*", "lpa_{SID}_*"),
     ),
-    "ocf:suse:SAPStartSrv": Traits(monitor="forbidden"),
-    "stonith:fence_azure_arm": Traits(failure_timeout=120_000),
+    "ocf:suse:SAPStartSrv": AgentTraits(monitor="forbidden"),
+    "stonith:fence_azure_arm": AgentTraits(failure_timeout=120_000),
 }
 
 
-def traits(name: str) -> Traits:
+def traits(name: str) -> AgentTraits:
     """Returns the traits of the agent with this full name. For a copy, pass the name of the original."""
     return TRAITS.get(name, _DEFAULT_TRAITS)

@@ -59,7 +59,7 @@ class FenceDevice:
         return self.type in SBD_AGENTS
 
     @property
-    def is_board(self) -> bool:
+    def is_management_board(self) -> bool:
         """Returns whether the device is the management board of one machine. If a parameter names a port or
         module, the device may reach several machines, so it does not count."""
         has_port = any(
@@ -73,7 +73,10 @@ class FenceDevice:
 
     def depends_on_rule(self, name: str) -> bool:
         """Returns whether a `<rule>` of the configuration decides the value of a parameter."""
-        return any(resource.own_params.depends_on_rule(name) for resource in self.resource.lineage)
+        return any(
+            resource.own_params.depends_on_rule(name)
+            for resource in self.resource.self_and_ancestors
+        )
 
     def text(self, name: str) -> str | None:
         """Returns the value of a parameter; None if it is not set or depends on a rule."""
@@ -196,7 +199,7 @@ def effective_timeout(pacemaker: Pacemaker, device: FenceDevice) -> DeviceTimeou
         )
     milliseconds, setting = fencing_timeout(pacemaker) or (None, None)
     # Releases differ in the name of this property (stonith-timeout, fencing-timeout).
-    name = setting.name if setting else pacemaker.spellings("fencing-timeout")[0]
+    name = setting.name if setting else pacemaker.property_names("fencing-timeout")[0]
     return DeviceTimeout(name, milliseconds, setting, is_device_parameter=False)
 
 
@@ -369,14 +372,14 @@ class UnusableDevice(NamedTuple):
 
     device: FenceDevice
     bans: tuple[Span, ...] = ()
-    only_on: str = ""
+    only_allowed_node: str = ""
     """The node that the device fences, if the device is banned from all other nodes."""
 
 
 def unusable_devices(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterator[UnusableDevice]:
     """Yields the disabled or banned devices, except those whose nodes another device can fence."""
     devices = fence_devices(pacemaker)
-    if not devices or pacemaker.fencing is not True:
+    if not devices or pacemaker.is_fencing_enabled is not True:
         return
     nodes = NodeNames(pacemaker, corosync)
     # Bans can only be judged if all nodes are known.
@@ -459,7 +462,7 @@ class Sbd(NamedTuple):
         except GetoptError:
             return []
 
-    def delay(self, msgwait: int | None) -> int | None:
+    def start_delay(self, msgwait: int | None) -> int | None:
         """Returns how many seconds sbd waits before it starts, according to SBD_DELAY_START.
 
         The variable is a time or a boolean. If it is true, sbd waits for `msgwait`, or without disks for
@@ -520,9 +523,9 @@ class FencingPredictor:
 
     def __init__(self, pacemaker: Pacemaker, nodes: Iterable[str]) -> None:
         """Collects the devices and their bans. `nodes` are the nodes that run corosync."""
-        self.on = pacemaker.fencing is not False
+        self.is_enabled = pacemaker.is_fencing_enabled is not False
         """Whether fencing is enabled, or may be."""
-        self.watchdog = uses_watchdog_fencing(pacemaker)
+        self.uses_watchdog = uses_watchdog_fencing(pacemaker)
         """Whether a lost node fences itself with its watchdog."""
         self._pacemaker = pacemaker
         self._nodes = {name.lower() for name in nodes}
@@ -533,12 +536,12 @@ class FencingPredictor:
     def has_fencing_method(self) -> bool:
         """Returns whether there is a fence device or watchdog fencing. If fencing is enabled without
         either, Pacemaker starts nothing."""
-        return bool(self.devices) or self.watchdog
+        return bool(self.devices) or self.uses_watchdog
 
-    def why_not(self, lost: str) -> str:
+    def why_not_fenceable(self, lost: str) -> str:
         """Returns why the node named `lost` cannot be fenced; empty if it can, according to the
         configuration."""
-        if self.watchdog:
+        if self.uses_watchdog:
             return ""
         lost = lost.lower()
         faults = {device.id: self._fault(device, lost) for device in self.devices}

@@ -41,7 +41,7 @@ def as_meta_attribute(name: str, *, certain: bool = False) -> str | None:
 @cache
 def _meta_attribute_names() -> frozenset[str]:
     rows = (option for option in options.OPTIONS if option.place in RSC_DEFAULTS_PLACES)
-    return frozenset(name for row in rows for name in (row.name, *row.legacy))
+    return frozenset(name for row in rows for name in (row.name, *row.old_names))
 
 
 def belongs_to_operations(name: str) -> bool:
@@ -68,16 +68,16 @@ def unmet_requirements(pacemaker: Pacemaker, resource: Resource) -> Iterator[Unm
     for requirement in resource.agent_traits.clone_requirements:
         # The current name and the old one, e.g. promoted-max and master-max.
         names = (requirement.name, requirement.name.replace("promoted", "master"))
-        waived = values.boolean(setting_text(resource.param(requirement.waived_by)))
+        waived = values.boolean(setting_text(resource.param(requirement.waiver_parameter)))
         if (
             waived
-            or resource.own_params.depends_on_rule(requirement.waived_by)
+            or resource.own_params.depends_on_rule(requirement.waiver_parameter)
             or any(map(clone.meta_depends_on_rule, names))
         ):
             continue
         setting = clone.meta(names[0]) or clone.meta(names[1])
         value = _effective_value(pacemaker, requirement.name, setting)
-        if value is not None and value not in requirement.values:
+        if value is not None and value not in requirement.allowed_values:
             yield UnmetRequirement(requirement, setting, value)
 
 

@@ -37,7 +37,7 @@ class NodeNames:
             for key, listed in named.items():
                 self.members.setdefault(key, listed.label)
             self.knows_all_nodes = self.knows_all_nodes or (pacemaker.is_complete and not unnamed)
-        self.remote: dict[str, str] = {}
+        self.remote_and_guests: dict[str, str] = {}
         """Remote nodes and guests."""
         self._bundles = [
             resource.id.lower()
@@ -46,23 +46,26 @@ class NodeNames:
         ]
         for node in pacemaker.nodes:
             if not node.is_member and node.name and not self._is_replica(node.name.lower()):
-                self.remote[node.name.lower()] = node.name
-        self.connected: dict[str, str] = {}
+                self.remote_and_guests[node.name.lower()] = node.name
+        self.remote_without_guests: dict[str, str] = {}
         """The remote nodes that have a connection resource, as opposed to guests. They are fenced like
         members."""
         for name, connected in pacemaker.cached(_remote_nodes):
-            self.remote[name.lower()] = name
+            self.remote_and_guests[name.lower()] = name
             if connected:
-                self.connected[name.lower()] = name
+                self.remote_without_guests[name.lower()] = name
 
     @property
     def all(self) -> tuple[str, ...]:
         """Returns the names of all nodes except the replicas of bundles, in lower case."""
-        return (*self.members, *(name for name in self.remote if name not in self.members))
+        return (
+            *self.members,
+            *(name for name in self.remote_and_guests if name not in self.members),
+        )
 
     def has(self, name: str) -> bool:
         name = name.lower()
-        return name in self.members or name in self.remote or self._is_replica(name)
+        return name in self.members or name in self.remote_and_guests or self._is_replica(name)
 
     def _is_replica(self, name: str) -> bool:
         """Returns whether the name is the id of a bundle followed by a number, as in `web-bundle-0`."""
@@ -74,7 +77,7 @@ class NodeNames:
         typo."""
         from hadoctor.source import suggest
 
-        names = {**self.remote, **self.members}
+        names = {**self.remote_and_guests, **self.members}
         short = comparable_name(name)
         matches = [node for key, node in names.items() if short_name(key) == short]
         if len(matches) == 1:
@@ -132,7 +135,7 @@ def corosync_names(corosync: Corosync) -> tuple[dict[str, NodelistNode], list[No
         if entry is None or not entry.text:
             # Without a name, ring0_addr counts if it is a host name.
             entry = node.addresses.get(0)
-            if entry is None or not isinstance(address.parse(entry.text), address.Name):
+            if entry is None or not isinstance(address.parse(entry.text), address.HostName):
                 unnamed.append(node)
                 continue
         named.setdefault(entry.text.lower(), node)

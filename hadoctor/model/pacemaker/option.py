@@ -74,13 +74,13 @@ class PacemakerOption(NamedTuple):
     """The allowed values if the type is WORD."""
     since: str = ""
     until: str = ""
-    legacy: tuple[str, ...] = ()
+    old_names: tuple[str, ...] = ()
     """Older names that these releases still read as this option."""
-    legacy_warns: bool = False
+    warns_of_old_names: bool = False
     """Whether these releases warn when an older name is used."""
-    deprecated: str = ""
+    deprecated_since: str = ""
     """The first release in which the option is deprecated."""
-    generated: bool = False
+    is_set_by_cluster: bool = False
     """Whether the cluster sets the option itself."""
     is_for_experts: bool = False
     """Whether the authors of Pacemaker advise most users to leave the option alone."""
@@ -88,7 +88,7 @@ class PacemakerOption(NamedTuple):
     """The value that Pacemaker uses instead of an invalid one; empty if it uses the default."""
     note: str = ""
     """A remark on common mistakes with the option."""
-    renamed: str = ""
+    renamed_in: str = ""
     """The release that gave the option this name. Earlier releases ignore the name."""
 
     @property
@@ -111,7 +111,7 @@ class PacemakerOption(NamedTuple):
         )
 
     def deprecated_for(self, pacemaker: Target) -> bool:
-        return bool(self.deprecated) and pacemaker.since(self.deprecated)
+        return bool(self.deprecated_since) and pacemaker.since(self.deprecated_since)
 
     def can_parse(self, text: str, pacemaker: Target) -> bool:
         """Returns whether this release of Pacemaker can parse `text` as a value of the option."""

@@ -36,7 +36,7 @@ from hadoctor.target import (
     Targets,
     dotted,
     leading_release,
-    nearest,
+    nearest_target,
     release,
     supported,
 )
@@ -160,15 +160,15 @@ class Pacemaker:
         )
         return AttributeSets(sets, self.find)
 
-    def spellings(self, name: str) -> tuple[str, ...]:
+    def property_names(self, name: str) -> tuple[str, ...]:
         """Returns the names under which the release reads a cluster property, in order of precedence."""
-        from hadoctor.model.pacemaker.options import spellings
+        from hadoctor.model.pacemaker.options import property_names
 
-        return spellings(name, self.target, translated=self.has_legacy_schema)
+        return property_names(name, self.target, translated=self.has_legacy_schema)
 
     def property(self, name: str) -> Setting | None:
         """Returns the effective setting of a cluster property, under whichever of its names it is set."""
-        settings = map(self.properties.get, self.spellings(name))
+        settings = map(self.properties.get, self.property_names(name))
         return next((setting for setting in settings if setting is not None), None)
 
     def rule_dependent_setting(self, name: str) -> Setting | None:
@@ -176,7 +176,7 @@ class Pacemaker:
         None."""
         names = [
             spelling
-            for spelling in self.spellings(name)
+            for spelling in self.property_names(name)
             if self.properties.depends_on_rule(spelling)
         ]
         return next((setting for setting in self.properties.all if setting.name in names), None)
@@ -205,7 +205,7 @@ class Pacemaker:
         return self.property("fencing-enabled")
 
     @builtins.property
-    def fencing(self) -> bool | None:
+    def is_fencing_enabled(self) -> bool | None:
         """Returns whether fencing is enabled; None if a rule decides, or if the property may be set in a
         missing part of the configuration."""
         from hadoctor.model.pacemaker import values
@@ -470,7 +470,7 @@ def targets_for_crm(data: bytes, targets: Targets) -> Targets:
     written_by = leading_release(match[1].decode()) if match else ()
     if not targets.pacemaker.assumed or not supported("pacemaker", written_by):
         return targets
-    pacemaker, crmsh = nearest("pacemaker", written_by, "cib"), targets.crmsh
+    pacemaker, crmsh = nearest_target("pacemaker", written_by, "cib"), targets.crmsh
     if pacemaker.since("3.0") and crmsh.assumed and crmsh.before("5"):
         # Distributions ship Pacemaker 3 with crmsh 5.
         # The origin "default" says that this release of crmsh is still only assumed.
@@ -509,7 +509,9 @@ def targets_for_cib(
     # A feature set or schema may only tell the series, such as 3.0. The release that represents that series
     # in `PACEMAKER_TARGETS` then applies.
     series = PACEMAKER_TARGETS.get(dotted(written_by))
-    target = series._replace(origin="cib") if series else nearest("pacemaker", written_by, "cib")
+    target = (
+        series._replace(origin="cib") if series else nearest_target("pacemaker", written_by, "cib")
+    )
     return targets._replace(pacemaker=target)
 
 
@@ -543,7 +545,7 @@ def effective_target(pacemaker: Pacemaker) -> Target:
         and written_by[:2] == target.release[:2]
         and written_by > target.release
     ):
-        return nearest("pacemaker", written_by, "cib")
+        return nearest_target("pacemaker", written_by, "cib")
     return target
 
 

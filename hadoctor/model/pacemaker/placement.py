@@ -73,7 +73,7 @@ def banned_from(resource: Resource, all_bans: Bans) -> dict[str, Location]:
     """Returns the nodes that a resource is banned from, by its own constraints and those of its group,
     clone or bundle."""
     by_node: dict[str, Location] = {}
-    for owner in resource.lineage:
+    for owner in resource.self_and_ancestors:
         for node, location in all_bans.get(owner.id, {}).items():
             by_node.setdefault(node, location)
     return by_node
@@ -187,7 +187,7 @@ def make_exclusion_test(
     def is_excluded(resource: Resource) -> bool:
         if resource.outermost.kind == "bundle" or len(excluded) > MAX_BANNED_RESOURCES:
             return True
-        if any(owner.id in reserved for owner in resource.lineage):
+        if any(owner.id in reserved for owner in resource.self_and_ancestors):
             return True
         if any(name in banned_from(resource, all_bans) for name in node_names):
             return True
@@ -214,8 +214,8 @@ class ConstraintPair(NamedTuple):
     constraint: Colocation | Order
     follower: Resource
     leader: Resource
-    as_follower: ConstraintMember
-    as_leader: ConstraintMember
+    follower_member: ConstraintMember
+    leader_member: ConstraintMember
 
     @property
     def score(self) -> int:
@@ -224,10 +224,10 @@ class ConstraintPair(NamedTuple):
     @property
     def actions(self) -> tuple[str, str]:
         """Returns the actions of the leader and of the follower in an order constraint."""
-        leader_action = (self.as_leader.role or "start").lower()
+        leader_action = (self.leader_member.role or "start").lower()
         # Without sets, `then-action` defaults to `first-action`. The action of a set defaults to start.
         default = "start" if self.constraint.sets else leader_action
-        return leader_action, (self.as_follower.role or default).lower()
+        return leader_action, (self.follower_member.role or default).lower()
 
 
 def colocation_pairs(pacemaker: Pacemaker) -> tuple[ConstraintPair, ...]:
@@ -273,7 +273,7 @@ def reversed_colocations(pacemaker: Pacemaker) -> Iterator[ConstraintPair]:
     for pair in pacemaker.cached(colocation_pairs):
         if (
             pair.score == values.INFINITY
-            and starts_before(graphs.mandatory, pair.follower, pair.leader)
+            and starts_before(graphs.mandatory_orders, pair.follower, pair.leader)
             and is_colocated_with(graphs.mandatory_colocations, pair.leader, pair.follower) is False
         ):
             yield pair
@@ -283,7 +283,7 @@ _ResourceInRole = tuple[Resource, str]
 """A top-level resource with a role: `promoted`, `unpromoted`, or empty for any."""
 
 
-class Companions:
+class ColocatedResources:
     """Knows which resources are placed together: by groups and by chains of positive colocations, whichever
     of them follows the other. Create it through `pacemaker.cached`."""
 
@@ -293,8 +293,8 @@ class Companions:
         with_clones: list[tuple[_ResourceInRole, _ResourceInRole]] = []
         for pair in pacemaker.cached(colocation_pairs):
             ends = [
-                _resource_in_role(pair.follower, pair.as_follower, pair.score),
-                _resource_in_role(pair.leader, pair.as_leader, pair.score),
+                _resource_in_role(pair.follower, pair.follower_member, pair.score),
+                _resource_in_role(pair.leader, pair.leader_member, pair.score),
             ]
             # Two resources that each run with some instance of a clone may still be on different nodes.
             if pair.score > 0 and all(map(_is_on_one_node, ends)):
@@ -360,9 +360,9 @@ def storage_needs(pacemaker: Pacemaker) -> list[StorageNeed]:
     # A path such as /dev/disk/by-id/... does not say which resource provides it, but a constraint does.
     stack = StorageStack(pacemaker)
     for pair in (*pacemaker.cached(colocation_pairs), *pacemaker.cached(order_pairs)):
-        constraint, ends = pair.constraint, [(pair.follower, pair.leader, pair.as_leader.role)]
+        constraint, ends = pair.constraint, [(pair.follower, pair.leader, pair.leader_member.role)]
         if isinstance(constraint, Colocation):
-            ends.append((pair.leader, pair.follower, pair.as_follower.role))
+            ends.append((pair.leader, pair.follower, pair.follower_member.role))
         if not constraint.is_mandatory:
             continue
         for upper, lower, role in ends:
@@ -393,7 +393,9 @@ def _needs_by_path(pacemaker: Pacemaker) -> Iterator[StorageNeed]:
             continue
         for path in _needed_paths(user, is_only_one=agents[user.agent] == 1):
             device = re.sub(r"^/dev/mapper/(\w+)-(?!-)", r"/dev/\1/", path)
-            usual = PurePosixPath(re.sub(r"^/dev/drbd\d+$", "/dev/drbd/by-minor", device)[:1000])
+            usual = PurePosixPath(
+                re.sub(r"^/dev/drbd\d+$", "/dev/drbd/by-minor", device)[:1000]
+            )
             # The nearest folder counts. A file system does not need what is mounted at its own mount point.
             for folder in map(str, (usual, *usual.parents)):
                 if (found := providers.get(folder)) and user not in found:

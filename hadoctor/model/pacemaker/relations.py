@@ -75,7 +75,7 @@ class ConstraintGraphs:
         return order_graph(self._pacemaker, ("mandatory", "optional", "serialize"))
 
     @cached_property
-    def mandatory(self) -> Graph:
+    def mandatory_orders(self) -> Graph:
         """Returns the graph of the mandatory order constraints."""
         return order_graph(self._pacemaker, ("mandatory",))
 
@@ -96,7 +96,7 @@ def starts_before(graph: Graph, first: Resource, second: Resource) -> bool | Non
         ((first.id, "start."), (first.id, "promote.")),
         # An order for a promotion counts even if the resource is not promotable: the author did intend an
         # order.
-        ((second.id, "start>"), *((outer.id, "promote>") for outer in second.lineage)),
+        ((second.id, "start>"), *((outer.id, "promote>") for outer in second.self_and_ancestors)),
     )
 
 
@@ -226,7 +226,10 @@ def _add_order_edges(
     the edge would close a cycle in this graph, but Pacemaker has none."""
     (earlier, first_action), (later, then_action) = first, second
     ancestors = {
-        outer.id for resource in later for outer in resource.lineage if outer is not resource
+        outer.id
+        for resource in later
+        for outer in resource.self_and_ancestors
+        if outer is not resource
     }
     graph.add_edges(
         ((resource.id, first_action + ".") for resource in earlier if resource.id not in ancestors),
@@ -456,12 +459,12 @@ class MandatoryDependency(NamedTuple):
     true."""
 
     relation: Relation
-    by: str
+    cause_id: str
     """The id of the group or constraint that causes the dependency."""
     other: str
     """The id of a resource, tag or template."""
     other_promoted: bool = False
-    to_promote: bool = False
+    is_only_for_promotion: bool = False
     """Whether only the promotion of the resource depends on it."""
     any_of: tuple[str, ...] = ()
     """The members of a set with `require-all=false`, of which one is enough."""
@@ -547,7 +550,7 @@ def prerequisites(pacemaker: Pacemaker, resource: Resource) -> list[Resource]:
     while todo:
         needed = (
             primitive
-            for owner in todo.pop().lineage
+            for owner in todo.pop().self_and_ancestors
             for dependency in dependencies.get(owner.id, ())
             if dependency.relation != "apart"
             for other in pacemaker.resources_named(dependency.other)

@@ -11,7 +11,7 @@ from functools import cached_property, lru_cache
 from typing import NamedTuple
 
 from hadoctor.model.pacemaker import agents, values
-from hadoctor.model.pacemaker.agents import Traits, traits
+from hadoctor.model.pacemaker.agents import AgentTraits, traits
 from hadoctor.model.pacemaker.settings import (
     NO_SETTINGS,
     AttributeSets,
@@ -35,7 +35,7 @@ class AgentSpec(NamedTuple):
     type: str
     name: str
     """The full name, as in the examples above."""
-    original: str
+    original_name: str
     """If the agent is a copy of another provider's agent, the full name of that agent; otherwise the same as
     `name`."""
 
@@ -62,9 +62,11 @@ class Resource:
         self.kind = element.tag
         """primitive, group, clone, master (the old kind of promotable clone) or bundle."""
         self.parent = parent
-        self.lineage: tuple[Resource, ...] = (self, *parent.lineage) if parent else (self,)
+        self.self_and_ancestors: tuple[Resource, ...] = (
+            (self, *parent.self_and_ancestors) if parent else (self,)
+        )
         """The resource itself, then its parent, and so on up to the top-level resource."""
-        self.outermost: Resource = self.lineage[-1]
+        self.outermost: Resource = self.self_and_ancestors[-1]
         """The top-level resource that contains this resource, or the resource itself."""
         self.clone: Resource | None = parent.clone if parent else None
         """The clone or bundle that is or contains this resource, if there is one."""
@@ -118,9 +120,9 @@ class Resource:
         return agents.agent(agent.class_, agent.provider or "", agent.type)
 
     @property
-    def agent_traits(self) -> Traits:
+    def agent_traits(self) -> AgentTraits:
         """Returns how the agent must be configured, beyond what its meta-data say."""
-        return traits(self.agent.original if self.agent else "")
+        return traits(self.agent.original_name if self.agent else "")
 
     @property
     def agent_at(self) -> Span:
@@ -156,7 +158,7 @@ class Resource:
 
     def param(self, name: str) -> Setting | None:
         """Returns the effective parameter: the resource's own, or else the nearest one that it inherits."""
-        for resource in self.lineage:
+        for resource in self.self_and_ancestors:
             settings = resource.own_params
             if settings is not NO_SETTINGS and (setting := settings.get(name)) is not None:
                 return setting
@@ -165,7 +167,7 @@ class Resource:
     def meta(self, name: str) -> Setting | None:
         """Returns the effective meta attribute: the resource's own, an inherited one, or that of
         rsc_defaults."""
-        for resource in self.lineage:
+        for resource in self.self_and_ancestors:
             settings = resource.own_meta
             if settings is not NO_SETTINGS and (setting := settings.get(name)) is not None:
                 return setting
@@ -177,8 +179,8 @@ class Resource:
             return True
         return any(
             resource.own_meta.depends_on_rule(name)
-            for resource in self.lineage
-            if resource.own_meta.conditional
+            for resource in self.self_and_ancestors
+            if resource.own_meta.has_rules
         )
 
     @cached_property

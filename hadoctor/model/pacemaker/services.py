@@ -195,7 +195,7 @@ def service_of(resource: Resource) -> ServiceEntry:
 
 def _entry_of(resource: Resource) -> ServiceEntry | None:
     agent = resource.agent
-    return catalogue_entry(agent.name) or catalogue_entry(agent.original) if agent else None
+    return catalogue_entry(agent.name) or catalogue_entry(agent.original_name) if agent else None
 
 
 def fill_in(entry: ServiceEntry, resource: str, parameter: Callable[[str], str]) -> ServiceEntry:
@@ -511,7 +511,7 @@ class StorageStack:
 
 def _record_primitive(by_id: dict[str, Resource], primitive: Resource) -> None:
     """Records a primitive under its own id and the ids of the resources that contain it."""
-    for resource in primitive.lineage:
+    for resource in primitive.self_and_ancestors:
         by_id.setdefault(resource.id, primitive)
 
 
@@ -531,7 +531,7 @@ def _is_local_filesystem(filesystem: Resource) -> bool:
     device, fstype = filesystem.param("device"), filesystem.param("fstype")
     if any(
         resource.own_params.depends_on_rule(name)
-        for resource in filesystem.lineage
+        for resource in filesystem.self_and_ancestors
         for name in ("device", "fstype")
     ):
         return False

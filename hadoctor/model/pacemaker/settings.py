@@ -88,7 +88,7 @@ class AttributeSets:
         return self._effective.get(name)
 
     @property
-    def conditional(self) -> bool:
+    def has_rules(self) -> bool:
         """Returns whether a rule affects any value."""
         return bool(self._rule_dependent)
 

@@ -248,7 +248,7 @@ def format_milliseconds(milliseconds: int) -> str:
 class ShortTimeout(NamedTuple):
     """A timeout that is too short."""
 
-    allowed: ActionTimeout
+    configured: ActionTimeout
     """The timeout that the configuration allows the action."""
     needed_milliseconds: int
     """The milliseconds that the action needs."""
@@ -261,8 +261,8 @@ def describe_short_timeouts(
 ) -> str:
     """Returns the message for a group of short timeouts, e.g. `'db' and 'fs': stop timeout is '10s', the
     agent recommends 120s`. The times in it are those of `worst`."""
-    timeout = worst.allowed
-    ids = [*dict.fromkeys(short.allowed.resource.id for short in (worst, *group))]
+    timeout = worst.configured
+    ids = [*dict.fromkeys(short.configured.resource.id for short in (worst, *group))]
     authority = "systemd allows" if worst.is_systemd_limit else "the agent recommends"
     recommendation = f"{authority} {format_milliseconds(worst.needed_milliseconds)}"
     if timeout.configured_text is None:
@@ -286,7 +286,7 @@ def group_by_origin(timeouts: Iterable[ShortTimeout]) -> list[list[ShortTimeout]
     """Returns the timeouts grouped by where they are set: on one resource, in op_defaults, or nowhere."""
     groups: dict[object, list[ShortTimeout]] = {}
     for short in timeouts:
-        timeout = short.allowed
+        timeout = short.configured
         # The key is the resource for a timeout on an operation, the span for one in op_defaults, and
         # otherwise "default".
         key = (

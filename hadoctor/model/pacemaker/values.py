@@ -12,7 +12,7 @@ from __future__ import annotations
 import re
 from functools import lru_cache
 
-from hadoctor.target import DEFAULTS, Target
+from hadoctor.target import DEFAULT_TARGETS, Target
 
 INFINITY = 1_000_000
 """The highest score; Pacemaker reduces higher ones to it."""
@@ -41,7 +41,7 @@ def boolean(text: str) -> bool | None:
 
 
 @lru_cache(maxsize=1000)
-def integer(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | None:
+def integer(text: str, pacemaker: Target = DEFAULT_TARGETS.pacemaker) -> int | None:
     """Returns the integer at the beginning of the text. The rest is ignored: `5x` is 5, `1.9` is 1.
 
     Before 2.1.9, a number beyond 64 bits is unreadable; later releases use the nearest 64-bit number."""
@@ -62,7 +62,7 @@ def integer(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | None:
 
 
 @lru_cache(maxsize=1000)
-def score(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | None:
+def score(text: str, pacemaker: Target = DEFAULT_TARGETS.pacemaker) -> int | None:
     """Returns a score from -INFINITY to INFINITY. The words red, yellow and green are 0, as they are
     without a node health strategy."""
     if text in ("INFINITY", "+INFINITY"):
@@ -76,7 +76,7 @@ def score(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | None:
 
 
 @lru_cache(maxsize=1000)
-def milliseconds(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | None:
+def milliseconds(text: str, pacemaker: Target = DEFAULT_TARGETS.pacemaker) -> int | None:
     """Returns the milliseconds of a number with an optional unit, which defaults to seconds; None if it is
     negative.
 
@@ -100,7 +100,7 @@ def milliseconds(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | Non
     return None
 
 
-def interval(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | None:
+def interval(text: str, pacemaker: Target = DEFAULT_TARGETS.pacemaker) -> int | None:
     """Returns the milliseconds of a number with a unit, or of an ISO 8601 duration, which begins with P.
 
     Pacemaker reads the intervals of operations, failure-timeout and all cluster properties that are times
@@ -113,7 +113,7 @@ def interval(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> int | None:
     return None if millis is None else min(millis, MAX_INTERVAL)
 
 
-def timeout(text: str | None, pacemaker: Target = DEFAULTS.pacemaker) -> int:
+def timeout(text: str | None, pacemaker: Target = DEFAULT_TARGETS.pacemaker) -> int:
     """Returns the effective timeout of an operation in milliseconds.
 
     The default applies if the text is missing or unreadable, and since 2.1.8 also for 0. Earlier releases
@@ -128,7 +128,7 @@ def timeout(text: str | None, pacemaker: Target = DEFAULTS.pacemaker) -> int:
     return min(millis, 2**31 - 1) or DEFAULT_TIMEOUT
 
 
-def percentage(text: str, pacemaker: Target = DEFAULTS.pacemaker) -> float | None:
+def percentage(text: str, pacemaker: Target = DEFAULT_TARGETS.pacemaker) -> float | None:
     """Returns the number of a percentage, which must be directly followed by `%` and not be negative.
     Releases before 2.1.8 do not accept a fraction."""
     fraction = "" if pacemaker.before(SIGNED_TIMES_SINCE) else r"(?:\.[0-9]*)?"

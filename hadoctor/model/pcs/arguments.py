@@ -103,7 +103,7 @@ LINK_NUMBERS = range(8)
 """The link numbers that corosync allows."""
 MAX_NODES = 400
 """The maximum number of nodes that are read. Corosync itself allows 384."""
-UNKNOWN = "unknown"
+UNKNOWN_VALUE = "unknown"
 """A placeholder for a value that the cluster must already have, in a partial corosync.conf."""
 _SUBSECTIONS = {
     "totem": ("interface",),
@@ -243,7 +243,7 @@ class CorosyncConf:
                         section.sections[-1].set(generated_setting("linknumber", "0", at))
                     fill(section.sections[-1], child)
 
-        conf = CorosyncConf(at, Word(UNKNOWN, at), corosync_2=file.target.before("3.0"))
+        conf = CorosyncConf(at, Word(UNKNOWN_VALUE, at), corosync_2=file.target.before("3.0"))
         for top in (conf.totem, conf.nodelist, conf.quorum):
             top.settings.clear()
             for written in file.sections(top.name):
@@ -314,7 +314,7 @@ class CorosyncConfs:
 
     def __init__(self, unchecked: list[Unchecked]) -> None:
         self._unchecked = unchecked
-        self.written: list[CorosyncConf] = []
+        self.files: list[CorosyncConf] = []
         """One file for each `cluster setup`. If the caller gave an existing file, that comes first."""
         self.excerpt: CorosyncConf | None = None
         """A partial file with the options that are set before any `cluster setup`."""
@@ -324,10 +324,10 @@ class CorosyncConfs:
     def latest_file(self, invocation: Invocation) -> list[CorosyncConf]:
         """Returns a list with the most recent file. If the text has not set up a cluster, the list is empty
         and the command is recorded as not checked."""
-        if not self.written:
+        if not self.files:
             why = "the effect on corosync.conf, as no 'pcs cluster setup' comes before it"
             self._unchecked.append(Unchecked(why, invocation.at))
-        return self.written[-1:]
+        return self.files[-1:]
 
     def last_or_excerpt(self, invocation: Invocation) -> CorosyncConf:
         """Returns the most recent file, or else the partial one. This suits commands whose names and values
@@ -335,5 +335,5 @@ class CorosyncConfs:
         for conf in self.latest_file(invocation):
             return conf
         at = command_name_span(invocation)
-        self.excerpt = self.excerpt or CorosyncConf(at, Word(UNKNOWN, at), corosync_2=False)
+        self.excerpt = self.excerpt or CorosyncConf(at, Word(UNKNOWN_VALUE, at), corosync_2=False)
         return self.excerpt

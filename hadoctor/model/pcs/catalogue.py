@@ -17,7 +17,7 @@ from hadoctor.model.pcs import commands
 from hadoctor.model.pcs.arguments import InvalidCommandError, NotUnderstoodError
 from hadoctor.model.pcs.cib import Cib
 from hadoctor.source import suggest
-from hadoctor.syntax.derived import origin
+from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.pcs import Invocation, Word
 from hadoctor.target import Target, release
 from hadoctor.util.compat import read_text
@@ -115,7 +115,7 @@ def run_command(cib: Cib, command: Invocation) -> None:
         if not error.suggestion and any(re.search(_NOT_LITERAL, text) for text in names):
             raise NotUnderstoodError("it has a placeholder", error.at) from None
         # hadoctor joins such lines, but the shell does not. The blank has a finding of its own.
-        if not error.suggestion and re.search(r"\\[ \t]+\r?\n", origin(command.at).text):
+        if not error.suggestion and re.search(r"\\[ \t]+\r?\n", original_span(command.at).text):
             raise NotUnderstoodError("it is not clear where it ends", error.at) from None
         if usage and not error.expected and len(usage.forms[0]) <= _MAX_FORM_LENGTH:
             error.expected = " ".join(("pcs", *name, usage.forms[0])).removesuffix(" []")

@@ -16,7 +16,7 @@ from hadoctor.model.pcs.arguments import (
 )
 from hadoctor.model.refusal import ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.source import Source, Span, TooLargeError, suggest
-from hadoctor.syntax.element import Budget, Element, Value
+from hadoctor.syntax.element import Element, SizeBudget, Value
 from hadoctor.syntax.pcs import Expression, PcsPair, RuleError, Word, parse_expression
 from hadoctor.target import PACEMAKER_TARGETS, PCS_TARGETS, Origin, Target, Targets, release
 
@@ -100,10 +100,10 @@ class Cib:
         self.source = source
         self.targets = targets
         self.notices = Notices([], [], [], [])
-        self.confs = CorosyncConfs(self.notices.unchecked)
+        self.corosync_confs = CorosyncConfs(self.notices.unchecked)
         """The corosync.conf files that the same commands change."""
         self.configuration = Element("configuration", source, 0, 0)
-        self._budget = Budget(source)
+        self._budget = SizeBudget(source)
         """Limits the number of elements, and raises TooLargeError beyond it."""
         self._ids: dict[str, Element] = {}
         self._parents: dict[Element, Element] = {}
@@ -307,7 +307,7 @@ class Cib:
         nvset: Element,
         pairs: Iterable[PcsPair],
         *,
-        empty: bool = False,
+        keep_empty: bool = False,
         name_in_id: int | None = None,
     ) -> None:
         """Sets pairs in an attribute list.
@@ -319,7 +319,7 @@ class Cib:
             index = None if old is None else nvset.children.index(old)
             if old is not None:
                 self.remove(old)
-            if value.text or empty:
+            if value.text or keep_empty:
                 id_ = old.id if old else self.new_id(f"{nvset.id}-{name.text[:name_in_id]}")
                 attributes: Attributes = {"id": id_, "name": name, "value": value}
                 # An implied pair has no words in the command, so it gets an empty span: see `add`.
@@ -332,20 +332,22 @@ class Cib:
         tag: str,
         pairs: Sequence[PcsPair],
         *,
-        first: bool = False,
-        empty: bool = False,
+        as_first_child: bool = False,
+        keep_empty: bool = False,
     ) -> None:
         """Sets pairs in the owner's first list with this tag. If a new list is needed, it becomes the last
         child, or the first child if `as_first_child` is true."""
         nvset = owner.first(tag)
         if nvset is None:
-            places = [pair.at for pair in pairs if pair.value.text or empty]
+            places = [pair.at for pair in pairs if pair.value.text or keep_empty]
             if not places:
                 return
             start, end = min(at.start for at in places), max(at.end for at in places)
             at, id_ = self.source.span(start, start), self.new_id(f"{owner.id}-{tag}")
-            nvset = self.add(owner, tag, at, {"id": id_}, head_end=end, index=0 if first else None)
-        self.set_pairs(nvset, pairs, empty=empty)
+            nvset = self.add(
+                owner, tag, at, {"id": id_}, head_end=end, index=0 if as_first_child else None
+            )
+        self.set_pairs(nvset, pairs, keep_empty=keep_empty)
 
 
 def require_constraint_resource(cib: Cib, name: Word) -> Word:
@@ -489,7 +491,7 @@ def add_expression(
     merged.update(attributes)
     merged["id"] = merged["id"] or cib.new_id(f"{parent.id}-{_id_suffix(expr)}")
     element = cib.add(parent, expr.tag, expr.at, merged, index=index)
-    for operand in expr.inside:
+    for operand in expr.children:
         add_expression(cib, element, operand, {})
     return element
 
@@ -503,7 +505,7 @@ def _flatten_rule(outer: Expression) -> Expression:
     """Returns a rule with `a and (b and c)` flattened to `a and b and c`."""
 
     def operands(rule: Expression) -> Iterator[Expression]:
-        for operand in rule.inside:
+        for operand in rule.children:
             if operand.tag != "rule":
                 yield operand
             elif _attribute_text(operand, "boolean-op") == _attribute_text(outer, "boolean-op"):
@@ -511,7 +513,7 @@ def _flatten_rule(outer: Expression) -> Expression:
             else:
                 yield _flatten_rule(operand)
 
-    return outer._replace(inside=tuple(operands(outer)))
+    return outer._replace(children=tuple(operands(outer)))
 
 
 def _id_suffix(expr: Expression) -> str:

@@ -28,7 +28,7 @@ from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, RefusalStage
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Invocation, parse_commands
-from hadoctor.target import DEFAULTS, Targets
+from hadoctor.target import DEFAULT_TARGETS, Targets
 
 _NODE_ATTRIBUTE = re.compile(r"#(?:uname|id|kind|is_dc|site-name|cluster-name|health[\w-]*)(?!\S)")
 """A built-in node attribute of Pacemaker's rules."""
@@ -51,17 +51,17 @@ class LoadedPcs(NamedTuple):
     not_understood: tuple[Unchecked, ...]
     """The commands that were skipped because hadoctor does not understand them."""
     unchecked: tuple[Unchecked, ...]
-    confs: tuple[CorosyncConf, ...]
-    excerpt: CorosyncConf | None
+    corosync_confs: tuple[CorosyncConf, ...]
+    corosync_excerpt: CorosyncConf | None
     targets: Targets
     """The releases that the commands were read for."""
-    undone: tuple[UndoneCommand, ...]
+    overwritten_commands: tuple[UndoneCommand, ...]
     is_fully_parsed: bool
     """Whether all commands that change the configuration were run."""
 
 
 def load(
-    source: Source, targets: Targets = DEFAULTS, conf: CorosyncConf | None = None
+    source: Source, targets: Targets = DEFAULT_TARGETS, conf: CorosyncConf | None = None
 ) -> LoadedPcs:
     """Runs the pcs commands in `source`. `conf` is an existing corosync.conf for them to change.
 
@@ -81,7 +81,7 @@ def _run_commands(
     source: Source, invocations: tuple[Invocation, ...], targets: Targets, conf: CorosyncConf | None
 ) -> LoadedPcs:
     cib = Cib(source, targets)
-    cib.confs.written += [conf] if conf else []
+    cib.corosync_confs.files += [conf] if conf else []
     overwritten = find_undone(invocations)
     left_out = {change.at for change in overwritten}
     skipped, unreadable = [], []
@@ -127,8 +127,8 @@ def _run_commands(
         tuple(cib.notices.undefined_names),
         tuple(skipped),
         (*cib.notices.unchecked, *pushes),
-        tuple(cib.confs.written),
-        cib.confs.excerpt,
+        tuple(cib.corosync_confs.files),
+        cib.corosync_confs.excerpt,
         targets,
         tuple(overwritten),
         not skipped and not unreadable,
@@ -150,8 +150,8 @@ def _check_cut_off_rule(command: Invocation) -> ConfigRefusal | None:
 def _add_nodes(cib: Cib) -> None:
     """Adds the nodes of corosync.conf to the CIB, as Pacemaker does. If the text shows several ways to set
     up a cluster, the nodes are uncertain and none are added."""
-    if len(cib.confs.written) == 1:
-        for section in cib.confs.written[0].nodelist.sections:
+    if len(cib.corosync_confs.files) == 1:
+        for section in cib.corosync_confs.files[0].nodelist.sections:
             if name := section.settings.get("name") or section.settings.get("ring0_addr"):
                 ensure_node(cib, name.value)
 

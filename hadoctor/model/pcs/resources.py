@@ -129,7 +129,7 @@ def new_primitive(
         parent, "primitive", invocation.at, attributes, head_end=head.end, index=index
     )
     for tag, values in ((PARAMETERS, requested.parameters), (META, requested.meta)):
-        cib.set_list(primitive, tag, sorted_by_name(values), empty=True)
+        cib.set_list(primitive, tag, sorted_by_name(values), keep_empty=True)
     names = {operation.name.text for operation in requested.operations}
     added = default_operations(
         cib, primitive, head, only_monitor="--no-default-ops" in invocation.options
@@ -204,7 +204,7 @@ def require_resource(cib: Cib, invocation: Invocation, name: Word, *tags: str) -
 
 def set_meta(cib: Cib, resource: Element, name: str, value: str, at: Span) -> None:
     """Sets the meta attribute that a command such as `disable` implies."""
-    cib.set_list(resource, META, [implied_setting(name, value, at)], first=True)
+    cib.set_list(resource, META, [implied_setting(name, value, at)], as_first_child=True)
 
 
 def members(resource: Element) -> list[Element]:

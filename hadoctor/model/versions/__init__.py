@@ -22,7 +22,7 @@ from hadoctor.model.crm.objects import (
 from hadoctor.model.pcs.cib import REFERENCE_TAGS
 from hadoctor.phrase import listed
 from hadoctor.source import Span
-from hadoctor.syntax.derived import origin
+from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.element import Element, Value
 from hadoctor.util.secrets import is_secret_name, secret_places
 
@@ -35,7 +35,7 @@ HEAD, MEMBERS, OPERATIONS = "head", "members", "operations"
 that are not members, operations or sets of name-value pairs."""
 
 
-class Key(NamedTuple):
+class ObjectKey(NamedTuple):
     """Identifies an object of the configuration by its section and its name."""
 
     section: str
@@ -46,28 +46,28 @@ class Key(NamedTuple):
 class ObjectPart(NamedTuple):
     """A part of an object. Without a tag, it is the whole object."""
 
-    key: Key
+    key: ObjectKey
     tag: str = ""
     """HEAD, MEMBERS, OPERATIONS, or the tag of a set of name-value pairs."""
     name: str = ""
     """The name of an nvpair; empty for all sets with that tag."""
 
 
-Objects = Mapping[Key, Element]
+Objects = Mapping[ObjectKey, Element]
 
 
-def config_objects(configuration: Element) -> dict[Key, Element]:
+def config_objects(configuration: Element) -> dict[ObjectKey, Element]:
     """Returns the objects of a configuration by key, including the resources inside groups and clones."""
-    by_key = {Key(tag): Element(tag, configuration.source, 0, 0) for tag in SETTINGS_SECTIONS}
+    by_key = {ObjectKey(tag): Element(tag, configuration.source, 0, 0) for tag in SETTINGS_SECTIONS}
     for section in configuration.children:
         if section.tag in _SINGLE_OBJECT_SECTIONS:
-            by_key[Key(section.tag)] = section
+            by_key[ObjectKey(section.tag)] = section
         elif section.tag == "resources":
             resources = (element for element in section.walk() if element.tag in RESOURCES)
-            by_key |= {Key("resources", resource.id): resource for resource in resources}
+            by_key |= {ObjectKey("resources", resource.id): resource for resource in resources}
         else:
             by_key |= {
-                Key(section.tag, child.get("uname") or child.id): child
+                ObjectKey(section.tag, child.get("uname") or child.id): child
                 for child in section.children
             }
     return by_key
@@ -126,7 +126,7 @@ def nvpairs_by_name(element: Element, tag: str) -> dict[str, Element] | None:
     return by_name if is_plain and len(by_name) == len(nvpairs) else None
 
 
-def differing_parts(key: Key, old: Element, new: Element) -> Iterator[ObjectPart]:
+def differing_parts(key: ObjectKey, old: Element, new: Element) -> Iterator[ObjectPart]:
     """Yields the parts in which two versions of an object differ."""
 
     def head(element: Element) -> Hashable:
@@ -157,7 +157,7 @@ def differing_parts(key: Key, old: Element, new: Element) -> Iterator[ObjectPart
                 yield ObjectPart(key, tag, name)
 
 
-def apply_parts(old: Objects, new: Objects, parts: Iterable[ObjectPart], like: Element) -> Element:
+def apply_parts(old: Objects, new: Objects, parts: Iterable[ObjectPart], root: Element) -> Element:
     """Returns the old configuration with these parts taken from the new one. The root element is a copy of
     `root`, without its children."""
     chosen = {key: _shallow_copy(element) for key, element in old.items()}
@@ -170,12 +170,12 @@ def apply_parts(old: Objects, new: Objects, parts: Iterable[ObjectPart], like: E
             del chosen[key]
     defined = {key.name for key in chosen if key.section in ("resources", "tags")}
     nested = {name for element in chosen.values() for name in member_ids(element)}
-    configuration = copy_without_children(like)
-    sections = {tag: Element(tag, like.source, 0, 0) for tag in SECTIONS}
+    configuration = copy_without_children(root)
+    sections = {tag: Element(tag, root.source, 0, 0) for tag in SECTIONS}
     for key, element in chosen.items():
         # A group or clone gets the chosen version of each member.
         element.children = [
-            chosen.get(Key("resources", child.id), child) if child.tag in RESOURCES else child
+            chosen.get(ObjectKey("resources", child.id), child) if child.tag in RESOURCES else child
             for child in element.children
         ]
         if not key.name:
@@ -185,7 +185,7 @@ def apply_parts(old: Objects, new: Objects, parts: Iterable[ObjectPart], like: E
         ):
             # Objects that refer to a missing resource are left out, and members are already in their
             # parent.
-            empty_section = Element(key.section, like.source, 0, 0)
+            empty_section = Element(key.section, root.source, 0, 0)
             sections.setdefault(key.section, empty_section).children.append(element)
     configuration.children = [
         section for tag, section in sections.items() if section.children or tag in SECTIONS
@@ -324,7 +324,7 @@ def place_of_edit(
     there was one."""
     main = _main_parts(parts, new)
     at = next((places[part] for part in main if part in places), None)
-    return origin(at or _place_of_part(main[0], old, new))
+    return original_span(at or _place_of_part(main[0], old, new))
 
 
 def _main_parts(parts: Parts, new: Objects) -> list[ObjectPart]:
@@ -346,7 +346,7 @@ def _place_of_part(part: ObjectPart, old: Objects, new: Objects) -> Span:
     return (elements[0] if elements else element).span
 
 
-def _describe_object(key: Key, element: Element) -> str:
+def _describe_object(key: ObjectKey, element: Element) -> str:
     if not key.name:
         return _SECTION_TITLES.get(key.section, key.section)
     return f"{KINDS[element.tag].keyword if element.tag in KINDS else element.tag} '{key.name}'"

@@ -129,7 +129,7 @@ def _repair(
         disruption=max(min_disruption, prediction.disruption),
         preview=preview_lines(reported, prediction),
         risk=risk,
-        settle=20.0,
+        settle_seconds=20.0,
     )
 
 
@@ -457,7 +457,7 @@ def _cleanup(
         disruption=max(prediction.disruption, Disruption.RESTART),
         preview=prediction.lines,
         risk=_CLEANUP_RISK,
-        settle=25.0,
+        settle_seconds=25.0,
     )
 
 
@@ -483,7 +483,7 @@ def _without_failures(cib: bytes, resource: Instances, nodes: list[str]) -> byte
 @repairs("RUN008")
 def clear_fencing(context: Context, state: ClusterState, devices: FenceDevices) -> Repairs:
     """Clears a failed fencing if a device for the node now runs without failures, or the node is gone."""
-    if not state.fencing or why_busy(context.world, state):
+    if not state.fencing_enabled or why_busy(context.world, state):
         return
     nodes = {node.name for node in state.nodes}
     good = {

@@ -57,11 +57,11 @@ def start_time_service(
         if first.unit and first.enabled is False:
             unit = _real_unit_name(first, states(context.world, first.unit))
             yield context.repair(f"start {unit} at boot", enable(unit))
-    elif usable and usable[0].refuses:
+    elif usable and usable[0].config_error:
         unit = usable[0].unit
         yield context.procedure(
             f"start {unit} to synchronize the clock",
-            f"it rejects its configuration: {usable[0].refuses}",
+            f"it rejects its configuration: {usable[0].config_error}",
             sh("$ {} -- {}", EDITOR, _config_path(context.world, usable[0].kind)),
             "$ chronyd -p    # must show no error",
             sh("$ systemctl reset-failed -- {}", unit),
@@ -81,7 +81,7 @@ def start_time_service(
             *([_NO_STEP] if slowly else []),
             disruption=Disruption.RESTART if cluster_runs and not slowly else Disruption.NONE,
             risk=_SLEW_RISK if slowly else _JUMP_RISK,
-            settle=15.0,
+            settle_seconds=15.0,
         )
     elif masked := _masked_unit(context.world):
         yield context.procedure(

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from typing import NamedTuple
 
-from hadoctor.collect.inputs.corosync import subject as conf_subject
+from hadoctor.collect.inputs.corosync import corosync_subject as conf_subject
 from hadoctor.collect.probe.world import CommandResult, World
 from hadoctor.command import Command, sh
 from hadoctor.defect import Drift
@@ -16,7 +16,7 @@ from hadoctor.engine import Report
 from hadoctor.engine.fix import fixable_findings, make_checker, new_errors
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.files import CONF as PROXMOX_CONF
+from hadoctor.facts.node.files import PROXMOX_CONF as PROXMOX_CONF
 from hadoctor.facts.node.running import RunningMap, differences
 from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Applicability, Reported, Severity
@@ -192,7 +192,7 @@ def match_running(context: Context, data: bytes, running: RunningMap) -> ConfFix
 def reads_conf(stack: Stack | Unknown) -> bool:
     """Returns whether the running corosync uses the default file, as far as is known."""
     process = None if isinstance(stack, Unknown) else stack.corosync
-    return process is None or process.configuration in ("", CONF)
+    return process is None or process.config_path in ("", CONF)
 
 
 def is_drift(reported: Reported) -> bool:

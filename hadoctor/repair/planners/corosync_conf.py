@@ -12,7 +12,7 @@ from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.facts.node.files import CONF as PROXMOX_CONF
+from hadoctor.facts.node.files import PROXMOX_CONF as PROXMOX_CONF
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.network import Names, Sockets
 from hadoctor.facts.node.running import Difference, QuorumState, RunningMap, differences
@@ -91,7 +91,7 @@ def reload_conf(
             disruption=Disruption.RELOAD,
             risk="each node reads its own file, so compare them first (sha256 here:"
             f" {digest(corosync.source.data)[:16]}…); a reload cannot be undone",
-            settle=15.0,
+            settle_seconds=15.0,
         )
     elif warning or shared or needs is not Requires.RELOAD:
         yield context.procedure(
@@ -315,7 +315,7 @@ def change_procedure(
 
 def needs_of(drift: tuple[Difference, ...]) -> Requires:
     """Returns the action (reload, restart or full stop) that makes these differences take effect."""
-    return max([Requires.RELOAD, *(diff.needs for diff in drift)])
+    return max([Requires.RELOAD, *(diff.required_action for diff in drift)])
 
 
 def _change(
@@ -332,7 +332,7 @@ def _certificate_lines(
     """Yields the lines that create certificates, if the quorum device needs them only with the new file."""
     before, new = (parse_conf(text, context.targets) for text in (fixed.old, fixed.new))
     tls = "quorum.device.net.tls"
-    lacks_certificates = cluster.has_quorum_device and not stack.device_certified
+    lacks_certificates = cluster.has_quorum_device and not stack.has_qdevice_certificates
     if lacks_certificates and before and new and new.text(tls) != before.text(tls):
         yield from certificate_lines(new, cluster)
 
@@ -340,7 +340,7 @@ def _certificate_lines(
 def _needs_key(before: Corosync, new: Corosync) -> bool:
     """Returns whether only the new file makes corosync read a key: corosync 3 does so only with knet."""
     encrypts = before.transport == "knet" or before.target.before("3.0")
-    return new.crypto.on and not (before.crypto.on and encrypts)
+    return new.crypto.is_enabled and not (before.crypto.is_enabled and encrypts)
 
 
 def _start_parts(

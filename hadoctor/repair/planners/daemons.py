@@ -9,7 +9,7 @@ from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running import QuorumState
-from hadoctor.facts.node.services import DAEMONS, Service, Services, Stack
+from hadoctor.facts.node.services import PACEMAKER_DAEMONS, Service, Services, Stack
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.phrase import masked_reason
@@ -101,7 +101,7 @@ def start_daemons(
         return
     steps: list[Step] = []
     for unit in units:
-        state = UnitState(unit.state, unit.active, unit.result)
+        state = UnitState(unit.unit_file_state, unit.active_state, unit.result)
         steps += reset_failed(unit.name, state)
     steps += [Run(("systemctl", "start", name), limit=60.0) for name in names]
     only_qdevice = names == ["corosync-qdevice"]
@@ -112,7 +112,7 @@ def start_daemons(
         disruption=Disruption.RESTART if only_qdevice else Disruption.FAILOVER,
         risk="the vote of the quorum device counts from then on" if only_qdevice else _JOIN_RISK,
         # Seconds for the findings to disappear. The first DC election alone may take twenty.
-        settle=90.0,
+        settle_seconds=90.0,
     )
 
 
@@ -123,7 +123,10 @@ def _is_safe_with_peers(
     relaxed = context._replace(
         related=tuple(item for item in context.related if item.code not in _ISOLATING_CODES)
     )
-    usable = [unit._replace(state="disabled") if unit.state == "masked" else unit for unit in units]
+    usable = [
+        unit._replace(unit_file_state="disabled") if unit.unit_file_state == "masked" else unit
+        for unit in units
+    ]
     return _objection(relaxed, stack, services, usable) in ("", _STARTS_SBD) and not _blocker(
         relaxed, stack
     )
@@ -132,9 +135,11 @@ def _is_safe_with_peers(
 def _start_actions(
     cluster: ClusterContext, names: list[str], units: list[Service]
 ) -> Iterator[Action]:
-    if any(unit.drop_ins or unit.refused for unit in units):
+    if any(unit.drop_ins or unit.has_bad_setting for unit in units):
         yield Execute((cluster.local,), RELOAD, RELOAD)
-    yield from (unmask(cluster, unit.name) for unit in units if unit.state.startswith("masked"))
+    yield from (
+        unmask(cluster, unit.name) for unit in units if unit.unit_file_state.startswith("masked")
+    )
     yield Start((cluster.local,), tuple(names))
 
 
@@ -173,19 +178,19 @@ def _is_down(name: str, findings: tuple[Reported, ...]) -> bool:
 
 def _objection(context: Context, stack: Stack, services: Services, units: list[Service]) -> str:
     for unit in units:
-        if unit.state in ("masked", "masked-runtime"):
+        if unit.unit_file_state in ("masked", "masked-runtime"):
             return masked_reason(unit.name)
-        if unit.refused:
+        if unit.has_bad_setting:
             return f"systemd cannot load {unit.name}.service"
-        if unit.active not in ("inactive", "failed"):
-            return f"systemd reports {unit.name} as {unit.active}"
-    orphans = [process.name for process in stack.processes if process.name in DAEMONS]
+        if unit.active_state not in ("inactive", "failed"):
+            return f"systemd reports {unit.name} as {unit.active_state}"
+    orphans = [process.name for process in stack.processes if process.name in PACEMAKER_DAEMONS]
     if stack.pacemaker is None and orphans:
         return f"Pacemaker daemons run without pacemakerd: {', '.join(orphans)}"
     if stack.corosync is None and stack.pacemaker is not None:
         return "pacemakerd still runs: it would give up when corosync starts without it"
     corosync, sbd = services.get("corosync"), services.get("sbd")
-    if stack.corosync is not None and corosync is not None and corosync.active != "active":
+    if stack.corosync is not None and corosync is not None and corosync.active_state != "active":
         return _NOT_BY_SYSTEMD
     if stack.sbd is not None or (sbd is not None and sbd.enabled):
         return _STARTS_SBD
@@ -196,12 +201,16 @@ def _repeated_failure(world: World, units: list[Service]) -> str:
     started = {f"{unit.name}.service" for unit in units}
     for unit in units:
         if unit.is_blocked(started):  # its start would hang or fail
-            return f"{unit.name} {unit.blockage}"
-        if unit.gave_up:
+            return f"{unit.name} {unit.blocker_phrase}"
+        if unit.exited_fatally:
             return "Pacemaker stays down on purpose after a fatal error"
         # A failed unit without drop-ins is tried again: its cause, such as a busy port, may be gone.
         drop_ins = [path for path in unit.drop_ins if path.startswith(("/etc/", "/run/"))]
-        if drop_ins and unit.active == "failed" and unchanged_since_failed_start(world, unit.name):
+        if (
+            drop_ins
+            and unit.active_state == "failed"
+            and unchanged_since_failed_start(world, unit.name)
+        ):
             return f"{unit.name} failed to start with {', '.join(drop_ins)}, and no setting has changed since"
     return ""
 
@@ -268,7 +277,7 @@ def resume_daemons(context: Context, stack: Stack, cluster: ClusterContext) -> R
     """Resumes suspended Pacemaker daemons. If another daemon is suspended, the node is lost in seconds."""
     for process in stack.processes:
         cures = context.about(daemon(process.full_name))
-        if cures and process.stopped and process.name in ("pacemakerd", *DAEMONS):
+        if cures and process.stopped and process.name in ("pacemakerd", *PACEMAKER_DAEMONS):
             yield context.procedure(
                 f"let {process.full_name} continue",
                 "somebody may have suspended it on purpose",

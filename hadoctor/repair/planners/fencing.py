@@ -113,7 +113,7 @@ def set_up_fencing(
         f"  {cluster.shell.standby('NODE')} && crm_resource --wait && stonith_admin --reboot NODE",
         "When it has rejoined the cluster, and before you test the next node:",
         f"  {cluster.shell.online('NODE')}",
-        *(_enable_lines(cluster.shell, pacemaker) if pacemaker.fencing is False else ()),
+        *(_enable_lines(cluster.shell, pacemaker) if pacemaker.is_fencing_enabled is False else ()),
         cures=cures,
     )
 
@@ -217,7 +217,7 @@ def enable_sbd(
             ),
             cures=cures,
         )
-    elif unit.state == "disabled":
+    elif unit.unit_file_state == "disabled":
         yield context.repair(
             _START_SBD,
             enable("sbd"),
@@ -229,15 +229,15 @@ def enable_sbd(
 
 def _sbd_objection(watchdogs: Watchdogs | Unknown, disks: SbdDisks | Unknown) -> str:
     """Returns why sbd could not start, and would keep Pacemaker from starting."""
-    if isinstance(watchdogs, Unknown) or not watchdogs.found:
+    if isinstance(watchdogs, Unknown) or not watchdogs.devices:
         return "sbd would not start without a watchdog, and Pacemaker would not start without sbd"
     if isinstance(disks, Unknown):
         return f"cannot check the SBD disks: {disks.why}"
     if not disks.disks:
         return _UNPROTECTED
     if not disks.has_usable_majority:
-        lost = next(disk for disk in disks.disks if disk.trouble)
-        return f"sbd cannot use '{lost.path}': {lost.trouble}"
+        lost = next(disk for disk in disks.disks if disk.why_unusable)
+        return f"sbd cannot use '{lost.path}': {lost.why_unusable}"
     return ""
 
 
@@ -247,7 +247,7 @@ def raise_start_timeout(
 ) -> Repairs:
     cures = context.about(thing.unit("sbd"))
     disk = None if isinstance(disks, Unknown) else disks.first_readable
-    start_delay = settings.sbd.delay(disk.msgwait if disk is not None else None)
+    start_delay = settings.sbd.start_delay(disk.msgwait if disk is not None else None)
     if not cures or not start_delay or not services.systemd:
         return
     if not context.exists(SBD_DROP_IN):
@@ -269,18 +269,22 @@ def softdog_at_boot(context: Context, softdog: Softdog) -> Repairs:
     cures = tuple(cure for cure in context.findings if isinstance(cure.finding.data, Softdog))
     if not cures or not softdog.loaded:
         return
-    if softdog.denied or context.exists(_MODULES_FILE):
+    if softdog.denied_by or context.exists(_MODULES_FILE):
         yield context.procedure(
             _LOAD_SOFTDOG,
-            f"{softdog.denied} prevents it, probably on purpose"
-            if softdog.denied
+            f"{softdog.denied_by} prevents it, probably on purpose"
+            if softdog.denied_by
             else f"{_MODULES_FILE} exists but does not load it",
             *(
-                [sh("$ {} -- {}    # remove: blacklist softdog", EDITOR, softdog.denied)]
-                if softdog.denied
+                [sh("$ {} -- {}    # remove: blacklist softdog", EDITOR, softdog.denied_by)]
+                if softdog.denied_by
                 else []
             ),
-            *([] if softdog.at_boot else ["$ echo softdog > /etc/modules-load.d/watchdog.conf"]),
+            *(
+                []
+                if softdog.loaded_at_boot_by
+                else ["$ echo softdog > /etc/modules-load.d/watchdog.conf"]
+            ),
             "$ systemctl restart systemd-modules-load",
             cures=cures,
         )
@@ -398,8 +402,8 @@ def correct_headers(
     if isinstance(pacemaker, Pacemaker):
         preparation += _raise_timeouts(pacemaker, timeout, 2 * timeout)
     if isinstance(settings, SbdFile):
-        delay = settings.sbd.delay(2 * timeout) or 0
-        if delay > (settings.sbd.delay(disks.usable[0].msgwait) or 0):
+        delay = settings.sbd.start_delay(2 * timeout) or 0
+        if delay > (settings.sbd.start_delay(disks.usable[0].msgwait) or 0):
             preparation += _allow_delay(context, delay, pacemaker, services, cluster)
     cluster = cluster._replace(needs_running_corosync=True)  # SBD rules out maintenance mode
     rewrite = script(
@@ -477,9 +481,9 @@ def raise_sbd_setting(
     if not times or not cluster.nodes or context.world.read(source.name) != source.data:
         return
     text = _set_value(old, name, max(times))
-    delay = read_sbd_config(Source(source.name, text)).delay(None) or 0
+    delay = read_sbd_config(Source(source.name, text)).start_delay(None) or 0
     preparation: list[Action] = [] if old.devices else [*_raise_timeouts(pacemaker, max(times), 0)]
-    if delay > (old.delay(None) or 0):
+    if delay > (old.start_delay(None) or 0):
         preparation += _allow_delay(context, delay, pacemaker, services, cluster)
     install = Install(cluster.nodes, source.name, TextEdit(source.data, text))
     # Only a new watchdog timeout needs a restart; SBD_DELAY_START is read at the next start anyway.
@@ -548,7 +552,7 @@ def raise_properties(
     # A finding with data is about a device's own timeout.
     general = (low for low in context.with_code("FEN017") if low.finding.data is None)
     cures = (*too_short, *general) if raised_timeouts else ()
-    if context.with_code("FEN140") and (delay := sbd.delay(disk.msgwait if disk else None)):
+    if context.with_code("FEN140") and (delay := sbd.start_delay(disk.msgwait if disk else None)):
         raised_timeouts += _raise_property(pacemaker, "dc-deadtime", delay + _DEADTIME_MARGIN)
         cures += context.with_code("FEN140")
     if not cures or not cluster.nodes or (stack.pacemaker is None and not too_short):
@@ -591,7 +595,7 @@ def _raise_property(pacemaker: Pacemaker, name: str, seconds: int) -> Iterator[S
     if (current or 0) < 1000 * seconds:
         # pcs 0.11.4 accepts only a number for the watchdog's timeout.
         value = str(seconds) if name == "fencing-watchdog-timeout" else f"{seconds}s"
-        yield SetProperty(setting.name if setting else pacemaker.spellings(name)[0], value)
+        yield SetProperty(setting.name if setting else pacemaker.property_names(name)[0], value)
 
 
 def _allow_delay(

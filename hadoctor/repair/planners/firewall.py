@@ -120,9 +120,9 @@ def _unblock(
             cures=tuple(
                 hit for hit in context.findings if hit.finding.data in cured or hit.code in related
             ),
-            cuts_off=True,
+            may_disconnect=True,
             risk=_risk(openings, steps),
-            settle=15.0,
+            settle_seconds=15.0,
         )
     for rule, dropped in final.values():
         yield rule_procedure(
@@ -278,17 +278,17 @@ def make_permanent(context: Context, firewall: FirewallUnits, corosync: Corosync
     """Makes firewalld's current settings for the cluster permanent, and nothing else."""
     for setting in zone_differences(firewall.runtime, firewall.permanent, link_ports(corosync)):
         cures = tuple(cure for cure in context.findings if cure.finding.data == setting)
-        if cures and setting.now:
+        if cures and setting.is_only_at_runtime:
             scope = f"--zone={setting.zone}"
             do, undo, query = (
                 ("firewall-cmd", "--permanent", scope, setting.option(verb))
                 for verb in ("add", "remove", "query")
             )
             yield context.repair(
-                f"make {setting.what} permanent in firewalld's zone {setting.zone}",
+                f"make {setting.entry} permanent in firewalld's zone {setting.zone}",
                 Run(do, undo, query, _firewalld_files(scope)),
                 cures=cures,
-                cuts_off=True,
+                may_disconnect=True,
             )
 
 
@@ -303,7 +303,7 @@ def boot_file_steps(
     if isinstance(units, Unknown):
         return
     # For an active unit that is not enabled, the repair of FW005 enables it.
-    loads = {unit.name for unit in units.units if unit.boots or unit.active}
+    loads = {unit.name for unit in units.units if unit.starts_at_boot or unit.active}
     for boot_file in BOOT_FILES:
         rules = [rule for rule in opened if _boot_tool(rule, firewall) == boot_file.tool]
         data = world.read(boot_file.path)
@@ -615,7 +615,7 @@ def allow_neighbour_discovery(context: Context) -> Repairs:
 
 @repairs("FW006")
 def keep_one_manager(context: Context, firewall: FirewallUnits) -> Repairs:
-    boots = [unit.name for unit in firewall.units if unit.boots]
+    boots = [unit.name for unit in firewall.units if unit.starts_at_boot]
     off = {"ufw": "ufw disable", "firewalld": "systemctl disable --now firewalld"}
     yield context.procedure(
         "manage the firewall with only one program",
@@ -645,10 +645,10 @@ _LIST_COMMANDS = {
 def review_permanent(context: Context, firewall: FirewallUnits, corosync: Corosync) -> Repairs:
     for setting in zone_differences(firewall.runtime, firewall.permanent, link_ports(corosync)):
         cures = tuple(cure for cure in context.findings if cure.finding.data == setting)
-        if cures and not setting.now:
+        if cures and not setting.is_only_at_runtime:
             where = sh("firewall-cmd --zone={}", setting.zone)
             yield context.procedure(
-                f"apply or remove firewalld's permanent {setting.what}",
+                f"apply or remove firewalld's permanent {setting.entry}",
                 "it may have been removed from the running firewall on purpose",
                 "Either apply it now:",
                 sh("  {} {}", where, setting.option("add")),

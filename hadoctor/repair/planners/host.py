@@ -21,7 +21,7 @@ from hadoctor.facts.node.log import LogStorage
 from hadoctor.facts.node.network import Names
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Reported, Severity
-from hadoctor.model.address import Literal
+from hadoctor.model.address import IpLiteral
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import (
     DNF_AUTOMATIC,
@@ -63,7 +63,7 @@ _EXCLUDE_TITLE = "exclude the cluster's packages from automatic upgrades"
 
 @repairs("SYS008")
 def restore_folders(context: Context, files: ClusterFiles, identity: Identity | Unknown) -> Repairs:
-    if _ACCOUNT - set(files.users):
+    if _ACCOUNT - set(files.accounts):
         yield from _create_account(context, identity)
         return
     absent = tuple(hit for hit in context.about(*map(file, files.missing)) if hit.code == "SYS015")
@@ -76,7 +76,7 @@ def restore_folders(context: Context, files: ClusterFiles, identity: Identity | 
     if absent and steps:
         names = ", ".join(step.path for step in steps)
         yield context.repair(f"create {names} with the package's permissions", *steps, cures=absent)
-    for state in (*files.files, *([files.shared] if files.shared else ())):
+    for state in (*files.files, *([files.shared_memory] if files.shared_memory else ())):
         cures = tuple(
             hit for hit in context.about(file(state.path)) if hit.code in _UNWRITABLE_CODES
         )
@@ -124,7 +124,7 @@ _FREE_LOGS_LINES = (
 def free_disk_space(context: Context, storage: Storage) -> Repairs:
     """Asks for free, writable disk space. A program must not decide what to delete."""
     planned: set[str] = set()
-    for space in storage.rooms:
+    for space in storage.file_systems:
         mount = space.mount or space.path
         cures = tuple(hit for hit in context.about(file(mount)) if hit.code in ("SYS010", "SYS011"))
         if cures and mount not in planned:
@@ -505,7 +505,7 @@ def correct_hosts_file(
             f"correct the addresses of the nodes in {HOSTS}",
             WriteFile(HOSTS, data, after.encode("latin-1")),
             cures=cured,
-            cuts_off=True,
+            may_disconnect=True,
             risk=_HOSTS_RISK + ("; cloud-init may overwrite the file at boot" if managed else ""),
         )
     unfixed = tuple(item for item in findings if item not in cured and edit.node_names((item,)))
@@ -605,7 +605,7 @@ class _HostsEdit:
                 added.append((str(right_address), " ".join((*longer, name, *shorter))))
         return add_hosts_lines(remove_host_names(text, gone, self._tag), added, self._tag)
 
-    def _maps_to(self, name: str, address: Literal) -> bool:
+    def _maps_to(self, name: str, address: IpLiteral) -> bool:
         return any(line.literal == address for line in self._correct.mappings(name))
 
     def _link_names(self) -> set[str]:
@@ -615,7 +615,7 @@ class _HostsEdit:
         }
 
     def _is_wrong(
-        self, name: str, node: NodelistNode, literal: Literal, right_address: Literal
+        self, name: str, node: NodelistNode, literal: IpLiteral, right_address: IpLiteral
     ) -> bool:
         if literal.loopback or self._correct.is_ruled_out(node, literal):
             return True

@@ -56,7 +56,7 @@ def restore_link_address(context: Context, cluster: ClusterContext) -> Repairs:
 def make_addresses_static(context: Context) -> Repairs:
     for local, cures in context.by_data(HostAddress):
         device = local.interface
-        address = f"{local.literal}/{local.length}"
+        address = f"{local.literal}/{local.prefix_length}"
         yield context.procedure(
             f"make {local.literal} on {local.interface} a fixed address",
             _CONSOLE_ONLY,
@@ -78,7 +78,9 @@ def correct_routes(
 ) -> Repairs:
     for route, cures in context.by_data(Route):
         local = (
-            None if isinstance(interfaces, Unknown) else interfaces.find_address(parse(route.own))
+            None
+            if isinstance(interfaces, Unknown)
+            else interfaces.find_address(parse(route.source))
         )
         yield context.procedure(
             f"route packets to {route.peer} over link {route.link}",
@@ -88,7 +90,7 @@ def correct_routes(
             sh(
                 "$ ip route get {} from {}    # must show the right interface",
                 route.peer,
-                route.own,
+                route.source,
             ),
             "Make the same change in the network configuration of this host.",
             _CHECK_LINKS,
@@ -106,14 +108,14 @@ def _route_lines(route: Route, local: HostAddress | None) -> Iterator[str]:
         yield "Delete the route or rule of type blackhole, prohibit or unreachable that applies:"
         yield sh("  {} route del ROUTE", ip)
         yield sh("  {} rule del priority NUMBER", ip)
-    elif route.why:  # there is no route
+    elif route.why_unreachable:  # there is no route
         if local is None:
             yield "The interface of the link must be up, with its address and the right netmask."
         else:
             device = local.interface
-            yield f"If /{local.length} is wrong, use the prefix length of the other nodes:"
-            remove = sh("ip address del {}/{} dev {}", route.own, local.length, device)
-            add = sh("ip address add {}/LENGTH dev {}", route.own, device)
+            yield f"If /{local.prefix_length} is wrong, use the prefix length of the other nodes:"
+            remove = sh("ip address del {}/{} dev {}", route.source, local.prefix_length, device)
+            add = sh("ip address add {}/LENGTH dev {}", route.source, device)
             # IPv4 allows it twice, so add it first and stay reachable. IPv6 does not.
             yield "  " + joined(" && ", (remove, add) if ipv6 else (add, remove))
         yield sh("If there is a router in between: {} route add {} via GATEWAY", ip, route.peer)
@@ -127,7 +129,7 @@ def _route_lines(route: Route, local: HostAddress | None) -> Iterator[str]:
 
 def _delete_host_route(route: Route, cluster: ClusterContext) -> Iterator[Part]:
     """Yields the deletion of a route for the peer's address alone, which affects no other traffic."""
-    if not route.forbidden and (route.why or route.gateway):
+    if not route.forbidden and (route.why_unreachable or route.gateway):
         return
     nodes = (cluster.local,)
     words = ("blackhole", route.peer) if route.forbidden else (route.peer, "dev", route.interface)
@@ -212,7 +214,7 @@ def _remove_address(local: HostAddress, corosync: Corosync, cluster: ClusterCont
         if node.label != cluster.local
         and any(parse(entry.text) == local.literal for entry in node.addresses.values())
     )
-    address = (f"{text}/{local.length}", "dev", local.interface)
+    address = (f"{text}/{local.prefix_length}", "dev", local.interface)
     remove = Execute(
         (cluster.local,), ("ip", "address", "del", *address), ("ip", "address", "replace", *address)
     )

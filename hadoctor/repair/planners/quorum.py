@@ -86,7 +86,7 @@ def _compare_lines(name: str, corosync: Corosync) -> Iterator[str]:
     key = corosync.text("totem.keyfile") or AUTHKEY
     yield "Compare the files. These commands print nothing if they are the same:"
     yield sh("$ {} | diff {} -", remote(sh("cat {}", CONF), name, timeout=_SSH_TIMEOUT), CONF)
-    if corosync.crypto.on:
+    if corosync.crypto.is_enabled:
         yield sh(
             "$ {} | cmp -- {} -", remote(sh("cat -- {}", key), name, timeout=_SSH_TIMEOUT), key
         )
@@ -116,8 +116,8 @@ def _link_test_lines(route: Route, corosync: Corosync) -> Iterator[str]:
     yield f"Test link {route.link} for latency, large packets, duplicate addresses and corosync's packets:"
     yield sh("$ ping -c 5 -- {}", route.peer)
     yield sh("$ ping -c 3 -M do -s 1400 -- {}", route.peer)
-    if not route.gateway and ":" not in route.own:
-        yield sh("$ arping -D -c 3 -I {} -- {}", device, route.own)
+    if not route.gateway and ":" not in route.source:
+        yield sh("$ arping -D -c 3 -I {} -- {}", device, route.source)
     yield sh(
         "$ timeout 5 tcpdump -c 10 -n -i {} -- host {} and udp port {}", device, route.peer, port
     )
@@ -131,7 +131,7 @@ def _dead_nodes(
     alive = {running.name(link.nodeid) for link in connected if link.connected}
     for route in routes:
         owner = running.owner(route.peer_in_nodelist)
-        if owner is not None and not route.gateway and route.neighbour == "REACHABLE":
+        if owner is not None and not route.gateway and route.neighbour_state == "REACHABLE":
             alive.add(owner.name)
     return [name for name in cluster.missing if name not in alive]
 

@@ -56,14 +56,14 @@ def enable_cluster(context: Context, services: Services, cluster: ClusterContext
         unit = services.get(name)
         if not services.systemd or not cures or unit is None:
             continue
-        if unit.state == "disabled":
+        if unit.unit_file_state == "disabled":
             yield context.repair(
                 f"start {name} at boot",
                 enable(name),
                 cures=cures,
                 risk=f"the node then rejoins the cluster after every reboot; {EVERY_NODE}",
             )
-        elif unit.state.startswith("masked"):
+        elif unit.unit_file_state.startswith("masked"):
             yield _unmask(context, name, cures, cluster)
 
 
@@ -146,7 +146,7 @@ def _interface_procedure(context: Context, reported: Reported) -> Procedure:
 def enable_firewall(context: Context, firewall: FirewallUnits) -> Repairs:
     for unit in firewall.units:
         cures = context.about(unit_of(unit.name))
-        if unit.active and unit.boots is False and cures:  # running, but not enabled
+        if unit.active and unit.starts_at_boot is False and cures:  # running, but not enabled
             yield context.repair(f"start {unit.name} at boot", enable(unit.name), cures=cures)
 
 
@@ -216,7 +216,7 @@ def restore_unit_settings(context: Context, services: Services) -> Repairs:
         cures, setting_names = tuple(cure for cure, _ in settings), [name for _, name in settings]
         steps = list(_comment_out(context, service.drop_ins, setting_names))
         title = f"restore the package's {' and '.join(setting_names)} for {service.name}.service"
-        if steps and not service.stale and not service.path.startswith("/etc/"):
+        if steps and not service.needs_daemon_reload and not service.path.startswith("/etc/"):
             yield context.repair(
                 title,
                 *and_reload(RELOAD, *steps),
@@ -224,7 +224,7 @@ def restore_unit_settings(context: Context, services: Services) -> Repairs:
                 disruption=Disruption.RELOAD,
                 risk=INTENTIONAL,
             )
-        elif not service.stale:
+        elif not service.needs_daemon_reload:
             yield context.procedure(
                 title,
                 "hadoctor does not change the file that sets it",

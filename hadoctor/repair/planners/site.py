@@ -9,14 +9,14 @@ from hadoctor.command import Command, sh
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.files import CONF as PROXMOX_CONF
+from hadoctor.facts.node.files import PROXMOX_CONF as PROXMOX_CONF
 from hadoctor.facts.node.files import Proxmox
 from hadoctor.facts.node.identity import Identity, LocalNodeFinder
 from hadoctor.facts.node.network import Names
 from hadoctor.facts.node.running import QuorumState, RunningMap
 from hadoctor.facts.node.services import Stack
 from hadoctor.facts.node.shell import Shell, shell_of
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import DISTRIBUTIONS, Distribution
 from hadoctor.model.links import NodelistNode
@@ -136,14 +136,14 @@ class ClusterContext(NamedTuple):
             unames=tuple((node.name, state.name_of(node.nodeid) or node.name) for node in listed),
             quorum=None if isinstance(quorum, Unknown) else quorum,
             shell=shell_of(facts.get(Identity)),
-            primaries=state.primaries,
+            primaries=state.promoted_clone_count,
         )
 
 
 def runs_sample(running: RunningMap) -> bool:
     """Returns whether corosync is alone on the loopback address, as with Debian's sample file."""
     addresses = [parse(text) for node in running.nodes for text in running.addresses(node).values()]
-    return len(addresses) == 1 and isinstance(addresses[0], Literal) and addresses[0].loopback
+    return len(addresses) == 1 and isinstance(addresses[0], IpLiteral) and addresses[0].loopback
 
 
 def _runs_another_file(running: RunningMap | Unknown, name: str) -> bool:

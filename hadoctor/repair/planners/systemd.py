@@ -48,7 +48,7 @@ def enable(unit: str) -> Run:
     return Run(
         ("systemctl", "enable", unit),
         undo,
-        done=is_enabled,
+        done_query=is_enabled,
         link_folders=LINK_FOLDERS,
         limit=60.0,
         undo_is_harmless=True,

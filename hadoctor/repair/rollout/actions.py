@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from hadoctor.command import is_host, sh
 from hadoctor.facts.serialize import load
-from hadoctor.facts.stored_names import stored_fields
+from hadoctor.facts.stored_names import stored_as, stored_fields
 from hadoctor.facts.wire import decode, encode
 from hadoctor.model.distributions import settings_files
 from hadoctor.repair.rollout.store import RUN_ID
@@ -355,6 +355,7 @@ class RunProgress(NamedTuple):
     done: tuple[int, ...] = ()
 
 
+@stored_as(why_blocked="doubt")
 class RolloutRun(NamedTuple):
     """A rollout and its progress. Each of its nodes stores a copy, without any secret."""
 
@@ -375,7 +376,7 @@ class RolloutRun(NamedTuple):
     serial: int = 0
     """Counts the versions of the record: a node that was off has an older one."""
     why: str = ""
-    doubt: str = ""
+    why_blocked: str = ""
     """Why it must not be resumed or undone."""
 
     @property
@@ -423,7 +424,7 @@ def read_record(identity: str, data: bytes) -> RolloutRun:
     values = (run.maintenance, *run.properties.values())
     if why or run.identity != identity or not all(map(is_safe_value, values)):
         raise ValueError(why or "it is damaged")
-    return run._replace(doubt="")
+    return run._replace(why_blocked="")
 
 
 def merge_records(stored: Mapping[str, Mapping[str, bytes]]) -> Iterator[RolloutRun]:
@@ -443,7 +444,7 @@ def merge_records(stored: Mapping[str, Mapping[str, bytes]]) -> Iterator[Rollout
                 why = f"the record on {node} cannot be used: {error}"
         if not copies:
             yield RolloutRun(
-                identity, "", _EMPTY_ROLLOUT, {}, state=RunState.STUCK, why=why, doubt=why
+                identity, "", _EMPTY_ROLLOUT, {}, state=RunState.STUCK, why=why, why_blocked=why
             )
             continue
         run = max(copies.values(), key=lambda copy: (_STATE_RANKS.get(copy.state, 0), copy.serial))
@@ -458,7 +459,9 @@ def merge_records(stored: Mapping[str, Mapping[str, bytes]]) -> Iterator[Rollout
             why = why or f"{others[0]} does not have the same record"
             # A run without a begun task ended while its first record was being stored, and changed nothing.
             state = RunState.STUCK if run.forward.begun else RunState.UNDONE
-            run = run._replace(state=state if run.is_unfinished else run.state, why=why, doubt=why)
+            run = run._replace(
+                state=state if run.is_unfinished else run.state, why=why, why_blocked=why
+            )
         yield run
 
 

@@ -62,7 +62,7 @@ def read_runs(sessions: Sessions) -> list[RolloutRun]:
         with suppress(RefusedError, LoadError):
             stored[name] = load(dict[str, bytes], sessions.ask(name, "records"), "the records")
     return [
-        run._replace(doubt=run.doubt or f"the records on {unread[0]} cannot be read")
+        run._replace(why_blocked=run.why_blocked or f"the records on {unread[0]} cannot be read")
         if (unread := [node for node in sessions.reached(run.rollout.nodes) if node not in stored])
         else run
         for run in merge_records(stored)
@@ -148,8 +148,8 @@ def _unfinished_runs(sessions: Sessions) -> Iterator[str]:
 def _why_blocked(run: RolloutRun, sessions: Sessions) -> str:
     """Returns why a run cannot be resumed or undone. A missing node may have the latest record."""
     missing = [node for node in run.rollout.nodes if not sessions.reached([node])]
-    if run.doubt or not missing:
-        return run.doubt
+    if run.why_blocked or not missing:
+        return run.why_blocked
     return "; ".join((f"{listed(missing)} cannot be reached", *_held_effects(run)))
 
 

@@ -17,8 +17,8 @@ from hadoctor.model.pacemaker.agents import (
     ALIASES,
     Agent,
     AgentAction,
+    AgentTraits,
     Parameter,
-    Traits,
     agent,
     names,
     releases,
@@ -29,7 +29,7 @@ from hadoctor.model.pacemaker.options import OPTIONS as PACEMAKER_OPTIONS
 from hadoctor.model.pacemaker.options.resource import REPLACEMENTS
 from hadoctor.model.reload import describe_needs
 from hadoctor.source import suggest
-from hadoctor.target import PACEMAKER_TARGETS, TARGETS, release_range
+from hadoctor.target import COROSYNC_TARGETS, PACEMAKER_TARGETS, release_range
 from hadoctor.util.compat import list_folder, read_text, tomllib
 
 _MIN_PREFIX = 5
@@ -148,9 +148,11 @@ def _corosync_page(rows: list[Option], path: str) -> Iterator[str]:
     if len(versions) == 1 and (versions[0].since or versions[0].until):
         yield f"  known to: corosync {release_range(versions[0].since, versions[0].until)}"
     supported = [
-        name for name, target in TARGETS.items() if any(row.applies_to(target) for row in versions)
+        name
+        for name, target in COROSYNC_TARGETS.items()
+        if any(row.applies_to(target) for row in versions)
     ]
-    if len(supported) < len(TARGETS):
+    if len(supported) < len(COROSYNC_TARGETS):
         yield f"  for --target corosync={'|'.join(supported)}; an unknown, ignored key for the others"
     yield f"  source: {versions[-1].source}"
 
@@ -162,7 +164,7 @@ def _describe_values(row: Option) -> str:
             "load": "anything else is refused",
             "start": "with anything else the daemon does not start",
         }
-        return f"{words} ({other_values.get(row.refused_at, 'anything else silently means the default')})"
+        return f"{words} ({other_values.get(row.rejection_stage, 'anything else silently means the default')})"
     bounds = row.kind.bounds
     if bounds is None:
         labels = {Kind.ADDRESS: "an address or a host name", Kind.PATH: "a path"}
@@ -237,14 +239,14 @@ def find_pacemaker(word: str) -> list[PacemakerOption]:
     return [
         option
         for option in PACEMAKER_OPTIONS
-        if any(_names_option(word, option.place, n) for n in (option.name, *option.legacy))
+        if any(_names_option(word, option.place, n) for n in (option.name, *option.old_names))
     ]
 
 
 def pacemaker_words() -> Iterator[str]:
     """Yields the Pacemaker words that have a page: names, then paths."""
     yield from dict.fromkeys(
-        n for option in PACEMAKER_OPTIONS for n in (option.name, *option.legacy)
+        n for option in PACEMAKER_OPTIONS for n in (option.name, *option.old_names)
     )
     yield from dict.fromkeys(option.path for option in PACEMAKER_OPTIONS)
     yield from (
@@ -295,12 +297,12 @@ def _option_details(row: PacemakerOption) -> Iterator[str]:
         yield f"default: {row.default}"
     if row.value_if_invalid:
         yield f"a value that cannot be read counts as: {row.value_if_invalid}"
-    if row.legacy:
-        warned = ", with a warning" if row.legacy_warns else ""
-        yield f"older name, still read{warned}: {', '.join(row.legacy)}"
-    if row.deprecated:
-        yield f"deprecated from {row.deprecated} on"
-    if row.generated:
+    if row.old_names:
+        warned = ", with a warning" if row.warns_of_old_names else ""
+        yield f"older name, still read{warned}: {', '.join(row.old_names)}"
+    if row.deprecated_since:
+        yield f"deprecated from {row.deprecated_since} on"
+    if row.is_set_by_cluster:
         yield "written by the cluster itself"
     if row.is_for_experts:
         yield "its authors advise to leave it alone unless you know why"
@@ -387,12 +389,12 @@ def _agent_page(metadata: Agent) -> Iterator[str]:
         yield f"  source: meta-data of {release.package}{file}"
 
 
-def _requirements(agent_traits: Traits) -> Iterator[str]:
-    if agent_traits.runs_as:
-        yield f"  must run as a {agent_traits.runs_as}"
+def _requirements(agent_traits: AgentTraits) -> Iterator[str]:
+    if agent_traits.required_clone_kind:
+        yield f"  must run as a {agent_traits.required_clone_kind}"
     for need in agent_traits.clone_requirements:
-        waived = f", or {need.waived_by} is set" if need.waived_by else ""
-        yield f"  refuses to run unless the clone's {need.name} is {' or '.join(need.values)}{waived}"
+        waived = f", or {need.waiver_parameter} is set" if need.waiver_parameter else ""
+        yield f"  refuses to run unless the clone's {need.name} is {' or '.join(need.allowed_values)}{waived}"
     if agent_traits.monitor == "forbidden":
         yield "  must not have a recurring monitor"
 

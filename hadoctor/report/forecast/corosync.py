@@ -16,7 +16,7 @@ from hadoctor.scheduler.plan.corosync import (
     CorosyncPlan,
     CorosyncStep,
 )
-from hadoctor.syntax.derived import origin
+from hadoctor.syntax.derived import original_span
 
 Quote = Callable[[str], str]
 """A function that formats a name or value from the configuration for the terminal, Markdown or JSON."""
@@ -162,7 +162,7 @@ def _masked_value(entry: Entry | None) -> str | None:
 def _location(edit: CorosyncChange) -> str:
     """Returns the file and line of an edit. The running configuration and an empty span at the start of a
     file have no line to show."""
-    at = origin(edit.at)
+    at = original_span(edit.at)
     name = at.source.name
     return name if name == RUNNING_SOURCE or not at.end else f"{name}:{at.line}"
 

@@ -151,7 +151,7 @@ def _loss_lines(prediction: PacemakerPrediction, limit: int) -> Iterator[tuple[s
             "warning" if as_before else "error",
             f"the cluster {verb} the loss of {loss.node}{as_before}",
         )
-        yield from (("plain", f"  {down}") for down in human.reasons(loss.down, limit))
+        yield from (("plain", f"  {down}") for down in human.down_reasons(loss.down, limit))
 
 
 def _assumption_lines(prediction: PacemakerPrediction) -> Iterator[str]:

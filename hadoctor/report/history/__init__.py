@@ -65,7 +65,7 @@ def document(report: HistoryReport) -> dict[str, Any]:
         "start": _iso_time(history.first or None, history),
         "end": _iso_time(history.last or None, history),
         "clock": {
-            "node": history.clock or None,
+            "node": history.clock_node or None,
             "utc_offset": history.zone,
             "skews": [
                 {
@@ -79,7 +79,7 @@ def document(report: HistoryReport) -> dict[str, Any]:
         "incidents": incident_objects(history),
         "leads": [
             {"time": _iso_time(time, history), "node": node, "text": text}
-            for time, node, text in history.leads
+            for time, node, text in history.suspicious_lines
         ],
         "repeated": [
             {
@@ -111,13 +111,13 @@ def incident_object(incident: Incident, history: History) -> dict[str, Any]:
                 "node": step.node,
                 "kind": step.kind,
                 "message": step.text,
-                "decisive": step.decisive,
+                "decisive": step.shows_cause,
                 "lines": _line_objects(step.lines),
             }
             for step in incident.steps
         ],
         "outages": [_outage_object(outage, history) for outage in incident.outages],
-        "unknown": list(incident.unknown),
+        "unknown": list(incident.open_questions),
         "wanted": list(incident.logs_wanted_from),
         "advice": list(words.next_steps(incident)),
     }
@@ -126,17 +126,17 @@ def incident_object(incident: Incident, history: History) -> dict[str, Any]:
 def _outage_object(outage: Outage, history: History) -> dict[str, Any]:
     shortest, longest = (
         None if outage.end is None else round(max(0, outage.end - start), 3)
-        for start in (outage.latest, outage.earliest)
+        for start in (outage.latest_start, outage.earliest_start)
     )
     return {
         "resource": outage.resource,
-        "start": _iso_time(outage.earliest, history),
-        "latest_start": _iso_time(outage.latest, history),
+        "start": _iso_time(outage.earliest_start, history),
+        "latest_start": _iso_time(outage.latest_start, history),
         "end": _iso_time(outage.end, history),
         "min_seconds": shortest,
         "max_seconds": longest,
-        "from": outage.before or None,
-        "to": outage.after or None,
+        "from": outage.node_before or None,
+        "to": outage.node_after or None,
     }
 
 
@@ -160,7 +160,9 @@ MAX_STEPS, MAX_ROWS, MAX_OUTAGES = 16, 30, 6
 
 def text_document(report: HistoryReport, *, verbose: bool = False) -> Lines:
     history, incidents = report.history, report.history.incidents
-    style = "path" if incidents else "warning" if report.gaps or history.leads else "good"
+    style = (
+        "path" if incidents else "warning" if report.gaps or history.suspicious_lines else "good"
+    )
     yield [
         HANG,
         (style, printable(f"{words.incident_count(history)} in {words.describe_logs(history)}")),
@@ -175,7 +177,7 @@ def text_document(report: HistoryReport, *, verbose: bool = False) -> Lines:
             for line in skew.lines:
                 yield from _quote_line(line, "  ")
     yield from ([HANG, ("warning", printable(gap))] for gap in report.gaps)
-    if history.leads:
+    if history.suspicious_lines:
         yield []
         yield from labelled_lines("lines", words.describe_leads(history))
     if not incidents:
@@ -215,7 +217,7 @@ def full_incident(incident: Incident, history: History, *, verbose: bool = False
     details: list[list[Piece]] = []
     for number, line in enumerate(words.evidence(incident)):
         details += _quote_line(line, ("" if number else "evidence:").ljust(LABEL_WIDTH))
-    details += labelled_lines("unknown", incident.unknown)
+    details += labelled_lines("unknown", incident.open_questions)
     details += labelled_lines("next", words.next_steps(incident))
     if details and not incident.outages:
         yield []
@@ -244,7 +246,7 @@ def _step_lines(incident: Incident, history: History, verbose: bool) -> Lines:
     column, hidden = max(map(width, names), default=0), 0
     for number, (step, name) in enumerate(zip(steps, names, strict=True)):
         # A long chain is cut to its beginning, its last 4 steps and those that show the cause (`decisive`).
-        if not verbose and not step.decisive and MAX_STEPS - 4 <= number < len(steps) - 4:
+        if not verbose and not step.shows_cause and MAX_STEPS - 4 <= number < len(steps) - 4:
             hidden += 1
             continue
         if hidden:
@@ -254,7 +256,7 @@ def _step_lines(incident: Incident, history: History, verbose: bool) -> Lines:
             ("dim", f"  {words.clock_time(step.time, incident, history)}  "),
             ("note", name + " " * (column - width(name) + 2)),
             HANG,
-            ("path" if step.decisive else "plain", printable(step.text)),
+            ("path" if step.shows_cause else "plain", printable(step.text)),
         ]
         if verbose:
             for line in step.lines:
@@ -272,7 +274,7 @@ def labelled_lines(label: str, texts: Iterable[str]) -> Lines:
         yield [("plain", head.ljust(LABEL_WIDTH)), HANG, ("plain", printable(text))]
 
 
-def lines(history: History, diagnosis: Diagnosis, *, verbose: bool, brief: bool) -> Lines:
+def excerpt_lines(history: History, diagnosis: Diagnosis, *, verbose: bool, brief: bool) -> Lines:
     """Yields the part of a diagnosis that shows the main incident: with `brief` only its cause, and with
     `verbose` all incidents."""
     more = _history_command(history, diagnosis.snapshots)

@@ -61,8 +61,8 @@ def describe_clock(history: History) -> str:
     zone = f"in {to_datetime(0, history.zone):%Z}"
     if history.zone is None:
         zone = "as logged (the logs name no time zone)"
-    several = history.clock and history.nodes[1:]
-    return f"times are {zone}" + (f", by the clock of {history.clock}" if several else "")
+    several = history.clock_node and history.nodes[1:]
+    return f"times are {zone}" + (f", by the clock of {history.clock_node}" if several else "")
 
 
 def describe_skew(clock_skew: Skew) -> str:
@@ -86,7 +86,7 @@ def format_duration(seconds: float) -> str:
 def outages_by_resource(incident: Incident) -> dict[str, list[Outage]]:
     """Returns the outages of each resource, oldest first."""
     grouped: dict[str, list[Outage]] = {outage.resource: [] for outage in incident.outages}
-    for outage in sorted(incident.outages, key=lambda outage: outage.earliest):
+    for outage in sorted(incident.outages, key=lambda outage: outage.earliest_start):
         grouped[outage.resource].append(outage)
     return grouped
 
@@ -99,8 +99,8 @@ def format_downtime(*periods: Outage) -> str:
         if outage.end is None:
             return "not started again in these logs"
         shortest, longest = (
-            shortest + max(0, outage.end - outage.latest),
-            longest + outage.end - outage.earliest,
+            shortest + max(0, outage.end - outage.latest_start),
+            longest + outage.end - outage.earliest_start,
         )
     if longest - shortest < 1 or format_duration(shortest) == format_duration(longest):
         return format_duration(longest)
@@ -119,11 +119,11 @@ def describe_outages(incident: Incident, history: History) -> Iterator[str]:
         ended = [outage for outage in periods if outage.end is not None]
         parts = [f"{len(ended)} times, in all" if ended[1:] else ""]
         if ended:
-            before, after = ended[0].before, ended[-1].after
+            before, after = ended[0].node_before, ended[-1].node_after
             parts.append(f"for {format_downtime(*ended)}")
             parts.append(f"({before} → {after})" if before and after and before != after else "")
         if periods[-1].end is None:
-            since = clock_time(periods[-1].latest, incident, history)
+            since = clock_time(periods[-1].latest_start, incident, history)
             parts.append(f"{'and ' if ended else ''}since {since}, {format_downtime(periods[-1])}")
         alike.setdefault(" ".join(filter(None, parts)), []).append(f"'{name}'")
     return (f"{listed(names, 8)} {words}" for words, names in alike.items())
@@ -135,7 +135,7 @@ def evidence(incident: Incident) -> list[Line]:
     lines = [
         (rank, order, line)
         for order, step in enumerate(incident.steps)
-        if step.decisive
+        if step.shows_cause
         for rank, line in enumerate(step.lines)
     ]
     # The inner sort puts the first lines of all steps before their second lines. The outer one restores the
@@ -164,13 +164,16 @@ def incident_count(history: History) -> str:
     count = len(history.incidents)
     if count:
         return plural(count, "incident")
-    if history.leads:
+    if history.suspicious_lines:
         return "signs of trouble that hadoctor cannot explain"
     return "no incident" if history.complete else "cannot tell whether there was an incident"
 
 
 def describe_leads(history: History) -> list[str]:
-    return [f"{format_time(time, history)} {node}: {text}" for time, node, text in history.leads]
+    return [
+        f"{format_time(time, history)} {node}: {text}"
+        for time, node, text in history.suspicious_lines
+    ]
 
 
 MINUTE, HOUR, DAY, WEEK = 60, 3600, 86400, 7 * 86400

@@ -49,7 +49,11 @@ from hadoctor.thing import node
 
 
 def render(
-    report: Report, stream: TextIO, diagnosis: Diagnosis | None = None, *, selected: bool = False
+    report: Report,
+    stream: TextIO,
+    diagnosis: Diagnosis | None = None,
+    *,
+    only_some_rules: bool = False,
 ) -> None:
     verdicts = {verdict.path: verdict for verdict in report.verdicts or ()}
     clusters = [
@@ -57,7 +61,7 @@ def render(
         for cluster in clusters_of(report.subjects)
     ]
     written_at = time.strftime("%Y-%m-%d %H:%M %Z")
-    stream.write(document(report, clusters, written_at, diagnosis, selected=selected))
+    stream.write(document(report, clusters, written_at, diagnosis, only_some_rules=only_some_rules))
 
 
 def document(
@@ -66,9 +70,9 @@ def document(
     written_at: str,
     diagnosis: Diagnosis | None = None,
     *,
-    selected: bool,
+    only_some_rules: bool,
 ) -> str:
-    """Returns the whole page. `selected` says whether only some rules ran."""
+    """Returns the whole page. `only_some_rules` says whether only some rules ran."""
     sections = findings.sections(report, live=any(cluster.observed_nodes for cluster in clusters))
     clusters = [
         cluster._replace(has_problem=bool(sections.get(findings.NOW))) for cluster in clusters
@@ -76,11 +80,11 @@ def document(
     gaps = list(_gaps(report, diagnosis))
     incomplete = bool(gaps) or not report.inputs
     (tone, headline), *others = statements(
-        sections, clusters, incomplete=incomplete, selected=selected
+        sections, clusters, incomplete=incomplete, only_some_rules=only_some_rules
     )
     pasted = diagnosis.snapshots.pasted if diagnosis else None
     if pasted:
-        if tone == "good" and not selected:
+        if tone == "good" and not only_some_rules:
             past = diagnosis and diagnosis.history
             tone, headline = (
                 ("warning", ONLY_PAST_INCIDENT.capitalize())
@@ -180,7 +184,7 @@ STYLE_ORDER = ("error", "warning", "good")
 
 
 def statements(
-    sections: Sections, clusters: Sequence[DrawnCluster], *, incomplete: bool, selected: bool
+    sections: Sections, clusters: Sequence[DrawnCluster], *, incomplete: bool, only_some_rules: bool
 ) -> list[Piece]:
     """Returns the styled statements for the top of the page. The first one is the headline."""
     pieces = [
@@ -199,7 +203,7 @@ def statements(
         if [style for style, _ in pieces] == ["good"]:
             return [(worst, f"{pieces[0][1]}, but has {words}")]
         pieces.append((worst, words))
-    elif selected:
+    elif only_some_rules:
         pieces.append(("good", "The selected rules found no problems"))
     elif not incomplete:
         observers = clusters[0].observed_nodes if len(clusters) == 1 else ()
@@ -217,7 +221,7 @@ def _urgent_statement(sections: Sections) -> Piece | None:
         for cause in causes:
             first = cause.shown.reported
             if title == NOW:
-                label = "Probable cause" if cause.follows else "Problem"
+                label = "Probable cause" if cause.consequences else "Problem"
                 # The nodes are named unless the finding is about them anyway.
                 where = (
                     f" on {listed(first.on)}"

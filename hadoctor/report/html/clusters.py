@@ -58,7 +58,7 @@ class DrawnCluster(NamedTuple):
             return bool(self.observed_nodes)
         all_nodes_ready = all(node.is_steady_member and not node.standby for node in state.nodes)
         return not (all_nodes_ready and state.quorate) or bool(
-            state.failures or state.fail_counts or state.unfit
+            state.failures or state.fail_counts or state.failed_probes
         )
 
     @property
@@ -243,7 +243,7 @@ def _current_cells(state: ClusterState) -> dict[str, Cells]:
     hosts = {
         resource.id: resource.nodes[0]
         for resource in state.resources
-        if resource.around == "bundle" and resource.nodes
+        if resource.parent_kind == "bundle" and resource.nodes
     }
     online_nodes = state.online_names
     cells: dict[str, Cells] = {}
@@ -251,7 +251,7 @@ def _current_cells(state: ClusterState) -> dict[str, Cells]:
         name, first = instances_of_resource.id, instances_of_resource.first
         # The container stands for the bundle. The connection and the address that Pacemaker creates for a
         # bundle get no row.
-        if first.around == "bundle" and first.parents:
+        if first.parent_kind == "bundle" and first.parents:
             bundle = first.parents[0]
             if first.agent.endswith(CONTAINER_AGENT_SUFFIXES):
                 name = bundle

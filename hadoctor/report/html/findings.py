@@ -135,7 +135,7 @@ def _card(cause: FoldedCause, number: int) -> Html:
     )
     follows = (
         join(_label(other), f"{_node_suffix(other)}: {other.finding.message}")
-        for other in cause.follows
+        for other in cause.consequences
     )
     link = tag("a", f"{reported.code} {reported.name}", href=f"#{anchor}")
     return tag(
@@ -153,7 +153,7 @@ def _card(cause: FoldedCause, number: int) -> Html:
         _frame(reported) if number <= MAX_FRAMES else "",
         *(tag("p", tag("b", f"{word}: "), text) for word, text in paragraphs if text),
         *_hints(cause),
-        join(tag("p", tag("b", "Consequences:")), bullets(follows)) if cause.follows else "",
+        join(tag("p", tag("b", "Consequences:")), bullets(follows)) if cause.consequences else "",
         id=anchor,
         data_severity=reported.severity.word,
         data_about=" ".join(resources(*cause.findings, *cause.shown.covered)),
@@ -163,8 +163,8 @@ def _card(cause: FoldedCause, number: int) -> Html:
 def _hints(cause: FoldedCause) -> Iterator[Html]:
     """Yields the hints of a cause (`leads`), such as what changed before the problem. They are expanded if
     they are the only explanation, otherwise collapsed."""
-    for kind in dict.fromkeys(hint.kind for hint in cause.leads):
-        items = bullets(_hint(redact_hint(hint)) for hint in cause.leads if hint.kind is kind)
+    for kind in dict.fromkeys(hint.kind for hint in cause.hints):
+        items = bullets(_hint(redact_hint(hint)) for hint in cause.hints if hint.kind is kind)
         title = tag("summary", tag("b", HINT_TITLES[kind].capitalize()))
         yield tag("details", title, items, open=is_unexplained(cause.shown.reported))
 

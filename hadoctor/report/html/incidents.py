@@ -200,7 +200,7 @@ def document(report: HistoryReport) -> str:
     )
     is_single = len(incidents) == 1
     headline = words.headline(incidents[0], history) if is_single else overview_text
-    tone = "" if incidents else "warning" if report.gaps or history.leads else "good"
+    tone = "" if incidents else "warning" if report.gaps or history.suspicious_lines else "good"
     about = (
         overview_text if is_single else "",
         words.describe_clock(history),
@@ -312,13 +312,13 @@ def _full_incident(number: int, history: History) -> Html:
 
     marks, steps = [], []
     for n, step in enumerate(incident.steps, 1):
-        target, style = f"incident-{number}-{n}", "decisive" if step.decisive else ""
+        target, style = f"incident-{number}-{n}", "decisive" if step.shows_cause else ""
         title = f"{clock(step.time)} {step.node}: {step.text}"
         marks.append(EventMark(Lane(step.node), step.time, n, title, target, style))
         what = tag("span", tag("time", clock(step.time)), " ", tag("b", step.node), " ", step.text)
         lines = [*map(_quote_line, step.lines)] or [tag("p", "Concluded from the other steps.")]
         summary = tag("summary", _badge(n, style), what)
-        steps.append(tag("details", summary, *lines, id=target, open=step.decisive))
+        steps.append(tag("details", summary, *lines, id=target, open=step.shows_cause))
     bars = list(_outage_bars(incident))
     used = {mark.style for mark in marks} | {bar.style for bar in bars}
     drawn = marks and timeline_picture(
@@ -326,7 +326,7 @@ def _full_incident(number: int, history: History) -> Html:
     )
     notes = (
         _titled_list("Outage", words.describe_outages(incident, history)),
-        _titled_list("What the logs cannot show", incident.unknown),
+        _titled_list("What the logs cannot show", incident.open_questions),
         _titled_list("Next steps", words.next_steps(incident)),
     )
     return join(
@@ -354,21 +354,24 @@ def _outage_bars(incident: Incident) -> Iterator[Bar]:
     the resource ran before and after."""
     for name, outages in list(words.outages_by_resource(incident).items())[:MAX_RESOURCES]:
         lane = Lane(name, of_resource=True)
-        if outages[0].before:
-            yield Bar(Lane(outages[0].before), None, outages[0].earliest, "runs")
+        if outages[0].node_before:
+            yield Bar(Lane(outages[0].node_before), None, outages[0].earliest_start, "runs")
         for outage, until in zip(
-            outages, [*(later.earliest for later in outages[1:]), None], strict=True
+            outages, [*(later.earliest_start for later in outages[1:]), None], strict=True
         ):
             # If the start of the outage is uncertain by a second or more, the bar for the certain downtime is
             # drawn over a longer one for the possible downtime.
-            unsure, label = outage.latest - outage.earliest >= 1, words.format_downtime(outage)
+            unsure, label = (
+                outage.latest_start - outage.earliest_start >= 1,
+                words.format_downtime(outage),
+            )
             if unsure:
-                yield Bar(lane, outage.earliest, outage.end, "maybe", label)
-                yield Bar(lane, outage.latest, outage.end, "out")
+                yield Bar(lane, outage.earliest_start, outage.end, "maybe", label)
+                yield Bar(lane, outage.latest_start, outage.end, "out")
             else:
-                yield Bar(lane, outage.earliest, outage.end, "out", label)
-            if outage.after and outage.end is not None:
-                yield Bar(Lane(outage.after), outage.end, until, "runs")
+                yield Bar(lane, outage.earliest_start, outage.end, "out", label)
+            if outage.node_after and outage.end is not None:
+                yield Bar(Lane(outage.node_after), outage.end, until, "runs")
 
 
 def _legend(styles: dict[str, str]) -> Html:

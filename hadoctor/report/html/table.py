@@ -23,7 +23,7 @@ from hadoctor.report.html.clusters import (
     views,
 )
 from hadoctor.report.html.markup import Html, bullets, collapsible, join, styled, tag
-from hadoctor.report.human import destinations, outcome, reasons
+from hadoctor.report.human import describe_moves, down_reasons, loss_outcome
 from hadoctor.report.text import Piece, plural
 from hadoctor.scheduler.moves import DownResource
 from hadoctor.scheduler.verdict import Loss
@@ -241,7 +241,7 @@ def _quorum(votes: Votes) -> str:
     if votes.two_node_in_force:
         return "two_node: 1 is enough"
     tie_breaker = ", tie breaker" if votes.tie_breaking else ""
-    return f"quorum: {votes.quorum} of {votes.expected}{tie_breaker}"
+    return f"quorum: {votes.quorum} of {votes.expected_at_startup}{tie_breaker}"
 
 
 def _down_links(cluster: DrawnCluster) -> Iterator[tuple[int, int, int]]:
@@ -295,9 +295,9 @@ CHANGES = {
 def loss_result(loss: Loss) -> Piece:
     if loss.unchecked:
         return "warning", "not checked"
-    # `outcome` would give the number of resources that are down. The verdict counts a group once, while the
+    # `loss_outcome` would give the number of resources that are down. The verdict counts a group once, while the
     # table shows each member, so the number would not match the rows.
-    return ("error", "outage") if loss.down and loss.running else outcome(loss)
+    return ("error", "outage") if loss.down and loss.running else loss_outcome(loss)
 
 
 def caption(view: View, cluster: DrawnCluster) -> Html:
@@ -330,7 +330,7 @@ def prediction_details(cluster: DrawnCluster) -> Html:
         why = verdict.unchecked if verdict else "no Pacemaker configuration is known"
         return tag("p", f"The loss of a node was not simulated: {why}.", class_="dim")
     assumed = ["all nodes are online and nothing has failed", *verdict.assumed]
-    losses = (_loss_details(loss, destinations(loss.moves, NO_LIMIT)) for loss in verdict.losses)
+    losses = (_loss_details(loss, describe_moves(loss.moves, NO_LIMIT)) for loss in verdict.losses)
     return join(
         tag("p", f"Predictions are by {verdict.program}, and assume:", class_="dim"),
         bullets(assumed, "dim"),
@@ -351,5 +351,5 @@ def _loss_details(loss: Loss, more: str) -> Html:
 
 
 def _down_list(down: tuple[DownResource, ...]) -> Html:
-    lines = list(reasons(down, NO_LIMIT))
+    lines = list(down_reasons(down, NO_LIMIT))
     return join(bullets(lines[:4]), collapsible(f"{len(lines) - 4} more", bullets(lines[4:])))

@@ -35,7 +35,7 @@ from hadoctor.model.reload import (
 from hadoctor.scheduler.plan import CurrentConfiguration, PlanOutcome
 from hadoctor.source import Source, Span
 from hadoctor.syntax.corosync import parse
-from hadoctor.syntax.derived import DerivedSource, added_piece, copied_piece, origin
+from hadoctor.syntax.derived import DerivedSource, added_piece, copied_piece, original_span
 from hadoctor.syntax.pcs import parse_commands
 from hadoctor.target import Target
 
@@ -82,7 +82,7 @@ def predict(
     if not edit_by_key:
         return plan
     ordered = sorted(
-        edit_by_key.values(), key=lambda edit: (edit.new is None, origin(edit.at).start)
+        edit_by_key.values(), key=lambda edit: (edit.new is None, original_span(edit.at).start)
     )
     plan = plan._replace(
         edits=tuple(ordered),
@@ -211,7 +211,7 @@ def apply_script(script: PacemakerFile, file: Corosync) -> tuple[Source, tuple[s
     script."""
     start = CorosyncConf.of(file, Span(script.source, 0, 0))
     loaded = load(script.source, script.targets, start)
-    text = loaded.confs[-1].text()
+    text = loaded.corosync_confs[-1].text()
     data = file.source.data
     other_sections = (
         added_piece(f"\n{data[section.start : section.close_end].decode('latin-1')}\n", 0)
@@ -228,7 +228,7 @@ def apply_script(script: PacemakerFile, file: Corosync) -> tuple[Source, tuple[s
             if error.topic is RefusalTopic.SYNTAX
         ),
     )
-    return complete, tuple(f"line {origin(at).line}: {why}" for at, why in left_out)
+    return complete, tuple(f"line {original_span(at).line}: {why}" for at, why in left_out)
 
 
 class CorosyncState(NamedTuple):
@@ -334,11 +334,11 @@ def plan_steps(
     staying_new = [pairs[node] for node in before.members if node in pairs]
     added = [node for node in new.nodes if node not in pairs.values()]
     effective = [edit for edit in changes if edit.required_action]
-    if new.crypto.on and (
-        not old.crypto.on or any(edit.key in AUTHKEY_OPTIONS for edit in effective)
+    if new.crypto.is_enabled and (
+        not old.crypto.is_enabled or any(edit.key in AUTHKEY_OPTIONS for edit in effective)
     ):
         yield CorosyncStep(CorosyncAction.COPY_KEY, _node_names(new.nodes))
-    elif new.crypto.on and added:
+    elif new.crypto.is_enabled and added:
         yield CorosyncStep(CorosyncAction.COPY_KEY, _node_names(added))
     copy = CorosyncStep(CorosyncAction.COPY, _node_names(new.nodes))
     if before.stopped or not required_action:
@@ -416,7 +416,11 @@ def _step_quorum(
         return None
     node_votes, device_votes = sum(node.votes for node in members), device_votes and bool(members)
     count = count_votes(
-        file, node_votes, device=device_votes, members=len(members), started=started_with
+        file,
+        node_votes,
+        has_device_vote=device_votes,
+        members=len(members),
+        started_with=started_with,
     )
     wins_tie = count.tie_breaker in {node.nodeid for node in members if node.nodeid is not None}
     return StepQuorum(count.votes, count.needed, count.votes >= count.needed or wins_tie)

@@ -162,7 +162,7 @@ def _by_corosync_conf(
         ids = [entry.nodeid if entry else None for entry in entries]
         return _by_tie_breaker(count.tie_breaker, ids, counted)
     has_device = not serves_quorum_device(corosync, gone)
-    with_device = count_votes(corosync, votes, device=has_device, members=len(staying))
+    with_device = count_votes(corosync, votes, has_device_vote=has_device, members=len(staying))
     if with_device.votes >= with_device.needed:
         return Unknown(
             f"{counted} are enough only if the quorum device votes;"

@@ -38,7 +38,7 @@ from hadoctor.model.cib.load import (
     first_release_with_schema,
     newest_schema,
 )
-from hadoctor.model.corosync import UNKNOWN_ID, Corosync, count_votes, qnetd_node
+from hadoctor.model.corosync import UNKNOWN_NODE_ID, Corosync, count_votes, qnetd_node
 from hadoctor.model.pacemaker import fencing, values
 from hadoctor.model.pacemaker.constraints import Colocation
 from hadoctor.model.pacemaker.fencing import FencingPredictor
@@ -104,7 +104,7 @@ class Configuration(NamedTuple):
 
 
 def simulate_losses(
-    configuration: Configuration, limit: float = TIMEOUT, on: SshRoute | None = None
+    configuration: Configuration, timeout: float = TIMEOUT, route: SshRoute | None = None
 ) -> Verdict:
     """Returns the verdict on a configuration.
 
@@ -117,7 +117,9 @@ def simulate_losses(
         return Verdict(path, unchecked="it has no nodes")
     slow_colocation = find_slow_colocation(pacemaker)
     try:
-        with Scheduler(min(limit, SHORT_TIMEOUT) if slow_colocation else limit, on) as scheduler:
+        with Scheduler(
+            min(timeout, SHORT_TIMEOUT) if slow_colocation else timeout, route
+        ) as scheduler:
             return LossSimulator(configuration, scheduler, initial.nodes).verdict(initial)
     except SchedulerError as error:
         if slow_colocation and isinstance(error, TooSlowError):
@@ -145,7 +147,7 @@ class LossSimulator:
         self.is_large = len(self.pacemaker.primitives) >= LARGE_CLUSTER_PRIMITIVES
         self.running = [(id_, node) for id_, node in configuration.running if node in nodes]
         self.fencing = FencingPredictor(self.pacemaker, nodes)
-        self.options = ("--watchdog=true",) if self.fencing.watchdog else ()
+        self.options = ("--watchdog=true",) if self.fencing.uses_watchdog else ()
 
     def verdict(self, initial: InitialCib) -> Verdict:
         version = self.scheduler.version()
@@ -196,7 +198,11 @@ class LossSimulator:
     def _settle(self, cib: bytes, *event: str, options: tuple[str, ...] = ()) -> Transition:
         """Returns the settled cluster after an event."""
         return settle(
-            self.scheduler, cib, *event, options=(*self.options, *options), quickly=self.is_large
+            self.scheduler,
+            cib,
+            *event,
+            options=(*self.options, *options),
+            record_from_graph=self.is_large,
         )
 
     def _never_running(self, start: Transition) -> tuple[DownResource, ...]:
@@ -250,8 +256,8 @@ class LossSimulator:
         quorum = quorum_after_loss(node, len(self.nodes), self.corosync, self.absent)
         notes: list[str] = []
         why_unfenced = (
-            self.fencing.why_not(node)
-            if self.fencing.on and self.fencing.has_fencing_method
+            self.fencing.why_not_fenceable(node)
+            if self.fencing.is_enabled and self.fencing.has_fencing_method
             else ""
         )
         try:
@@ -305,12 +311,12 @@ class LossSimulator:
         assumption = quorum_assumption(len(self.nodes), self.corosync)
         if assumption:
             yield assumption
-        if not self.fencing.on and len(self.nodes) > 1:
+        if not self.fencing.is_enabled and len(self.nodes) > 1:
             yield (
                 "a lost node is really down: without fencing that is uncertain,"
                 " and its resources may run twice"
             )
-        if self.fencing.watchdog and fencing.is_sbd_running(self.pacemaker) is None:
+        if self.fencing.uses_watchdog and fencing.is_sbd_running(self.pacemaker) is None:
             yield "SBD runs on every node"
         if self.running:
             yield "resources other than clones begin where they run now"
@@ -415,13 +421,13 @@ def quorum_after_loss(
     count = count_votes(
         corosync,
         total - sum(node.votes if node else 1 for node in gone),
-        device=not serves_quorum_device(corosync, (lost, *absent)),
+        has_device_vote=not serves_quorum_device(corosync, (lost, *absent)),
     )
     # A tie breaker whose id is unknown is assumed to be among the remaining nodes. `count_votes` also
     # reports a tie for the smaller half of an odd number of votes, but only an exact half counts here.
     ids = {
-        UNKNOWN_ID,
-        *(other.nodeid or UNKNOWN_ID for other in corosync.nodes if other not in gone),
+        UNKNOWN_NODE_ID,
+        *(other.nodeid or UNKNOWN_NODE_ID for other in corosync.nodes if other not in gone),
     }
     if count.votes >= count.needed or (count.expected % 2 == 0 and count.tie_breaker in ids):
         return RemainingQuorum(True)
@@ -459,10 +465,10 @@ def _prepare_configuration(
         return Verdict(path, unchecked=file.why)
     if isinstance(pacemaker, Unknown):
         return Verdict(path, unchecked=pacemaker.why)
-    if file.session is not None:
+    if file.first_session_sign is not None:
         return Verdict(path, unchecked="these are commands, not a whole configuration")
     if not file.accepted:
-        return Verdict(path, unchecked=f"{NOTATIONS[file.notation].rejects} it")
+        return Verdict(path, unchecked=f"{NOTATIONS[file.notation].rejection_phrase} it")
     if not pacemaker.is_complete:
         return Verdict(path, unchecked="this is only a part of a configuration")
     if command := _missing_output_command(pacemaker):
@@ -584,7 +590,7 @@ class _TakeoverChecker:
 
     def failover(self, lost: str, before: Transition) -> Failover:
         cluster = self.cluster
-        if cluster.at_work or cluster.maintenance or not (cluster.dc and cluster.quorate):
+        if cluster.in_transition or cluster.maintenance or not (cluster.dc and cluster.quorate):
             return Failover(
                 lost, unchecked=("the cluster is busy, in maintenance or without quorum",)
             )
@@ -603,16 +609,16 @@ class _TakeoverChecker:
                 down.append(LostResource(name, why, cause))
         for resource, node, promotes in targets:
             if promotes:
-                if why := self.replications[resource].objection(node):
+                if why := self.replications[resource].why_not_promotable(node):
                     need = Need(NeedKind.REPLICA, resource, problem=why)
                     obstacles.append(StartObstacle(resource, node, need))
             elif node not in self.readiness or resource not in self.readiness[node].needs:
                 unchecked.append(f"'{resource}' would move to {node}, which was not examined")
             else:
                 for obstacle in self._obstacles(resource, node):
-                    if obstacle.need.unchecked:
+                    if obstacle.need.why_unchecked:
                         unchecked.append(
-                            f"the test of '{resource}' on {node}: {obstacle.need.unchecked}"
+                            f"the test of '{resource}' on {node}: {obstacle.need.why_unchecked}"
                         )
                     else:
                         obstacles.append(obstacle)
@@ -664,14 +670,14 @@ class _TakeoverChecker:
         """Returns whether a replica without a promotion score may still get one once the primary is lost.
         Some agents only then elect a new primary."""
         return all(
-            any(copy.is_current or not copy.objection for copy in replicas)
+            any(copy.is_current or not copy.why_not_promotable for copy in replicas)
             for replicas in self._replicas(name, lost)
         )
 
     def cause(self, name: str, lost: str) -> OutageCause:
         """Returns the kind of reason that would keep a resource down after the loss of a node."""
         cluster, needed = self.cluster, self._needed(name)
-        ids = {owner.id for resource in needed for owner in resource.lineage}
+        ids = {owner.id for resource in needed for owner in resource.self_and_ancestors}
         others = [node for node in cluster.nodes if node.name != lost and node.type == "member"]
         if any(not node.is_steady_member or node.standby or node.maintenance for node in others):
             return OutageCause.CLUSTER
@@ -679,7 +685,7 @@ class _TakeoverChecker:
             all((copy.score or 0) <= 0 for copy in copies) for copies in self._replicas(name, lost)
         ):
             return OutageCause.REPLICATION
-        failed = [failure.resource for failure in (*cluster.failures, *cluster.unfit)]
+        failed = [failure.resource for failure in (*cluster.failures, *cluster.failed_probes)]
         failed += (count.resource for count in cluster.fail_counts)
         if not ids.isdisjoint(map(without_instance_number, failed)):
             return OutageCause.FAILURE

@@ -132,7 +132,7 @@ class _ResourceQuestion:
             if isinstance(obstacle, ResourceFailure) and self.primitive_ids.intersection(
                 obstacle.resources
             ):
-                factor = obstacle.fact()
+                factor = obstacle.as_factor()
                 yield "; ".join((factor.text, *factor.details))
         yield from (
             format_planned(entry) for entry in planned if entry.resource in self.primitive_ids

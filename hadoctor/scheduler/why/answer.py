@@ -112,7 +112,7 @@ class FactorChain(NamedTuple):
 
     summary: str
     """A clause that can follow "because"."""
-    facts: tuple[Factor, ...]
+    factors: tuple[Factor, ...]
     """The factors, beginning at the resource of the goal."""
 
 
@@ -260,7 +260,8 @@ def _with_implicit_links(
         ]
         # The factor is about a sibling of a resource that was mentioned before, so their group is the tie.
         if relatives and not any(
-            earlier in later.lineage or later in earlier.lineage for earlier, later in relatives
+            earlier in later.self_and_ancestors or later in earlier.self_and_ancestors
+            for earlier, later in relatives
         ):
             yield _group_factor(*relatives[0])
         if not relatives:

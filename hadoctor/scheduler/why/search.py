@@ -62,9 +62,9 @@ class Search:
         scheduler: Scheduler,
         situation: Situation,
         shell: Shell = Shell.CRM,
-        runs: int = MAX_RUNS,
+        max_runs: int = MAX_RUNS,
     ) -> None:
-        self.simulator = CibSimulator(scheduler, situation, shell, runs)
+        self.simulator = CibSimulator(scheduler, situation, shell, max_runs)
         self.cluster = self.simulator.cluster
 
     def explain(self, goal: Goal, *, remedies: bool = True) -> GoalExplanation:
@@ -86,7 +86,7 @@ class Search:
             limit = str(error)
         # Next to a real reason, the lack of a preference only matters for the remedy.
         all_factors = [
-            [obstacle.fact() for obstacle in obstacles]
+            [obstacle.as_factor() for obstacle in obstacles]
             for obstacles in goal_search.reasons.values()
         ]
         if all_factors and goal_search.stale_replica and not confirmed:
@@ -356,7 +356,7 @@ class _GoalSearch:
             f"the replica of '{id_}' on {copy.node} has all data; if not, this loses some"
             for id_, replication in self.simulator.cluster.replications.by_id.items()
             for copy in replication.replicas
-            if replication.kind and not copy.is_current and not copy.objection
+            if replication.kind and not copy.is_current and not copy.why_not_promotable
             if replication.primaries and last.after.get(id_, {}).get(copy.node)
         )
         assumed = (*self.simulator.assumptions_for(last), *unverified)
@@ -495,7 +495,7 @@ class CibSimulator:
     def _simulate(self, cib: bytes, settled: bool) -> TransitionOutcome:
         if not settled:
             return predict_transition(self._scheduler, cib)
-        final = settle(self._scheduler, cib, steps=MAX_TRANSITIONS)
+        final = settle(self._scheduler, cib, max_transitions=MAX_TRANSITIONS)
         stopping = (
             action.resource for action in final.actions if action.task not in ("start", "promote")
         )
@@ -523,14 +523,14 @@ def find_reasons(
     answers: dict[WhyDownQuestion, SchedulerAnswer] = {}
     runs = max(RUN_LIMIT_RANGE[0], min(RUN_LIMIT_RANGE[-1], MAX_TOTAL_BYTES // len(situation.cib)))
     try:
-        search = Search(scheduler, situation, runs=runs)
+        search = Search(scheduler, situation, max_runs=runs)
     except SchedulerError as error:
         return Reasons(why_not_asked=str(error))
     for question in questions:
         goal = Goal(Aim.PROMOTED if question.promoted else Aim.RUNS, question.resource)
         explanation = search.explain(goal, remedies=False)
         lines = tuple(
-            _format_reason(reason.summary, reason.facts, lost_node)
+            _format_reason(reason.summary, reason.factors, lost_node)
             for reason in explanation.reasons
         )
         answers[question] = SchedulerAnswer(lines, explanation.is_reached, explanation.limit)

@@ -98,7 +98,7 @@ def node_not_in_corosync(
             node.name_at,
             notes=(Note(corosync.place("nodelist"), "its nodes"),),
             why="once fencing is on, the cluster waits for this unseen node, and usually cannot fence it"
-            if pacemaker.fencing is False
+            if pacemaker.is_fencing_enabled is False
             else "the cluster waits for this node and fences it",
             fix=guided(
                 f"if the node is gone, remove it: {shell_of(identity).forget_node(node.name)}"

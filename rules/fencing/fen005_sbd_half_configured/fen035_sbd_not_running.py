@@ -79,7 +79,7 @@ def _check_sbd_enabled(services: Services, pacemaker: Pacemaker) -> Findings:
     if services.get("corosync") is None or (unit is not None and unit.enabled is not False):
         return
     missing_state = "installed" if unit is None else "enabled at boot"
-    state = evidence("systemctl is-enabled sbd", unit.state if unit is not None else "")
+    state = evidence("systemctl is-enabled sbd", unit.unit_file_state if unit is not None else "")
     if devices:
         yield Finding(
             f"'{devices[0].id}' is an SBD device, but sbd is not {missing_state} on this node",

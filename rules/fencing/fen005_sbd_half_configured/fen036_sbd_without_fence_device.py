@@ -55,10 +55,10 @@ def sbd_without_fence_device(
     pacemaker: Pacemaker, corosync: Corosync | Unknown, settings: SbdFile
 ) -> Findings:
     disks = settings.sbd.get("SBD_DEVICE")
-    if disks is None or not pacemaker.is_complete or pacemaker.fencing is None:
+    if disks is None or not pacemaker.is_complete or pacemaker.is_fencing_enabled is None:
         return
     if not any(device.is_sbd for device in fence_devices(pacemaker)):
-        remark = " and fencing is off" if pacemaker.fencing is False else ""
+        remark = " and fencing is off" if pacemaker.is_fencing_enabled is False else ""
         yield Finding(
             f"SBD_DEVICE is set, but the cluster has no SBD fence device{remark}",
             disks.at,

@@ -51,7 +51,9 @@ def board_without_node(pacemaker: Pacemaker) -> Findings:
     boards = [
         device
         for device in fence_devices(pacemaker)
-        if device.is_board and device.host_check in ("status", "none") and not device.disabled
+        if device.is_management_board
+        and device.host_check in ("status", "none")
+        and not device.disabled
     ]
     if boards and not pacemaker.fencing_levels and len(pacemaker.members) > 1:
         yield Finding(

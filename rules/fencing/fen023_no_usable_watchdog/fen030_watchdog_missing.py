@@ -67,7 +67,7 @@ def watchdog_missing(
 ) -> Findings:
     if (
         sbd_starts_at_boot(services)
-        and not watchdogs.found
+        and not watchdogs.devices
         and no_watchdog_setting(settings) is None
     ):
         yield Finding(

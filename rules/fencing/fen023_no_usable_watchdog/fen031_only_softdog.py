@@ -62,7 +62,7 @@ from . import (
     advice="load the driver of a hardware watchdog, or add a watchdog to the virtual machine",
 )
 def only_softdog(watchdogs: Watchdogs, services: Services, settings: SbdFile | Unknown) -> Findings:
-    devices = watchdogs.found
+    devices = watchdogs.devices
     if not sbd_starts_at_boot(services) or no_watchdog_setting(settings) is not None or not devices:
         return
     if all(device.is_softdog for device in devices):

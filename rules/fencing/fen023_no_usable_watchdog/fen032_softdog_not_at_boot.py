@@ -70,15 +70,15 @@ def softdog_not_at_boot(
         or not softdog.loaded
     ):
         return
-    if not watchdogs.found or not all(device.is_softdog for device in watchdogs.found):
+    if not watchdogs.devices or not all(device.is_softdog for device in watchdogs.devices):
         return
-    if not softdog.at_boot:
+    if not softdog.loaded_at_boot_by:
         message = "softdog is loaded now, but no file in modules-load.d loads it at boot"
         at = evidence("/proc/modules", "softdog")
     # `denied` is the file in modprobe.d that prevents loading the module.
-    elif softdog.denied:
-        message = f"{softdog.at_boot} loads softdog at boot, but {softdog.denied} prevents it"
-        at = evidence(softdog.denied, "blacklist softdog")
+    elif softdog.denied_by:
+        message = f"{softdog.loaded_at_boot_by} loads softdog at boot, but {softdog.denied_by} prevents it"
+        at = evidence(softdog.denied_by, "blacklist softdog")
     else:
         return
     yield Finding(

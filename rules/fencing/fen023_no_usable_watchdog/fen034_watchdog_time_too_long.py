@@ -78,11 +78,11 @@ def watchdog_time_too_long(
     if (
         not sbd_starts_at_boot(services)
         or no_watchdog_setting(settings) is not None
-        or len(watchdogs.found) != 1
+        or len(watchdogs.devices) != 1
     ):
         return
     watchdog, disk = (
-        watchdogs.found[0],
+        watchdogs.devices[0],
         disks.first_readable if isinstance(disks, SbdDisks) else None,
     )
     # With a disk, SBD takes the timeout from its header, not from SBD_WATCHDOG_TIMEOUT.
@@ -93,9 +93,11 @@ def watchdog_time_too_long(
     else:
         return
     # `longest` is the longest timeout that the watchdog supports, or 0 if no limit is known.
-    if watchdog.longest and wanted > watchdog.longest:
+    if watchdog.max_timeout and wanted > watchdog.max_timeout:
         yield Finding(
-            f"{name} is {wanted} s, but {watchdog.name} ({watchdog.identity}) supports {watchdog.longest} s at most",
-            at=evidence(f"{WATCHDOG_FOLDER}/{watchdog.name}/max_timeout", str(watchdog.longest)),
+            f"{name} is {wanted} s, but {watchdog.name} ({watchdog.identity}) supports {watchdog.max_timeout} s at most",
+            at=evidence(
+                f"{WATCHDOG_FOLDER}/{watchdog.name}/max_timeout", str(watchdog.max_timeout)
+            ),
             why="sbd cannot set this time",
         )

@@ -39,7 +39,7 @@ from hadoctor.rule import Findings, rule
 @rule("FW010", severity=Severity.WARNING)
 def firewall_not_at_boot(firewall: FirewallUnits) -> Findings:
     for unit in firewall.units:
-        if unit.active and unit.boots is False:
+        if unit.active and unit.starts_at_boot is False:
             yield Finding(
                 f"{unit.name} is running, but does not start at boot",
                 evidence(sh("systemctl is-enabled -- {}", unit.name), "disabled"),

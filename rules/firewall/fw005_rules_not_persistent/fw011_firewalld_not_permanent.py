@@ -55,17 +55,22 @@ def firewalld_not_permanent(firewall: FirewallUnits, corosync: Corosync | Unknow
     ports = {5405} if isinstance(corosync, Unknown) else link_ports(corosync)
     for entry in zone_differences(firewall.runtime, firewall.permanent, ports):
         # `now` is true if the entry is only in the active rules, and false if it is only in the stored ones.
-        state = "active, but not permanent" if entry.now else "permanent, but not active"
+        state = (
+            "active, but not permanent" if entry.is_only_at_runtime else "permanent, but not active"
+        )
         yield Finding(
-            f"firewalld, zone '{entry.zone}': {entry.what} is {state}",
+            f"firewalld, zone '{entry.zone}': {entry.entry} is {state}",
             evidence(
-                sh("firewall-cmd {}", ["--permanent"] * (not entry.now) + ["--list-all-zones"]),
-                entry.what,
+                sh(
+                    "firewall-cmd {}",
+                    ["--permanent"] * (not entry.is_only_at_runtime) + ["--list-all-zones"],
+                ),
+                entry.entry,
             ),
-            why=f"it {'is lost' if entry.now else 'takes effect'} when firewalld reloads or restarts",
+            why=f"it {'is lost' if entry.is_only_at_runtime else 'takes effect'} when firewalld reloads or restarts",
             fix=guided(
                 "repeat the firewall-cmd with --permanent"
-                if entry.now
+                if entry.is_only_at_runtime
                 else "repeat the firewall-cmd without --permanent"
             ),
             data=entry,

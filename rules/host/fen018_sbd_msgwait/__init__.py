@@ -16,8 +16,8 @@ WHY_RUNS_TWICE = "a node may be considered off while it is still running: its se
 
 def differing_timeouts(disk: SbdDisk, first: SbdDisk) -> list[str]:
     """Returns the names of the timeouts that differ between the two disks."""
-    return [name for name, time in disk.times.items() if time != first.times[name]]
+    return [name for name, time in disk.timeouts.items() if time != first.timeouts[name]]
 
 
 def timeout_evidence(disk: SbdDisk, name: str) -> Span:
-    return evidence(sh("sbd -d {} dump", disk.path), f"Timeout ({name}) : {disk.times[name]}")
+    return evidence(sh("sbd -d {} dump", disk.path), f"Timeout ({name}) : {disk.timeouts[name]}")

@@ -62,7 +62,7 @@ def sbd_headers_differ(disks: SbdDisks) -> Findings:
         names = differing_timeouts(disk, first)
         if names:
             times = ", ".join(
-                f"{name} {disk.times[name]} s and {first.times[name]} s" for name in names
+                f"{name} {disk.timeouts[name]} s and {first.timeouts[name]} s" for name in names
             )
             yield Finding(
                 f"SBD disks '{disk.path}' and '{first.path}' have different timeouts: {times}",

@@ -38,7 +38,7 @@ from hadoctor.facts.node.network import Routes
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import parse
-from hadoctor.model.addresses import BITS
+from hadoctor.model.addresses import ADDRESS_BITS
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
@@ -53,21 +53,29 @@ from hadoctor.thing import links
 def peer_unreachable(routes: Routes, interfaces: Interfaces | Unknown) -> Findings:
     for route in routes.routes:
         # `route.why` is the kernel's reason why there is no route; it is empty if there is one.
-        if route.why:
+        if route.why_unreachable:
             local = (
                 None
                 if isinstance(interfaces, Unknown)
-                else interfaces.find_address(parse(route.own))
+                else interfaces.find_address(parse(route.source))
             )
             # With a full-length netmask, the kernel adds no route for the address.
-            host_mask = local is not None and local.length == BITS[local.literal.family]
-            mask = f" ({route.own} has the netmask /{local.length})" if local and host_mask else ""
+            host_mask = (
+                local is not None and local.prefix_length == ADDRESS_BITS[local.literal.family]
+            )
+            mask = (
+                f" ({route.source} has the netmask /{local.prefix_length})"
+                if local and host_mask
+                else ""
+            )
             yield Finding(
-                f"no route from {route.own} to {route.peer}: {route.why}{mask}",
-                at=evidence(sh("ip route get {} from {}", route.peer, route.own), route.why),
+                f"no route from {route.source} to {route.peer}: {route.why_unreachable}{mask}",
+                at=evidence(
+                    sh("ip route get {} from {}", route.peer, route.source), route.why_unreachable
+                ),
                 why=f"this node cannot send anything to that node on link {route.link}",
                 fix=guided(
-                    f"give {route.own} the netmask of its network, or add the route"
+                    f"give {route.source} the netmask of its network, or add the route"
                     if host_mask
                     else "remove what forbids it: see 'ip route' and 'ip rule'"
                     if route.forbidden

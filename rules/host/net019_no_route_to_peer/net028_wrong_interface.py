@@ -57,20 +57,26 @@ def wrong_interface(
     for route in routes.routes:
         # `route.why` is set if there is no route at all, which NET027 reports. `route.expected` is the
         # interface with this node's address, if the peer is in the same network.
-        if route.why or not route.expected or route.interface == route.expected:
+        if (
+            route.why_unreachable
+            or not route.expected_interface
+            or route.interface == route.expected_interface
+        ):
             continue
-        strict = not isinstance(sysctls, Unknown) and sysctls.has_strict_rp_filter(route.expected)
+        strict = not isinstance(sysctls, Unknown) and sysctls.has_strict_rp_filter(
+            route.expected_interface
+        )
         peer = cmap.owner(route.peer_in_nodelist)
         lost = peer is not None and peer.nodeid not in cmap.member_ids
         yield Finding(
-            f"packets from {route.own} to {route.peer} leave through {route.interface} instead of"
-            f" {route.expected}",
+            f"packets from {route.source} to {route.peer} leave through {route.interface} instead of"
+            f" {route.expected_interface}",
             at=evidence(
-                sh("ip route get {} from {}", route.peer, route.own), f"dev {route.interface}"
+                sh("ip route get {} from {}", route.peer, route.source), f"dev {route.interface}"
             ),
-            why=f"rp_filter of {route.expected} is strict: the host drops the packets from that node"
+            why=f"rp_filter of {route.expected_interface} is strict: the host drops the packets from that node"
             # rp_filter exists only for IPv4.
-            if strict and ":" not in route.own
+            if strict and ":" not in route.source
             else "they may not arrive, or only on another link",
             severity=Severity.ERROR if lost else None,
             fix=guided(

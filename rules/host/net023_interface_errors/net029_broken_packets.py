@@ -54,10 +54,10 @@ def broken_packets(carriers: Carriers) -> Findings:
     for carrier in carriers.carriers:
         for counter, verb in ERROR_COUNTERS.items():
             # `new` has the increase of each error counter during the measurement.
-            if carrier.new.get(counter):
+            if carrier.recent_errors.get(counter):
                 path = f"/sys/class/net/{carrier.name}/statistics/{counter}"
                 yield Finding(
-                    f"{carrier.name} {verb} {carrier.new[counter]} broken packets within"
+                    f"{carrier.name} {verb} {carrier.recent_errors[counter]} broken packets within"
                     f" {carriers.seconds:.1f} s{_describe_error_kinds(carrier, counter)}",
                     at=evidence(path, str(carrier.errors.get(counter, 0))),
                     why="check the cable, the speed and duplex mode of the port, and the driver",
@@ -67,7 +67,7 @@ def broken_packets(carriers: Carriers) -> Findings:
 def _describe_error_kinds(carrier: Carrier, counter: str) -> str:
     kinds = [
         f"{name} {count}"
-        for name, count in carrier.new.items()
+        for name, count in carrier.recent_errors.items()
         # `counter[:3]` is `rx_` or `tx_`.
         if name.startswith(counter[:3]) and name.endswith("_errors") and name != counter
     ]

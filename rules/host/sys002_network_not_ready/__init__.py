@@ -34,5 +34,7 @@ def waits_for_network(corosync: Service | None) -> bool:
 def unawaited_links(network: NetworkSetup) -> list[LinkSetup]:
     """Returns the interfaces that the boot is configured not to wait for."""
     return (
-        [link for link in network.links if link.hotplug or link.optional] if network.known else []
+        [link for link in network.links if link.hotplug or link.optional]
+        if network.units_known
+        else []
     )

@@ -61,7 +61,7 @@ WAIT_ONLINE_UNITS = {
 
 @rule("SYS022", severity=Severity.WARNING, finds=Condition.CHANGES_AT_BOOT)
 def wait_online_disabled(services: Services, network: NetworkSetup) -> Findings:
-    if not waits_for_network(corosync_at_boot(services)) or not network.known:
+    if not waits_for_network(corosync_at_boot(services)) or not network.units_known:
         return
     late = unawaited_links(network)  # SYS021 reports them.
     for manager, unit in WAIT_ONLINE_UNITS.items():
@@ -69,7 +69,7 @@ def wait_online_disabled(services: Services, network: NetworkSetup) -> Findings:
             link.interface for link in network.links if link.manager == manager and link not in late
         ]
         # `waits` has the enabled units that make network-online.target wait for interfaces.
-        if names and unit not in network.waits:
+        if names and unit not in network.wait_online_units:
             yield Finding(
                 f"the boot does not wait for {listed(names)}: {unit} is disabled",
                 at=evidence(sh("systemctl is-enabled -- {}", unit), "disabled"),

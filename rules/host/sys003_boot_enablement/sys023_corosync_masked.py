@@ -52,13 +52,13 @@ def corosync_masked(services: Services) -> Findings:
     corosync, pacemaker = services.get("corosync"), services.get("pacemaker")
     if corosync is None or not corosync.masked:
         return
-    running = corosync.active == "active"
+    running = corosync.active_state == "active"
     if running or (pacemaker is not None and pacemaker.enabled):
         yield Finding(
             "corosync is masked: once stopped, it cannot be started again"
             if running
             else "corosync is masked, but pacemaker starts at boot and needs it",
-            at=evidence(f"{is_enabled_command(services)} corosync", corosync.state),
+            at=evidence(f"{is_enabled_command(services)} corosync", corosync.unit_file_state),
             why="after a reboot this node does not rejoin the cluster",
             fix=guided("systemctl unmask corosync"),
             about=(thing.unit("corosync"),),

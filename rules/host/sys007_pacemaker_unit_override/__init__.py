@@ -21,5 +21,5 @@ def changed_units(services: Services) -> Iterator[tuple[Service, tuple[str, ...]
     for unit in cluster_units(services):
         files = (*unit.drop_ins, *([unit.path] if unit.path.startswith(ADMIN_UNITS_FOLDER) else ()))
         # systemd shows no settings for a masked or rejected unit.
-        if files and not unit.masked and not unit.refused:
+        if files and not unit.masked and not unit.has_bad_setting:
             yield unit, files

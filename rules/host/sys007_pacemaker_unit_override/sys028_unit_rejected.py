@@ -45,7 +45,7 @@ from . import cluster_units
 @rule("SYS028", severity=Severity.ERROR, finds=Condition.FAILS_AT_BOOT)
 def unit_rejected(services: Services) -> Findings:
     for unit in cluster_units(services):
-        if unit.refused and unit.active == "active":
+        if unit.has_bad_setting and unit.active_state == "active":
             yield Finding(
                 f"systemd rejects {unit.name}.service because of a mistake in its files",
                 at=evidence(unit.origin, f"DropInPaths={' '.join(unit.drop_ins)}"),

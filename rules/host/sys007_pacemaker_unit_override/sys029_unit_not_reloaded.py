@@ -45,7 +45,7 @@ from . import cluster_units
 def unit_not_reloaded(services: Services) -> Findings:
     for unit in cluster_units(services):
         # `stale` means that the unit's files have changed since systemd read them.
-        if unit.stale:
+        if unit.needs_daemon_reload:
             yield Finding(
                 f"systemd has not loaded the changed files of {unit.name}.service",
                 at=evidence(unit.origin or unit.path, f"DropInPaths={' '.join(unit.drop_ins)}"),

@@ -35,7 +35,7 @@ If the limit is far above what the daemon and its resources need.
 
 from hadoctor.defect import UnitSetting
 from hadoctor.facts.node.services import Services
-from hadoctor.facts.node.wording import amount, evidence
+from hadoctor.facts.node.wording import evidence, format_bytes
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Findings, rule
@@ -48,8 +48,8 @@ def unit_memory_limit(services: Services) -> Findings:
     for unit, files in changed_units(services):
         if unit.memory_max is not None:
             yield Finding(
-                f"{unit.name}.service may use only {amount(unit.memory_max)} of memory, set in {listed(files)}",
-                at=evidence(files[0], f"MemoryMax={amount(unit.memory_max)}"),
+                f"{unit.name}.service may use only {format_bytes(unit.memory_max)} of memory, set in {listed(files)}",
+                at=evidence(files[0], f"MemoryMax={format_bytes(unit.memory_max)}"),
                 why="if it needs more, the kernel kills the daemon, and the node is fenced",
                 fix=guided("remove the limit"),
                 data=UnitSetting(unit.name, "MemoryMax"),

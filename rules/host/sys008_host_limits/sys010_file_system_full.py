@@ -34,7 +34,7 @@ If the file system is small on purpose, and you monitor it.
 
 from hadoctor.command import sh
 from hadoctor.facts.node.host import Storage
-from hadoctor.facts.node.wording import amount, evidence, percent
+from hadoctor.facts.node.wording import evidence, format_bytes, percent
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import file
@@ -65,20 +65,22 @@ match counts."""
 )
 def file_system_full(storage: Storage) -> Findings:
     # `rooms` has the capacity of each file system.
-    for space in storage.rooms:
+    for space in storage.file_systems:
         # Less than 5% free is reported; for a tmpfs (`temporary`) only if that is also less than 100 MiB.
         minimum = min(space.total // 20, 100 * MIB)
-        scarce = space.free < space.total // 20 and not space.temporary
+        scarce = space.free < space.total // 20 and not space.in_memory
         if space.read_only or not (space.free < minimum or scarce):
             continue
         mount = space.mount or space.path
-        nearly_full = f"has only {amount(space.free)} left ({percent(space.free, space.total)})"
+        nearly_full = (
+            f"has only {format_bytes(space.free)} left ({percent(space.free, space.total)})"
+        )
         needed = space.path.startswith(NEEDED_FOLDERS)
         yield Finding(
             f"{mount} {'is full' if space.free < MIB else nearly_full}",
             at=evidence(
                 sh("df -- {}", space.path),
-                f"{space.mount}: {amount(space.free)} free of {amount(space.total)}",
+                f"{space.mount}: {format_bytes(space.free)} free of {format_bytes(space.total)}",
             ),
             why="corosync cannot store its ring ID, and exits"
             if space.mount == "/var/lib/corosync"

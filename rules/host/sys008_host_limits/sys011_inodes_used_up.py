@@ -56,7 +56,7 @@ from . import NEEDED_FOLDERS
 )
 def inodes_used_up(storage: Storage) -> Findings:
     # `rooms` has the capacity of each file system.
-    for space in storage.rooms:
+    for space in storage.file_systems:
         # At most 2% of free inodes is reported. The count is 0 if the file system has no fixed number of
         # them.
         if not space.inodes or space.inodes_free > space.inodes // 50:

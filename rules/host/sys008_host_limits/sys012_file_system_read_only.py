@@ -52,7 +52,7 @@ from . import NEEDED_FOLDERS
 )
 def file_system_read_only(storage: Storage) -> Findings:
     # `rooms` has the capacity of each file system.
-    for space in storage.rooms:
+    for space in storage.file_systems:
         if space.read_only and space.path.startswith(NEEDED_FOLDERS):
             yield Finding(
                 f"{space.path} is read-only",

@@ -28,7 +28,7 @@ If a cache uses the memory and is not counted as available.
 """
 
 from hadoctor.facts.node.host import Memory
-from hadoctor.facts.node.wording import amount, evidence
+from hadoctor.facts.node.wording import evidence, format_bytes
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 
@@ -44,7 +44,7 @@ def memory_short(memory: Memory) -> Findings:
     # Less than 2% is reported.
     if memory.available < memory.total // 50:
         yield Finding(
-            f"only {amount(memory.available)} of {amount(memory.total)} of memory is available",
+            f"only {format_bytes(memory.available)} of {format_bytes(memory.total)} of memory is available",
             at=evidence("/proc/meminfo", f"MemAvailable: {memory.available // 1024} kB"),
             why="the kernel may kill a cluster daemon, and then the node is fenced",
         )

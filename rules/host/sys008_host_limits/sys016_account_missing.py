@@ -57,7 +57,7 @@ def account_missing(files: ClusterFiles) -> Findings:
     } - {"root"}
     orphaned = bool(owners) and "hacluster" not in owners
     missing = [
-        account for account in ("user hacluster", "group haclient") if account not in files.users
+        account for account in ("user hacluster", "group haclient") if account not in files.accounts
     ]
     if orphaned and missing:
         yield Finding(

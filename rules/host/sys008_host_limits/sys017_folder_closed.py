@@ -57,7 +57,7 @@ def folder_closed(files: ClusterFiles) -> Findings:
     for state in files.files:
         # An owner that is only a number means that the account was deleted, which SYS016 reports.
         if state.kind != "folder" or (
-            state.owner.isdecimal() and "user hacluster" not in files.users
+            state.owner.isdecimal() and "user hacluster" not in files.accounts
         ):
             continue
         if state.path == PACEMAKER_STATE_FOLDER and not hacluster_can_enter(state):

@@ -47,8 +47,8 @@ from . import access_denied_finding, hacluster_can_write
 )
 def shared_memory_closed(files: ClusterFiles) -> Findings:
     # `shared` is the state of /dev/shm.
-    if files.shared is not None and not hacluster_can_write(files.shared):
+    if files.shared_memory is not None and not hacluster_can_write(files.shared_memory):
         why = "Pacemaker's daemons run as hacluster, and no program can connect to those that start now"
         yield access_denied_finding(
-            files.shared, "write to", why, "1777", "root:root", Severity.ERROR
+            files.shared_memory, "write to", why, "1777", "root:root", Severity.ERROR
         )

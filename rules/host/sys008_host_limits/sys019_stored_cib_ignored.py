@@ -50,7 +50,7 @@ CIB_FILES = (f"{PACEMAKER_STATE_FOLDER}/cib/cib.xml", f"{PACEMAKER_STATE_FOLDER}
 )
 def stored_cib_ignored(files: ClusterFiles) -> Findings:
     for state in files.files:
-        owner_deleted = state.owner.isdecimal() and "user hacluster" not in files.users
+        owner_deleted = state.owner.isdecimal() and "user hacluster" not in files.accounts
         if (
             state.path in CIB_FILES
             and state.kind == "file"

@@ -64,7 +64,7 @@ def cluster_name_shared(fleet: Fleet) -> Findings:
         file, other_file = cluster.files[0], other.files[0]
         both_use_qnetd = (file.votes.device, other_file.votes.device) == ("net", "net")
         derived, other_derived = (
-            [group for group in multicast_groups(conf) if group.derived]
+            [group for group in multicast_groups(conf) if group.is_derived_from_name]
             for conf in (file, other_file)
         )
         endpoints = {(group.address, port) for group in derived for port in group.ports}

@@ -87,7 +87,7 @@ def multicast_address_shared(fleet: Fleet) -> Findings:
     for claim, cluster, other, owner in find_clashes(claims, by_port=True):
         if (cluster, owner) not in seen:
             seen.add((cluster, owner))
-            derived = ", derived from the name" if claim.derived else ""
+            derived = ", derived from the name" if claim.is_derived_from_name else ""
             yield Finding(
                 f"{cluster.label} and {owner.label} both send to '{claim.address}'{derived},"
                 f" ports {claim.port} and {other.port}",

@@ -25,6 +25,8 @@ def setting_span(peer: Peer, file: SbdFile | None, name: str) -> Span:
     if file is None:
         identity = peer.facts.get(Identity)
         distribution = identity.distribution if isinstance(identity, Identity) else None
-        return peer.evidence(f"{(distribution or DEBIAN).settings}/sbd", "there is no such file")
+        return peer.evidence(
+            f"{(distribution or DEBIAN).settings_folder}/sbd", "there is no such file"
+        )
     written = file.sbd.get(name)
     return written.at if written is not None else file.sbd.source.span(0, 0)

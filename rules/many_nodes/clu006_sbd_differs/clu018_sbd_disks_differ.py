@@ -77,7 +77,7 @@ def sbd_disks_differ(peers: Peers) -> Findings:
 
 def _disk_uuids(headers: SbdDisks, names: frozenset[str] | None) -> frozenset[str]:
     """Returns the UUIDs of all disks of a node, or an empty set if one of the disks cannot be read."""
-    uuids = frozenset(disk.uuid for disk in headers.disks if disk.uuid and not disk.trouble)
+    uuids = frozenset(disk.uuid for disk in headers.disks if disk.uuid and not disk.why_unusable)
     return (
         uuids
         if names is not None and len(headers.disks) == len(names) == len(uuids)

@@ -54,7 +54,7 @@ from hadoctor.facts.node.host import Sysctls
 from hadoctor.facts.node.identity import Identity, LocalNodeFinder
 from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.address import Literal, Name, parse
+from hadoctor.model.address import HostName, IpLiteral, parse
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import NodelistNode
@@ -121,7 +121,7 @@ def _check_on_host(corosync: Corosync, host: LocalNodeFinder, no_ipv6: bool) -> 
     mistaken = by_name and len(owners) == 1 and owners[0] is not node
     for link, entry in node.addresses.items():
         literal = host.address(entry, corosync.families)
-        if not isinstance(literal, Literal) or literal.loopback:
+        if not isinstance(literal, IpLiteral) or literal.loopback:
             continue  # NET009, NET003 and NET004 report these.
         if link and corosync.transport != "knet" and corosync.target.since("3.0"):
             continue  # udp and udpu have no such link; TOT012 reports that.
@@ -152,18 +152,18 @@ def _check_on_host(corosync: Corosync, host: LocalNodeFinder, no_ipv6: bool) -> 
                 else "the link never comes up",
                 fix=guided(
                     f"correct the address of '{entry.text}' in the hosts file"
-                    if isinstance(parse(entry.text), Name)
+                    if isinstance(parse(entry.text), HostName)
                     else f"this host has the address of '{owners[0].label}': correct its host name"
                     f" '{host.identity.hostname}', or the nodelist on all nodes"
                     if mistaken
                     else _advise_host_or_file(literal, same_network)
                 ),
                 about=links(link),
-                data=WrongHosts((entry.text,)) if isinstance(parse(entry.text), Name) else None,
+                data=WrongHosts((entry.text,)) if isinstance(parse(entry.text), HostName) else None,
             )
 
 
-def _advise_host_or_file(listed_address: Literal, same_network: list[HostAddress]) -> str:
+def _advise_host_or_file(listed_address: IpLiteral, same_network: list[HostAddress]) -> str:
     """Returns advice for both cases: the host may have lost its address, or the file may be wrong."""
     if not same_network:
         return (
@@ -180,6 +180,6 @@ def _split_addresses(node: NodelistNode, interfaces: Interfaces) -> tuple[list[E
         literal = parse(entry.text)
         if interfaces.find_address(literal):
             local.append(entry)
-        elif isinstance(literal, Literal) and not literal.loopback:  # NET003 reports loopback.
+        elif isinstance(literal, IpLiteral) and not literal.loopback:  # NET003 reports loopback.
             foreign.append(entry)
     return local, foreign

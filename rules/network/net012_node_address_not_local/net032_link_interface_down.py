@@ -41,7 +41,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Identity, LocalNodeFinder
 from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.address import Literal
+from hadoctor.model.address import IpLiteral
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import Thing, ThingKind, links
@@ -68,7 +68,7 @@ def link_interface_down(
     node = this_node(corosync, host)
     for link, entry in node.addresses.items() if node else ():
         literal = host.address(entry, corosync.families)
-        if not isinstance(literal, Literal) or literal.loopback:
+        if not isinstance(literal, IpLiteral) or literal.loopback:
             continue  # NET009, NET003 and NET004 report these.
         local = interfaces.find_address(literal)
         if local is None:

@@ -54,7 +54,7 @@ def on_fail_impossible(pacemaker: PacemakerResources) -> Findings:
                 f"is not possible for {name}, only for promote and monitors of the role Promoted"
             )
             why = "Pacemaker uses the default instead"
-        elif value == "fence" and pacemaker.fencing is False:
+        elif value == "fence" and pacemaker.is_fencing_enabled is False:
             problem = f"of {name} requires fencing, which is off"
             why = "Pacemaker uses 'stop' instead: the resource stays stopped"
         else:

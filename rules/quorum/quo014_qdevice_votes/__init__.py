@@ -33,7 +33,7 @@ class QuorumDeviceVotes(NamedTuple):
         It calculates them if they are not set, but only without expected_votes and with one vote per
         node."""
         return self.votes.device_votes is None and (
-            self.expected is not None or self.votes.nodes != self.votes.node_votes
+            self.expected is not None or self.votes.node_count != self.votes.node_votes
         )
 
     @property

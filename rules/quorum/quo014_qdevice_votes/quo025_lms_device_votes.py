@@ -68,7 +68,7 @@ def lms_device_votes(corosync: Corosync) -> Findings:
     votes, needed = qdevice.votes, qdevice.votes.node_votes - 1
     if (votes.device_votes or 0) == needed:
         return
-    calculable = not votes.expected_votes and votes.nodes == votes.node_votes
+    calculable = not votes.expected_votes and votes.node_count == votes.node_votes
     edits = remove_keys(corosync, "quorum.device.votes")
     yield Finding(
         f"the quorum device has {votes.device_votes or 0} votes, but {qdevice.algorithm} requires {needed}"

@@ -14,7 +14,7 @@ def file_systems(pacemaker: Pacemaker) -> Iterator[Resource]:
     """Yields the resources that mount a file system, except those whose device depends on a rule."""
     for service in pacemaker.services:
         if is_agent(service, "ocf:heartbeat:Filesystem") and not any(
-            holder.own_params.depends_on_rule("device") for holder in service.lineage
+            holder.own_params.depends_on_rule("device") for holder in service.self_and_ancestors
         ):
             yield service
 

@@ -40,7 +40,7 @@ from hadoctor.model.pacemaker.agent_info import is_agent, is_passive, setting_te
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import (
-    Companions,
+    ColocatedResources,
     has_all_constraints,
     has_one_primary,
     storage_needs,
@@ -74,7 +74,7 @@ def file_system_away_from_drbd(pacemaker: Pacemaker) -> Findings:
         # A device such as /dev/drbd0 may belong to any of the DRBD resources. CON160 reports a colocation
         # without a role.
         disks = named.get(resource, replicas)
-        roles = (pacemaker.cached(Companions).roles(resource, disk) for disk in disks)
+        roles = (pacemaker.cached(ColocatedResources).roles(resource, disk) for disk in disks)
         is_shared = fstype_of(resource) not in LOCAL_FILE_SYSTEMS and not all(
             map(has_one_primary, disks)
         )

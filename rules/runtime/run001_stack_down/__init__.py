@@ -13,7 +13,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.logs.catalogue import explain_message
 from hadoctor.facts.logs.events import error_lines, quote_best_line
 from hadoctor.facts.node.services import (
-    RESULTS,
+    UNIT_RESULTS,
     Blocker,
     Daemons,
     Service,
@@ -45,10 +45,11 @@ def not_running_finding(
     daemon."""
     unit = None if isinstance(services, Unknown) or not services.systemd else services.get(name)
     at, state = evidence("/proc", f"no process of {name}"), ""
-    if unit is not None and unit.active:
+    if unit is not None and unit.active_state:
         result = f" Result={unit.result}" if unit.result else ""
         at = evidence(
-            unit.origin or sh("systemctl show -- {}", name), f"ActiveState={unit.active}{result}"
+            unit.origin or sh("systemctl show -- {}", name),
+            f"ActiveState={unit.active_state}{result}",
         )
         # `blockers` is the chain of units that keep this one from starting. The last one is the root cause.
         lines = unit.blockers[-1].last_lines if unit.blockers else unit.last_lines
@@ -92,13 +93,18 @@ def stopped_by_pacemaker(services: Services | Unknown) -> bool:
     if isinstance(services, Unknown):
         return False
     pacemaker, corosync = services.get("pacemaker"), services.get("corosync")
-    return bool(pacemaker and pacemaker.gave_up and corosync and corosync.status == 0)
+    return bool(pacemaker and pacemaker.exited_fatally and corosync and corosync.exit_status == 0)
 
 
 def _drop_in_notes(unit: Service) -> Iterator[Note]:
     """Yields a note for each drop-in that changes the unit. Drop-ins only matter if the unit has tried to
     start."""
-    tried = unit.active != "inactive" or unit.gave_up or unit.blockage or unit.unmet_condition
+    tried = (
+        unit.active_state != "inactive"
+        or unit.exited_fatally
+        or unit.blocker_phrase
+        or unit.unmet_condition
+    )
     for path in unit.drop_ins if tried else ():
         if settings := [override.line for override in unit.overrides if override.path == path]:
             yield Note(evidence(path, "; ".join(settings)), "a drop-in changes its unit")
@@ -122,7 +128,7 @@ def _unblocking(blocker: Blocker, start: str, *, queued: bool) -> str:
 
 def _remedy(name: str, unit: Service | None, start: str) -> str:
     program = "pacemakerd" if name == "pacemaker" else name
-    if unit is not None and unit.refused:
+    if unit is not None and unit.has_bad_setting:
         return f"{unit.repair_advice}, and start {start}"
     if unit is not None and unit.masked:
         return sh("find out who masked it; then systemctl unmask -- {} and start {}", name, start)
@@ -148,7 +154,7 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
         advice = "raise MemoryMax of its unit" if unit.memory_max else "find what used the memory"
         return f"{advice}; " + sh("then: systemctl start -- {}", start)
     # `sub` is systemd's SubState.
-    if unit is not None and unit.active == "activating" and unit.sub != "auto-restart":
+    if unit is not None and unit.active_state == "activating" and unit.sub_state != "auto-restart":
         return sh("wait, or see what it is doing: systemctl status -- {}", name)
     if unit is not None and unit.failed_requirements:
         # The cause is in the journal of the unit that it requires, so the advice below names that.
@@ -159,7 +165,7 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
             name,
             start,
         )
-    elif unit is not None and unit.active == "inactive" and not unit.gave_up:
+    elif unit is not None and unit.active_state == "inactive" and not unit.exited_fatally:
         return sh("systemctl start -- {}", start)
     return sh(
         "correct the cause (journalctl -u {} -n 20); then: systemctl start -- {}", name, start
@@ -175,31 +181,33 @@ def _describe_state(unit: Service, *, cause_logged: bool) -> str:
     drop_ins = f", with {', '.join(unit.drop_ins)}" if unit.drop_ins else ""
     result = unit.ending or unit.result or "failed"
     # Exit codes from 200 on come from systemd itself, not from the daemon.
-    only_exited = unit.result == "exit-code" and not unit.failed_command and unit.status < 200
-    if unit.refused:
+    only_exited = unit.result == "exit-code" and not unit.failed_command and unit.exit_status < 200
+    if unit.has_bad_setting:
         return f": systemd rejects its unit file{drop_ins}"
     if unit.masked:
         return ": its unit is masked"
-    if unit.gave_up:
+    if unit.exited_fatally:
         return ": it shut down after a fatal error"
     if unit.loader_error:
         return f": {unit.loader_error}"
-    if unit.blockage:
-        return f": {'its start' if unit.queued else 'it'} {unit.blockage}"
+    if unit.blocker_phrase:
+        return f": {'its start' if unit.queued else 'it'} {unit.blocker_phrase}"
     if unit.unmet_condition:
         return f": systemd skipped its start, because {unit.unmet_setting or 'a condition'} was not met"
     if unit.result == "start-limit-hit":
         last = f", the last: {unit.ending}" if unit.ending and not cause_logged else ""
         return f": systemd gave up after several failed starts (start-limit-hit{last})"
-    if unit.active == "failed" and cause_logged and only_exited:
+    if unit.active_state == "failed" and cause_logged and only_exited:
         return f": it has failed{drop_ins}"
-    if unit.active == "failed" and (unit.signal or unit.failed_command or unit.result in RESULTS):
+    if unit.active_state == "failed" and (
+        unit.signal or unit.failed_command or unit.result in UNIT_RESULTS
+    ):
         return f": {unit.ending}{drop_ins}"
-    if unit.active == "failed":
+    if unit.active_state == "failed":
         return f": its unit has failed ({result}){drop_ins}"
-    if unit.active == "activating" and unit.sub == "auto-restart":
+    if unit.active_state == "activating" and unit.sub_state == "auto-restart":
         return f": it exits each time systemd starts it ({result}){drop_ins}"
-    if unit.active == "activating":
+    if unit.active_state == "activating":
         return ": systemd is still starting it"
     return ", and is not enabled at boot" if unit.enabled is False else ""
 
@@ -207,4 +215,4 @@ def _describe_state(unit: Service, *, cause_logged: bool) -> str:
 def lacks_certificates(stack: Stack, corosync: Corosync) -> bool:
     """Returns whether corosync-qdevice needs TLS certificates but has none."""
     encrypted = not is_qdevice_switch_off(corosync.text("quorum.device.net.tls") or "")
-    return encrypted and not stack.device_certified
+    return encrypted and not stack.has_qdevice_certificates

@@ -50,7 +50,7 @@ from hadoctor.facts.kinds import DefaultsFile
 from hadoctor.facts.logs.catalogue import kind_of_symptom
 from hadoctor.facts.logs.events import strip_log_prefix
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.services import CONF, Daemons, Services, log_note
+from hadoctor.facts.node.services import COROSYNC_CONF, Daemons, Services, log_note
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -84,19 +84,19 @@ def corosync_down(
     defaults: DefaultsFile | Unknown,
 ) -> Findings:
     stack, why = daemons.stack, "this node is in no cluster: nothing fails over to it"
-    about = (daemon("corosync"), file(CONF), file("/var/lib/corosync"))
+    about = (daemon("corosync"), file(COROSYNC_CONF), file("/var/lib/corosync"))
     # `stack`, the list of running daemons, is None if the processes are unknown, as in pasted text. Then only
     # systemd or the error of a tool shows that a daemon is down.
     if stack is None:
         if daemons.stopped("corosync"):
             unit = daemons.services.get("corosync")
             finding = reported_down_finding(
-                "corosync", daemons, why, EXIT_CODES.get(unit.status if unit else 0, "")
+                "corosync", daemons, why, EXIT_CODES.get(unit.exit_status if unit else 0, "")
             )
             yield finding._replace(
                 about=about, notes=tuple(_start_failure_notes(log)) or finding.notes
             )
-    elif stack.corosync is None and stack.configured:
+    elif stack.corosync is None and stack.has_corosync_conf:
         start = "pacemaker" if stack.pacemaker_installed and stack.pacemaker_used else "corosync"
         finding = not_running_finding(
             "corosync",
@@ -115,7 +115,9 @@ def _with_option_source(finding: Finding, defaults: DefaultsFile | Unknown, star
     a path from that setting."""
     if isinstance(defaults, Unknown):
         return finding
-    quoted = {path for note in finding.notes for path in re.findall(PATH, note.at.text)} - {CONF}
+    quoted = {path for note in finding.notes for path in re.findall(PATH, note.at.text)} - {
+        COROSYNC_CONF
+    }
     # Only the last assignment to a variable counts.
     settings = {match[1]: match for match in re.finditer(SETTING, defaults.source.text)}
     for name, match in settings.items():
@@ -141,7 +143,7 @@ def _start_failure_notes(log: Log | Unknown) -> Iterator[Note]:
     for symptom in log.symptoms:
         kind = kind_of_symptom(symptom.kind)
         # `stopped` marks the messages that matter only while corosync does not run.
-        if kind is not None and kind.stopped:
+        if kind is not None and kind.only_while_stopped:
             has_notes = True
             when = f", {ago(log.now - symptom.last)}" if symptom.last is not None else ""
             if log.conf_changed_after(symptom):

@@ -32,7 +32,7 @@ done with sudo. For a day after such a stop, a repair starts the daemon only if 
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.services import DAEMONS, Daemons, Services
+from hadoctor.facts.node.services import PACEMAKER_DAEMONS, Daemons, Services
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon
@@ -66,9 +66,9 @@ def pacemaker_down(daemons: Daemons, services: Services | Unknown) -> Findings:
     # Pacemaker's program may be gone while its unit still says that it should run; that counts as installed
     # too. But Debian's package enables the unit, so the finding also requires `stack.pacemaker_used`.
     installed = stack.pacemaker_installed or (
-        pacemaker is not None and (pacemaker.active == "failed" or bool(pacemaker.enabled))
+        pacemaker is not None and (pacemaker.active_state == "failed" or bool(pacemaker.enabled))
     )
-    if not stack.configured or stack.pacemaker is not None:
+    if not stack.has_corosync_conf or stack.pacemaker is not None:
         return
     if stack.corosync is None:
         if stopped_by_pacemaker(services):
@@ -77,9 +77,9 @@ def pacemaker_down(daemons: Daemons, services: Services | Unknown) -> Findings:
         return
     if installed and stack.pacemaker_used:
         # Pacemaker's unit requires that of sbd.
-        by_sbd = sbd and sbd.active == "failed" and not (pacemaker and pacemaker.blockers)
+        by_sbd = sbd and sbd.active_state == "failed" and not (pacemaker and pacemaker.blockers)
         detail = ", and cannot start because sbd has failed" if by_sbd else ""
-        if any(process.name in DAEMONS for process in stack.processes):
+        if any(process.name in PACEMAKER_DAEMONS for process in stack.processes):
             detail += ", but its subdaemons still run"
         why = "the node is a member, but runs and monitors no resources"
         yield not_running_finding("pacemaker", services, why, message_suffix=detail)

@@ -54,7 +54,7 @@ from hadoctor.thing import daemon
     advice="find out why they ended: journalctl -u pacemaker -n 50",
 )
 def pacemaker_incomplete(stack: Stack, services: Services | Unknown) -> Findings:
-    if stack.configured and stack.corosync is not None and stack.missing_daemons:
+    if stack.has_corosync_conf and stack.corosync is not None and stack.missing_daemons:
         missing = ", ".join(stack.missing_daemons)
         finding = Finding(
             f"pacemakerd runs without {missing}",

@@ -66,7 +66,7 @@ def sbd_down(daemons: Daemons, disks: SbdDisks | Unknown) -> Findings:
     if stack is None:
         down = daemons.stopped("sbd") and not daemons.stopped("corosync")
     else:
-        down = stack.configured and stack.corosync is not None and stack.sbd is None
+        down = stack.has_corosync_conf and stack.corosync is not None and stack.sbd is None
     unit = services.get("sbd")
     if not down or unit is None:
         return

@@ -97,7 +97,7 @@ def qdevice_down(
         if daemons.failed("corosync-qdevice") and not daemons.stopped("corosync"):
             yield reported_down_finding("corosync-qdevice", daemons, why)
         return
-    if not stack.configured or stack.corosync is None or corosync.votes.device != "net":
+    if not stack.has_corosync_conf or stack.corosync is None or corosync.votes.device != "net":
         return
     # The kernel cuts process names to 15 characters. RUN022 reports missing certificates.
     if not stack.process("corosync-qdevic") and not lacks_certificates(stack, corosync):

@@ -85,7 +85,7 @@ from . import lacks_certificates, not_running_finding
 def qdevice_without_certificates(
     stack: Stack, corosync: Corosync, services: Services | Unknown
 ) -> Findings:
-    if not stack.configured or stack.corosync is None or corosync.votes.device != "net":
+    if not stack.has_corosync_conf or stack.corosync is None or corosync.votes.device != "net":
         return
     # The kernel cuts process names to 15 characters.
     if not stack.process("corosync-qdevic") and lacks_certificates(stack, corosync):

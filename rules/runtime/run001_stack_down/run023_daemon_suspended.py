@@ -55,7 +55,7 @@ def daemon_suspended(stack: Stack, services: Services | Unknown) -> Findings:
             advice = sh("find out who froze it; systemctl thaw -- {} lets it continue", unit.name)
             yield _finding(unit.name, "is frozen by systemd", at, advice)
     suspended: dict[str, list[int]] = {}  # a daemon may be several processes
-    for process in stack.processes if stack.configured else ():
+    for process in stack.processes if stack.has_corosync_conf else ():
         # Other cluster software, such as keepalived, is not reported.
         if process.stopped and process.name not in OTHER_CLUSTER_PROGRAMS:
             suspended.setdefault(process.full_name, []).append(process.pid)

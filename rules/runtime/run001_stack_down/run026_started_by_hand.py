@@ -50,15 +50,17 @@ from hadoctor.thing import daemon
 )
 def started_by_hand(stack: Stack, services: Services) -> Findings:
     corosync, unit = stack.corosync, services.get("corosync")
-    if not stack.configured or corosync is None or unit is None or not services.systemd:
+    if not stack.has_corosync_conf or corosync is None or unit is None or not services.systemd:
         return
-    if unit.active in ("inactive", "failed"):
+    if unit.active_state in ("inactive", "failed"):
         yield Finding(
-            f"corosync runs (process {corosync.pid}), but systemd reports it as {unit.active}",
-            at=evidence(unit.origin or "systemctl show corosync", f"ActiveState={unit.active}"),
+            f"corosync runs (process {corosync.pid}), but systemd reports it as {unit.active_state}",
+            at=evidence(
+                unit.origin or "systemctl show corosync", f"ActiveState={unit.active_state}"
+            ),
             why="it was started by hand: systemd neither stops it nor starts pacemaker with it",
             about=(daemon("corosync"), daemon("pacemaker")),
             # Pacemaker's unit requires that of corosync. That unit fails while the daemon that was started
             # by hand runs, so Pacemaker cannot start.
-            causes=Condition.PACEMAKER_DOWN if unit.active == "failed" else Condition.NONE,
+            causes=Condition.PACEMAKER_DOWN if unit.active_state == "failed" else Condition.NONE,
         )

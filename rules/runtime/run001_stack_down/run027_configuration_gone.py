@@ -31,7 +31,7 @@ On a node that was taken out of its cluster.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Authkey
-from hadoctor.facts.node.services import CONF, Services, Stack
+from hadoctor.facts.node.services import COROSYNC_CONF, Services, Stack
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -47,16 +47,18 @@ def configuration_gone(
     corosync = stack.corosync
     # `configured` means that corosync.conf exists. `configuration` is the file that the process was told to
     # read instead, if any.
-    if stack.configured or (corosync is not None and corosync.configuration not in ("", CONF)):
+    if stack.has_corosync_conf or (
+        corosync is not None and corosync.config_path not in ("", COROSYNC_CONF)
+    ):
         return
-    fix = guided(f"copy {CONF} from another node")
+    fix = guided(f"copy {COROSYNC_CONF} from another node")
     if corosync is not None:
         yield Finding(
-            f"corosync runs (process {corosync.pid}), but {CONF} is gone",
-            at=evidence(CONF, f"no file {CONF}"),
+            f"corosync runs (process {corosync.pid}), but {COROSYNC_CONF} is gone",
+            at=evidence(COROSYNC_CONF, f"no file {COROSYNC_CONF}"),
             why="it continues with what it has read, but cannot start again",
             fix=fix,
-            about=(daemon("corosync"), file(CONF)),
+            about=(daemon("corosync"), file(COROSYNC_CONF)),
         )
     elif stack.pacemaker_used or not isinstance(key, Unknown):
         leftover = (
@@ -70,10 +72,10 @@ def configuration_gone(
             unit.name in ("corosync", "pacemaker") and unit.enabled for unit in units
         )
         yield Finding(
-            f"corosync cannot start: {CONF} is gone, but {leftover} here",
-            at=evidence(CONF, f"no file {CONF}"),
+            f"corosync cannot start: {COROSYNC_CONF} is gone, but {leftover} here",
+            at=evidence(COROSYNC_CONF, f"no file {COROSYNC_CONF}"),
             why="this node was set up for a cluster and cannot join it",
             severity=None if starts_at_boot else Severity.WARNING,
             fix=fix,
-            about=(daemon("corosync"), file(CONF)),
+            about=(daemon("corosync"), file(COROSYNC_CONF)),
         )

@@ -34,7 +34,7 @@ While you test something.
 """
 
 from hadoctor.facts.node.running import RunningMap, differences
-from hadoctor.facts.node.services import CONF, Stack
+from hadoctor.facts.node.services import COROSYNC_CONF, Stack
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
@@ -54,11 +54,11 @@ from . import is_alone
 )
 def another_file_in_use(corosync: Corosync, running: RunningMap, stack: Stack) -> Findings:
     process = stack.corosync
-    if process and process.configuration not in ("", CONF):
-        line = f"{process.pid}: corosync reads {process.configuration}"
+    if process and process.config_path not in ("", COROSYNC_CONF):
+        line = f"{process.pid}: corosync reads {process.config_path}"
         is_isolated = is_alone(corosync, running) and differences(corosync, running)
         yield Finding(
-            f"corosync uses {process.configuration} instead of this file",
+            f"corosync uses {process.config_path} instead of this file",
             at=corosync.source.whole if not corosync.source.data else corosync.place("totem"),
             notes=(Note(evidence("ps", line), "set by its environment or its arguments"),),
             why="changes of this file have no effect",

@@ -46,11 +46,11 @@ totem {
 
 from hadoctor.defect import Drift
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.files import CONF as PROXMOX_CONF
 from hadoctor.facts.node.files import PAUSE_HA, Proxmox
+from hadoctor.facts.node.files import PROXMOX_CONF as PROXMOX_CONF
 from hadoctor.facts.node.network import Sockets
 from hadoctor.facts.node.running import Difference, RunningMap, differences
-from hadoctor.facts.node.services import CONF, Stack
+from hadoctor.facts.node.services import COROSYNC_CONF, Stack
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
@@ -80,18 +80,18 @@ def settings_not_applied(
     sockets: Sockets | Unknown,
 ) -> Findings:
     process = None if isinstance(stack, Unknown) else stack.corosync
-    if process and process.configuration not in ("", CONF):
+    if process and process.config_path not in ("", COROSYNC_CONF):
         return
     # The changes that need a stop of the whole cluster come first.
     # `change.needs` is what it takes to apply a change, from a reload up to a stop of the whole cluster.
     changes = sorted(
         differences(corosync, running, sockets),
-        key=lambda change: change.needs < Requires.FULL_STOP,
+        key=lambda change: change.required_action < Requires.FULL_STOP,
     )
     if changes:
         # If the other nodes run with what the file says, they cannot work with this one.
         is_isolated = is_alone(corosync, running) and any(
-            change.needs is Requires.FULL_STOP for change in changes
+            change.required_action is Requires.FULL_STOP for change in changes
         )
         # Corosync drops the packets of a node that it does not know.
         added = () if is_isolated else _added_nodes(corosync, running)
@@ -116,7 +116,7 @@ def settings_not_applied(
             ],
             why=why,
             fix=Fix(
-                _remedy(max(change.needs for change in changes), proxmox),
+                _remedy(max(change.required_action for change in changes), proxmox),
                 (),
                 Applicability.GUIDED,
             ),

@@ -95,7 +95,7 @@ def fencing_reason(
         return None
     # A link that went down well after the fencing must have been up again, so the node was back.
     # `downs` has an entry for each link that went down according to the log.
-    if any((down.last or 0) > last.time + LINK_DOWN_SECONDS for down in log.downs):
+    if any((down.last or 0) > last.time + LINK_DOWN_SECONDS for down in log.link_downs):
         return None
     return AbsenceReason(
         f"the cluster has fenced {absent.name} ({last.action}, {last.completed})",

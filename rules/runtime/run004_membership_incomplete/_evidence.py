@@ -164,9 +164,11 @@ def gather_evidence(
     results = [] if isinstance(pings, Unknown) else [ping for ping in map(pings.to, peers) if ping]
     # Some clouds answer the kernel's ARP requests, but no ARP probes. So an unanswered probe does not count
     # if the kernel lists the peer as reachable.
-    reachable = [route.peer for route in absent.routes if route.neighbour == "REACHABLE"]
+    reachable = [route.peer for route in absent.routes if route.neighbour_state == "REACHABLE"]
     # `ping.macs` are the hardware addresses that answered an ARP probe.
-    no_arp_reply = {ping.peer for ping in results if ping.macs == () and ping.peer not in reachable}
+    no_arp_reply = {
+        ping.peer for ping in results if ping.answering_macs == () and ping.peer not in reachable
+    }
     refusals = [path.refusal for path in paths if path.refusal]
     # Other rules report the other kinds of ICMP errors.
     closed = (
@@ -182,11 +184,11 @@ def gather_evidence(
             absent.one_way or any(path.accepted for path in paths), "knet accepts its packets"
         ),
         packets_arrive=_text_if(any(path.arrived for path in paths), "its packets arrive here"),
-        rejected=any(path.rejected for path in paths),
+        rejected=any(path.is_rejected_by_knet for path in paths),
         # `astray` has the packets that the peer sends to a port or address that this node does not use.
         # `alias` is its source address, if that is not the one in the nodelist.
         misdirected=_text_if(
-            any(path.astray or path.alias for path in paths), "its corosync sends"
+            any(path.misdirected or path.unlisted_source for path in paths), "its corosync sends"
         ),
         silent=_text_if(
             paths and all(path.silent for path in paths), "nothing comes from its address"
@@ -200,7 +202,7 @@ def gather_evidence(
         host_answers=_first(
             f"its host answers {'pings' if ping.answered else 'ARP'}"
             for ping in results
-            if ping.answered or ping.macs
+            if ping.answered or ping.answering_macs
         ),
         answers_pings=any(ping.answered for ping in results),
         host_answered_recently=_first(reachable),
@@ -217,14 +219,16 @@ def gather_evidence(
         ),
         # `left` is the number of packets that left this node; None if that is unknown.
         dropped_here=_text_if(
-            any(path.dropped > 1 or path.left == 0 for path in paths), "this node drops packets"
+            any(path.dropped > 1 or path.left_host == 0 for path in paths),
+            "this node drops packets",
         ),
         pings_clean=_text_if(
             results and all(map(_is_clean, results)), "pings of all sizes come back at once"
         ),
         pings_degraded=_text_if(any(map(_is_degraded, results)), "pings suffer too"),
         single_mac=_text_if(
-            results and all(len(ping.macs or ()) == 1 for ping in results), "only one host answers"
+            results and all(len(ping.answering_macs or ()) == 1 for ping in results),
+            "only one host answers",
         ),
         several_macs=_text_if(
             any(ping.has_several_macs for ping in results), "several hosts answer"
@@ -235,13 +239,13 @@ def gather_evidence(
         ),
         router=_first(path.route.gateway for path in paths if path.route.gateway),
         # `strangers` are the packets from hosts outside the nodelist.
-        unlisted_sender=_first(flow.source for flow in all_paths.strangers),
+        unlisted_sender=_first(flow.source for flow in all_paths.foreign_flows),
         answers_late=_text_if(
             not absent.connected and any(path.answered for path in paths),
             "its corosync answers, but knet keeps the link down",
         ),
         ignores_probes=_text_if(
-            results and not reachable and all(ping.macs == () for ping in results),
+            results and not reachable and all(ping.answering_macs == () for ping in results),
             "it answers neither pings nor ARP",
         ),
     )
@@ -276,12 +280,12 @@ def find_arp_requests(
     Our packets only leave while the kernel has the peer's hardware address. Long after the loss, nothing but
     a request from the peer brings that address back."""
     # `silent` implies knet, which sends all the time, so that no unused entry stays in the ARP cache.
-    sending = {path.route.peer for path in paths.to(absent.name) if path.left and path.silent}
+    sending = {path.route.peer for path in paths.to(absent.name) if path.left_host and path.silent}
     return _first(
         "its ARP requests arrive here, but it answers none of ours"
         for route in absent.routes
         if route.peer in sending
-        and (route.is_next_hop_unresolved or route.neighbour == "PROBE")
+        and (route.is_next_hop_unresolved or route.neighbour_state == "PROBE")
         and seconds_since_loss(route, running, log) > FORGOTTEN_SECONDS
     )
 
@@ -311,12 +315,17 @@ def find_own_id_change(absent: Absent, running: RunningMap, log: Log | Unknown) 
 def _is_not_dropped(path: Trail) -> bool:
     # `rewritten` is the source address that the packets leave with, if it is not corosync's.
     # `passed` is the number of packets that got through the firewall.
-    return bool(path.left) and not path.rewritten and path.passed is not None and not path.dropped
+    return (
+        bool(path.left_host)
+        and not path.rewritten_source
+        and path.passed_firewall is not None
+        and not path.dropped
+    )
 
 
 def _is_clean(ping: Ping) -> bool:
     # `limited` means that a rate limit for ICMP may explain the lost pings.
-    return 0 < ping.sent == ping.received and not (ping.limited or _is_degraded(ping))
+    return 0 < ping.sent == ping.received and not (ping.maybe_rate_limited or _is_degraded(ping))
 
 
 def _is_degraded(ping: Ping) -> bool:
@@ -330,9 +339,9 @@ def check_hosts_file(absent: Absent, hosts: Hosts | Unknown) -> tuple[str, tuple
         return "", ()
     for route in absent.routes:
         # `written` is the name or address in corosync.conf, and `peer` the IP address that corosync uses.
-        for line in hosts.mappings(route.written):
+        for line in hosts.mappings(route.nodelist_text):
             if str(line.literal) == route.peer:
-                note = Note(line.address, f"the address of '{route.written}' comes from here")
+                note = Note(line.address, f"the address of '{route.nodelist_text}' comes from here")
                 return "its address in the hosts file is out of date", (note,)
     for line, route in product(hosts.mappings(absent.name), absent.routes):
         other = str(line.literal)

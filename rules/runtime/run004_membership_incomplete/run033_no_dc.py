@@ -57,7 +57,7 @@ def no_dc(cluster: ClusterState, services: Services | Unknown) -> Findings:
             severity=Severity.WARNING,
         )
     # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-    elif not cluster.dc and "dc" not in cluster.unshown:
+    elif not cluster.dc and "dc" not in cluster.missing_parts:
         finding = Finding(
             "Pacemaker has no designated controller (DC)",
             at=crm_mon_evidence(NO_DC_LINE),

@@ -65,7 +65,9 @@ def mixed_releases(cluster: ClusterState) -> Findings:
         for member in members
     )
     # `mixed` means that the DC reports different releases of Pacemaker on the nodes.
-    if not cluster.starting and (len(feature_sets) > 1 or (cluster.mixed and not some_unknown)):
+    if not cluster.starting and (
+        len(feature_sets) > 1 or (cluster.has_mixed_releases and not some_unknown)
+    ):
         detail = f" (feature sets {', '.join(feature_sets)})" if len(feature_sets) > 1 else ""
         yield Finding(
             f"the nodes run different releases of Pacemaker{detail}",

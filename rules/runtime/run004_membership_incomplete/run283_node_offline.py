@@ -51,7 +51,7 @@ def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Fin
     # If corosync's membership is known, RUN029 reports missing nodes. Before there is a DC, all nodes count
     # as offline.
     # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-    if isinstance(membership, Membership) or not (cluster.dc or "dc" in cluster.unshown):
+    if isinstance(membership, Membership) or not (cluster.dc or "dc" in cluster.missing_parts):
         return
     offline = [member for member in cluster.nodes if member.type == "member" and not member.online]
     # In a pasted status, the author may have replaced the names of different nodes with the same placeholder.
@@ -59,7 +59,7 @@ def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Fin
     online = {
         member.name
         for member in cluster.nodes
-        if member.online and (is_real_name(member.name) or not cluster.unshown)
+        if member.online and (is_real_name(member.name) or not cluster.missing_parts)
     }
     for member in offline:
         if member.name in online:

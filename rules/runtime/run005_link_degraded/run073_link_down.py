@@ -117,7 +117,9 @@ def link_down(health: LinkHealth, pings: Pings | Unknown) -> Findings:
             # network, but hardly ARP.
             # `ping.macs` are the hardware addresses that answered ARP.
             unreachable = [
-                ping for ping in _unanswered_pings(ring.link, running, pings) if ping.macs == ()
+                ping
+                for ping in _unanswered_pings(ring.link, running, pings)
+                if ping.answering_macs == ()
             ]
             yield from (_unmarked_ring_finding(ping) for ping in unreachable)
 
@@ -132,13 +134,15 @@ def _unanswered_pings(ring_number: int, running: RunningMap, pings: Pings | Unkn
     return [
         ping
         for ping in results
-        if ping.link == ring_number and ping.node in alive and not (ping.answered or ping.macs)
+        if ping.link == ring_number
+        and ping.node in alive
+        and not (ping.answered or ping.answering_macs)
     ]
 
 
 def _arp_works(pings: Pings | Unknown) -> bool:
     """Returns whether any node answered an ARP probe. Some networks answer none."""
-    return not isinstance(pings, Unknown) and any(ping.macs for ping in pings.pings)
+    return not isinstance(pings, Unknown) and any(ping.answering_macs for ping in pings.pings)
 
 
 def _unmarked_ring_finding(ping: Ping) -> Finding:

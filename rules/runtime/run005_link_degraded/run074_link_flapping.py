@@ -73,14 +73,14 @@ def link_flapping(
         if not isinstance(interfaces, Unknown) and not isinstance(carriers, Unknown):
             interface = own_interfaces(running, interfaces).get(link)
             carrier = carriers.get(interface.name) if interface is not None else None
-            carrier_losses = carrier.losses if carrier is not None else 0
+            carrier_losses = carrier.carrier_losses if carrier is not None else 0
         yield Finding(
             f"link {link}{address_suffix(rings, link)} to {flap.name} went down {flap.times} times,"
-            f" the last time {ago(flap.ago)}; {flap.name} stayed a member",
+            f" the last time {ago(flap.seconds_ago)}; {flap.name} stayed a member",
             at=evidence(flap.log.origin, flap.log.line),
             why=f"the interface lost its carrier {carrier_losses} times"
             if carrier_losses >= flap.times
             # `lost` is a sentence about the pings that were lost, and may be empty.
-            else flap.lost or "the link loses packets",
+            else flap.lost_pings_text or "the link loses packets",
             about=(*links(link), node(flap.name)),
         )

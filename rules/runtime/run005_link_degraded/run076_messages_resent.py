@@ -50,9 +50,9 @@ MIN_RETRANSMITS = 2
 )
 def messages_resent(ring: Ring) -> Findings:
     # `again` is the number of messages that were retransmitted during the measurement.
-    if ring.again >= MIN_RETRANSMITS:
+    if ring.recently_retransmitted >= MIN_RETRANSMITS:
         yield Finding(
-            f"corosync repeated {ring.again} messages within {ring.seconds:.1f} s",
+            f"corosync repeated {ring.recently_retransmitted} messages within {ring.seconds:.1f} s",
             at=evidence(STATS, f"stats.srp.mcast_retx = {ring.retransmitted}"),
             why="packets between the nodes get lost right now",
         )

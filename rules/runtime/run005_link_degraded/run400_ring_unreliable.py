@@ -37,7 +37,7 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
 
@@ -92,7 +92,7 @@ def _predecessor(running: RunningMap) -> list[str]:
         member.nodeid: address.value
         for member in running.members
         if member.status == "joined"
-        and isinstance(address := parse(member.addresses.get(0, "")), Literal)
+        and isinstance(address := parse(member.addresses.get(0, "")), IpLiteral)
     }
     if (
         addresses.keys() != running.member_ids

@@ -42,13 +42,13 @@ class StoppedResource(NamedTuple):
 def is_explainable(cluster: ClusterState, pacemaker: Pacemaker) -> bool:
     """Returns whether enough is known to say why a resource does not run. Pasted text may be an excerpt."""
     # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-    if not cluster.unshown:
+    if not cluster.missing_parts:
         return True
     in_status = {instances.id for instances in by_resource(cluster) if instances.first.role}
     complete = pacemaker.is_complete and in_status == {
         primitive.id for primitive in pacemaker.primitives
     }
-    return complete and "nodes" not in cluster.unshown
+    return complete and "nodes" not in cluster.missing_parts
 
 
 def find_not_started(
@@ -90,7 +90,7 @@ def rate_stopped(
     # Resources that depend on each other in any way form a related set, which is named after one of them.
     related_set_of, pending = (
         pacemaker.cached(related_resources),
-        {without_instance_number(name) for name in cluster.pending},
+        {without_instance_number(name) for name in cluster.pending_resources},
     )
     rule_based = (
         resource.id
@@ -135,17 +135,17 @@ def rate_stopped(
         )
         # The resource may be about to start: the scheduler says so, or it names no obstacle while the set
         # is unsettled.
-        if (is_uncertain and answer.starts) or (related_set in unsettled and not answer.reasons):
+        if (is_uncertain and answer.can_start) or (related_set in unsettled and not answer.reasons):
             continue
-        if purpose := wanted.purpose(WhyDownQuestion(instances.id, bool(instances.nodes))):
+        if purpose := wanted.stop_purpose(WhyDownQuestion(instances.id, bool(instances.nodes))):
             yield StoppedResource(instances, Severity.INFO, purpose)
         # `wanted.purposes` has the sets with tickets, rules or patterns, each with the reason why a stop may
         # be intended, or an empty string. Without the scheduler's answer, those constraints or the
         # capacities may still be meant to keep the resource down, so that is only a warning.
         elif is_uncertain or (
-            not wanted.purposes.get(related_set)
+            not wanted.stop_purposes.get(related_set)
             and not instances.nodes
-            and (related_set in wanted.purposes or by_capacity)
+            and (related_set in wanted.stop_purposes or by_capacity)
             and all(reason.element_ids & dated for reason in answer.reasons)
         ):
             yield StoppedResource(instances, Severity.WARNING)
@@ -157,4 +157,6 @@ def why_command_fix(reasons: Reasons, name: str) -> Fix | None:
     """Returns the advice to run `hadoctor why`, or None if the scheduler could not be asked."""
     if not reasons.answers:
         return None
-    return guided(sh("see which commands would help: hadoctor why {}", (name, *reasons.source)))
+    return guided(
+        sh("see which commands would help: hadoctor why {}", (name, *reasons.why_arguments))
+    )

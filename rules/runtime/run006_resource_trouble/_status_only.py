@@ -43,7 +43,12 @@ def find_idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator
     """Yields the resources that are stopped or not promoted, although they have not failed and nobody has
     stopped them."""
     # `at_work` means that Pacemaker is still starting or stopping resources.
-    if cluster.maintenance or cluster.stopped or cluster.pending or cluster.at_work:
+    if (
+        cluster.maintenance
+        or cluster.stop_all_resources
+        or cluster.pending_resources
+        or cluster.in_transition
+    ):
         return
     if cluster.starting or (
         isinstance(pacemaker, Pacemaker) and is_explainable(cluster, pacemaker)
@@ -54,7 +59,7 @@ def find_idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator
     active_bundles = {
         resource.first.parents
         for resource in statuses
-        if resource.nodes and resource.first.around == "bundle"
+        if resource.nodes and resource.first.parent_kind == "bundle"
     }
     by_parent: dict[tuple[str, ...], IdleResource] = {}
     for resource in statuses:
@@ -102,7 +107,7 @@ def obstacle_to_devices(cluster: ClusterState) -> str:
         cluster.online_names.intersection(resource.nodes) for resource in cluster.resources
     )
     # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-    if not cluster.dc and "dc" not in cluster.unshown:
+    if not cluster.dc and "dc" not in cluster.missing_parts:
         return "there is no designated controller"
     if not cluster.quorate and not running:
         return "the cluster has no quorum"

@@ -52,7 +52,7 @@ from .._trouble import TroubleKind, find_troubles
 )
 def resource_orphaned(cluster: ClusterState) -> Findings:
     # `at_work` means that Pacemaker is still starting or stopping resources.
-    if cluster.at_work:
+    if cluster.in_transition:
         return
     orphans = (
         find_troubles(cluster, TroubleKind.ORPHANED, of_fence_devices=fencing)

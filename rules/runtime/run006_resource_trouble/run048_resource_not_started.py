@@ -76,7 +76,7 @@ INTENDED = "this may be on purpose"
     layer="resources",
     when=When.NOW,
     # `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
-    noted=True,
+    always_in_overview=True,
     shows=Condition.RESOURCE_STOPPED,
     advice="see what keeps it from running: crm_simulate --live-check --show-scores",
 )
@@ -109,7 +109,7 @@ def _stopped_finding(
     # `unfit` has the failed first probes, which keep a resource off a node.
     failed_probes = [
         failure
-        for failure in cluster.unfit
+        for failure in cluster.failed_probes
         if without_instance_number(failure.resource) == instances.id
     ]
     query = WhyDownQuestion(instances.id)

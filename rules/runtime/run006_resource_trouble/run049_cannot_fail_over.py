@@ -78,8 +78,12 @@ from .._trouble import crm_mon_evidence, describe_failure, with_agent_error
 )
 def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker, log: Log | Unknown) -> Findings:
     # `unfit` has the failed first probes, which keep a resource off a node.
-    by_id = {instances.id: instances for instances in by_resource(cluster)} if cluster.unfit else {}
-    for failure in cluster.unfit:
+    by_id = (
+        {instances.id: instances for instances in by_resource(cluster)}
+        if cluster.failed_probes
+        else {}
+    )
+    for failure in cluster.failed_probes:
         name = without_instance_number(failure.resource)
         instances, resource = by_id.get(name), pacemaker.resources.get(name)
         if (

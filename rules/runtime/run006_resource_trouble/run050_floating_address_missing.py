@@ -86,10 +86,10 @@ def floating_address_missing(
 ) -> Findings:
     own_name = cluster.name_of(running.local_nodeid)
     # `at_work` means that Pacemaker is still starting or stopping resources.
-    if own_name is None or own_name not in cluster.online_names or cluster.at_work:
+    if own_name is None or own_name not in cluster.online_names or cluster.in_transition:
         return
     by_id = {instances.id: instances for instances in by_resource(cluster)}
-    busy = {without_instance_number(name) for name in cluster.pending}
+    busy = {without_instance_number(name) for name in cluster.pending_resources}
     for vip in floating_addresses(pacemaker):
         instances = by_id.get(vip.resource.id)
         if vip.literal is None or vip.is_lvs_real_server or vip.resource.clone or instances is None:

@@ -62,7 +62,7 @@ from ._standing_still import rate_stopped, why_command_fix
     layer="resources",
     when=When.NOW,
     # `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
-    noted=True,
+    always_in_overview=True,
     shows=Condition.RESOURCE_FAULTY,
     causes=Condition.RESOURCE_STOPPED,
     advice="check the replication, and the scores: crm_simulate --live-check --show-scores | grep promotion",

@@ -68,7 +68,7 @@ def waits_for_stopped_resource(
 ) -> Findings:
     down = {instances.id: instances for instances in by_resource(cluster) if not instances.nodes}
     # `at_work` means that Pacemaker is still starting or stopping resources.
-    if cluster.at_work or not any(instances.stopped for instances in down.values()):
+    if cluster.in_transition or not any(instances.stopped for instances in down.values()):
         return
     waiting: dict[str, list[str]] = {}
     explanation = DownExplainer(pacemaker, cluster, reasons)

@@ -68,7 +68,9 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
         return
     # `inactive` is how many instances should run, if a pasted status only says that none is active. `stopped`
     # is the property stop-all-resources.
-    if cluster.inactive > 0 and not (cluster.failures or cluster.maintenance or cluster.stopped):
+    if cluster.inactive_instances > 0 and not (
+        cluster.failures or cluster.maintenance or cluster.stop_all_resources
+    ):
         yield Finding(
             "no resource is active; the status does not show why",
             at=evidence("crm_mon", "No active resources"),
@@ -83,7 +85,7 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
     zero_pings = [attribute for attribute in pings if attribute.value == "0"][:8]
     # `unfit` has the failed first probes, which keep a resource off a node.
     failed_probes = {
-        without_instance_number(probe.resource): probe for probe in reversed(cluster.unfit)
+        without_instance_number(probe.resource): probe for probe in reversed(cluster.failed_probes)
     }
     for resource in find_idle(cluster, pacemaker):
         failed_promotes = (
@@ -101,7 +103,7 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
                 fix=fix,
                 about=resource.about,
                 # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-                data=FailedOn((failure.node,), (failure,)) if cluster.unshown else None,
+                data=FailedOn((failure.node,), (failure,)) if cluster.missing_parts else None,
             )
             continue
         yield Finding(
@@ -121,7 +123,7 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
             about=resource.about,
         )
     # RUN415 judges the instances of a clone if both the status and the configuration are complete.
-    if cluster.unshown or isinstance(pacemaker, Unknown) or not pacemaker.is_complete:
+    if cluster.missing_parts or isinstance(pacemaker, Unknown) or not pacemaker.is_complete:
         for clone in _clones_without_replica(cluster):
             if clone.id not in failed_probes:
                 yield Finding(
@@ -137,7 +139,7 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
 def _clones_without_replica(cluster: ClusterState) -> Iterator[Instances]:
     """Yields the promotable clones that run only their primary, although all nodes are in service and
     nothing has failed. Other stopped instances are common: a node that only adds a vote runs none."""
-    if cluster.pending or not can_start_resources(cluster):
+    if cluster.pending_resources or not can_start_resources(cluster):
         return
     if any(not node.is_steady_member or node.standby or node.maintenance for node in cluster.nodes):
         return

@@ -49,7 +49,7 @@ from .._trouble import crm_mon_evidence
 )
 def hana_without_replication(cluster: ClusterState) -> Findings:
     # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-    for state in cluster.attributes if cluster.unshown else ():
+    for state in cluster.attributes if cluster.missing_parts else ():
         if state.value == "SFAIL":
             yield Finding(
                 "HANA's secondary is not in sync (SFAIL)"

@@ -60,7 +60,7 @@ from ._status_only import obstacle_to_devices
 )
 def failure_in_status(cluster: ClusterState, history: FenceHistory | Unknown) -> Findings:
     # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-    if not cluster.unshown:
+    if not cluster.missing_parts:
         return
     yield from _failed_actions(cluster)
     yield from _failed_resources(cluster)
@@ -79,7 +79,7 @@ def failure_in_status(cluster: ClusterState, history: FenceHistory | Unknown) ->
             data=ListedInStatus(target=target)
         )
     # `quoted` has the entries of a pasted status that mention a failure, but were not parsed.
-    for entry in cluster.quoted:
+    for entry in cluster.unparsed_failures:
         yield _listed(f"the status also says: {entry}")
 
 
@@ -94,7 +94,9 @@ def _failed_actions(cluster: ClusterState) -> Iterator[Finding]:
     stopped = {without_instance_number(entry.id) for entry in cluster.resources if not entry.active}
     # `unfit` has the failed first probes, which keep a resource off a node.
     probes = (
-        probe for probe in cluster.unfit if without_instance_number(probe.resource) in stopped
+        probe
+        for probe in cluster.failed_probes
+        if without_instance_number(probe.resource) in stopped
     )
     for failure in (*cluster.failures, *probes):
         name = without_instance_number(failure.resource)

@@ -62,7 +62,7 @@ from hadoctor.thing import resources
 def fence_device_not_registered(
     devices: FenceDevices, cluster: ClusterState, pacemaker: Pacemaker
 ) -> Findings:
-    if not cluster.fencing or not pacemaker.is_complete:
+    if not cluster.fencing_enabled or not pacemaker.is_complete:
         return
     # The fencer leaves out devices that a constraint bans from this node, or that are stopped on purpose.
     # So devices that any location constraint may name are skipped.
@@ -70,7 +70,7 @@ def fence_device_not_registered(
     if any(location.pattern for location in pacemaker.locations):
         return
     for device in fence_devices(pacemaker):
-        names = {holder.id for holder in device.resource.lineage}
+        names = {holder.id for holder in device.resource.self_and_ancestors}
         unsure = device.resource.meta_depends_on_rule("target-role") or device.resource.clone
         if not (names & located or device.disabled or unsure or device.id in devices.registered):
             yield Finding(

@@ -69,7 +69,7 @@ def node_without_fence_device(
     devices: FenceDevices, cluster: ClusterState, pacemaker: Pacemaker, running: RunningMap
 ) -> Findings:
     own_name = cluster.name_of(running.local_nodeid)
-    if not cluster.fencing or not pacemaker.is_complete or own_name is None:
+    if not cluster.fencing_enabled or not pacemaker.is_complete or own_name is None:
         return
     # A fencer does not know the devices that a constraint bans from its node, as is usual for the device that
     # fences that very node. So it can answer only if it knows all devices, and never for its own node.

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 
 from hadoctor.facts.logs.catalogue import kind_of_symptom
 from hadoctor.facts.node.log import Log, Symptom
-from hadoctor.facts.node.services import CONF
+from hadoctor.facts.node.services import COROSYNC_CONF
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.thing import file
@@ -46,20 +46,23 @@ def log_findings(
     for symptom in (*log.symptoms, *past):
         kind = kind_of_symptom(symptom.kind)
         # `least` is how often the message must occur to be reported.
-        if symptom.kind not in kinds or kind is None or symptom.times < kind.least:
+        if symptom.kind not in kinds or kind is None or symptom.times < kind.min_count:
             continue
         recent = symptom.last is not None and log.now - symptom.last <= RECENT_SECONDS
         recent &= symptom.kind in current
         # The catalogue says where to look for the cause. For a message that keeps corosync from running,
         # it has a whole sentence instead.
-        where_to_look, keeps_corosync_down = kind.look, kind.stopped
+        where_to_look, keeps_corosync_down = kind.where_to_look, kind.only_while_stopped
         yield Finding(
             f"{kind.meaning}: {_describe_times(symptom, log)}",
             at=evidence(symptom.origin, symptom.line),
             why=where_to_look if keeps_corosync_down else f"check {where_to_look}",
             severity=Severity.WARNING if recent else Severity.INFO,
             layer=layer,
-            about=(log_entity(symptom.kind), *((file(CONF),) if keeps_corosync_down else ())),
+            about=(
+                log_entity(symptom.kind),
+                *((file(COROSYNC_CONF),) if keeps_corosync_down else ()),
+            ),
         )
 
 

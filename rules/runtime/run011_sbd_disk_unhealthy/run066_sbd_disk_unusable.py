@@ -44,10 +44,10 @@ from hadoctor.rule import Condition, Findings, When, rule
 )
 def sbd_disk_unusable(disks: SbdDisks) -> Findings:
     for disk in disks.disks:
-        if disk.trouble:
+        if disk.why_unusable:
             yield Finding(
-                f"sbd cannot use '{disk.path}': {disk.trouble}",
-                at=evidence(disk.path, disk.trouble),
+                f"sbd cannot use '{disk.path}': {disk.why_unusable}",
+                at=evidence(disk.path, disk.why_unusable),
                 why="more than half of the disks still work, so nodes can be fenced"
                 if disks.has_usable_majority
                 else "nodes cannot be fenced: that needs more than half of the disks",

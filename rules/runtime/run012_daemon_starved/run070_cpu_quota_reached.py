@@ -50,13 +50,20 @@ from hadoctor.rule import Condition, Findings, When, rule
 def cpu_quota_reached(cpu: CpuTime) -> Findings:
     for quota in cpu.quotas:
         # `held` counts the periods in which the group was throttled, and `new` the recent ones.
-        if quota.held:
-            recently = f", {quota.new} times in the last {cpu.seconds:.1f} s" if quota.new else ""
+        if quota.throttled_periods:
+            recently = (
+                f", {quota.recently_throttled} times in the last {cpu.seconds:.1f} s"
+                if quota.recently_throttled
+                else ""
+            )
             unit = quota.group.rpartition("/")[2]
             yield Finding(
-                f"corosync was paused {quota.held} times, for {quota.held_seconds:.1f} s in total{recently}:"
+                f"corosync was paused {quota.throttled_periods} times, for {quota.throttled_seconds:.1f} s in total{recently}:"
                 f" {unit} may use only {quota.share:.0%} of a CPU",
-                at=evidence(f"/sys/fs/cgroup{quota.group}/cpu.stat", f"nr_throttled {quota.held}"),
+                at=evidence(
+                    f"/sys/fs/cgroup{quota.group}/cpu.stat",
+                    f"nr_throttled {quota.throttled_periods}",
+                ),
                 why="corosync does not pass on the token while it is paused",
                 fix=guided(sh("systemctl set-property -- {} CPUQuota=", unit))
                 if unit.endswith((".service", ".slice"))

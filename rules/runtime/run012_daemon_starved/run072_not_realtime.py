@@ -61,7 +61,7 @@ def not_realtime(cpu: CpuTime, log: Log, corosync: Corosync | Unknown) -> Findin
     disabled = entry is not None and entry.text == "no"
     if not cpu.policy or cpu.policy in REALTIME or disabled or not was_paused(log):
         return
-    memory = "" if cpu.locked else ", its memory may be swapped out,"
+    memory = "" if cpu.memory_locked else ", its memory may be swapped out,"
     waited = (
         "" if cpu.waiting is None else f"; processes waited {percent(cpu.waiting, 1)} of the time"
     )

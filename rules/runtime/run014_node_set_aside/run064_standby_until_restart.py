@@ -62,13 +62,15 @@ def standby_until_restart(
     cluster: ClusterState, pacemaker: Pacemaker | Unknown, identity: Identity | Unknown
 ) -> Findings:
     # `changed` means that nodes or resources changed while the facts were collected.
-    if cluster.changed:
+    if cluster.changed_while_probing:
         return  # The standby may just have been removed from the configuration.
     usable, usable_text = count_usable_nodes(cluster, pacemaker)
     # The status does not show whether the state is permanent or ends with a restart. Only the configuration
     # does.
     # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-    has_config = isinstance(pacemaker, Pacemaker) and (pacemaker.is_complete or not cluster.unshown)
+    has_config = isinstance(pacemaker, Pacemaker) and (
+        pacemaker.is_complete or not cluster.missing_parts
+    )
     until = " until its Pacemaker restarts" if has_config else ""
     for node in cluster.nodes:
         for state in ("standby", "maintenance"):
@@ -108,7 +110,7 @@ def _is_in_state(node: NodeState, state: str, cluster: ClusterState) -> bool:
         return False
     if state == "maintenance":
         return node.maintenance and not cluster.maintenance
-    return node.standby and not node.on_fail
+    return node.standby and not node.standby_on_fail
 
 
 def _is_configured(node: NodeState, state: str, pacemaker: Pacemaker | Unknown) -> bool:

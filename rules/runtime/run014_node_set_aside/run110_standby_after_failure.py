@@ -52,7 +52,7 @@ from . import count_usable_nodes
 def standby_after_failure(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
     usable, usable_text = count_usable_nodes(cluster, pacemaker)
     for node in cluster.nodes:
-        if node.is_steady_member and node.on_fail:
+        if node.is_steady_member and node.standby_on_fail:
             failures = [failure for failure in cluster.failures if failure.node == node.name]
             cleanup = sh("crm_resource --cleanup --node={}", node.name)
             yield Finding(

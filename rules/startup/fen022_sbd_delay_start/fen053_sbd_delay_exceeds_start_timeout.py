@@ -58,7 +58,10 @@ def sbd_delay_exceeds_start_timeout(
     if delay is None or unit is None or not unit.enabled:
         return
     disk = None if isinstance(disks, Unknown) else disks.first_readable
-    wait, limit = file.sbd.delay(disk.msgwait if disk is not None else None), unit.start_seconds
+    wait, limit = (
+        file.sbd.start_delay(disk.msgwait if disk is not None else None),
+        unit.start_seconds,
+    )
     if wait and limit and wait >= limit:
         yield Finding(
             f"SBD_DELAY_START is '{delay.value}': SBD waits {wait} s, but systemd stops it after {limit:g} s",

@@ -53,8 +53,8 @@ def time_service_down(clock: Clock) -> Findings:
     if clock.running:
         return
     # `helpers` are other running programs that may set the clock, such as ptp4l or vmtoolsd.
-    if clock.helpers:
-        helpers = listed(clock.helpers)
+    if clock.other_setters:
+        helpers = listed(clock.other_setters)
         yield Unchecked(f"whether {helpers} sets the clock", evidence("/proc", helpers))
     elif clock.container and all(daemon.kind == "timesyncd" for daemon in clock.daemons):
         # timesyncd comes with the image, and systemd never starts it in a container.
@@ -72,14 +72,14 @@ def time_service_down(clock: Clock) -> Findings:
 
 def _stopped_finding(daemons: tuple[TimeDaemon, ...]) -> Finding:
     first, names = daemons[0], [daemon.label for daemon in daemons]
-    config_error = next((daemon.refuses for daemon in daemons if daemon.refuses), "")
+    config_error = next((daemon.config_error for daemon in daemons if daemon.config_error), "")
     start: str = sh("systemctl enable --now -- {}", names[0])
     states = ("has failed", "have failed") if first.failed else ("is stopped", "are stopped")
     unit, reason = None if config_error else first.service, ""
     # `blockage` is a phrase about the unit that keeps it from starting, such as "requires X, which has
     # failed". The last of the `blockers` is the root cause.
-    if unit and unit.blockage:
-        reason = f"; {unit.name} {unit.blockage}"
+    if unit and unit.blocker_phrase:
+        reason = f"; {unit.name} {unit.blocker_phrase}"
         start = sh("systemctl status -- {}", unit.blockers[-1].unit)
     elif unit and unit.unmet_condition:
         reason = f"; systemd skips {unit.name}, as {unit.unmet_setting or 'a condition'} is not met"

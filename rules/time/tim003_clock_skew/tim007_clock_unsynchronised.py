@@ -49,7 +49,7 @@ from hadoctor.facts.node.host import Clock, Synchronization, TimeSource
 from hadoctor.facts.node.services import with_last_lines
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, Unchecked, guided
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import Thing, interface
@@ -74,7 +74,10 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
         return  # TIM005 reports that.
     state = clock.state
     if state is None:
-        yield Unchecked(f"whether the clock is right: {clock.why}", evidence("clock", clock.why))
+        yield Unchecked(
+            f"whether the clock is right: {clock.why_no_state}",
+            evidence("clock", clock.why_no_state),
+        )
         return
     daemon = clock.running[0]
     at, name = evidence(state.command, state.line), daemon.label
@@ -82,27 +85,28 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
     # chronyd keeps reporting its last source after it has rejected all of them.
     # `unselected` has the sources if the daemon has selected none. The mark "x" means that a source disagrees
     # with the others, and "~" that its time varies too much.
-    disagree = any(source.mark == "x" for source in state.unselected)
+    disagree = any(source.mark == "x" for source in state.unselected_sources)
     if state.follows_source and not (no_source_answers or disagree) and state.sources != 0:
         return
     grace_period = ANSWER_SECONDS if no_source_answers else SETTLE_SECONDS
     if (
         not (state.follows_source or disagree)
         and state.sources != 0
-        and clock.age is not None
-        and clock.age < grace_period
+        and clock.daemon_age is not None
+        and clock.daemon_age < grace_period
     ):
         yield Unchecked(
-            f"whether {name} synchronises the clock: it was started {clock.age:.0f} s ago", at
+            f"whether {name} synchronises the clock: it was started {clock.daemon_age:.0f} s ago",
+            at,
         )
         return
     message, advice = _reason(name, state)
-    if state.unresolved:
+    if state.unresolved_names:
         at = evidence("chronyc activity", "sources with unknown address")
-    elif not all(source.synchronized for source in state.unselected):
+    elif not all(source.synchronized for source in state.unselected_sources):
         at = evidence("chronyc ntpdata", "Leap status: Not synchronised")
-    elif state.reachable and state.unselected:
-        marks = (f"{source.mark} {source.address}".strip() for source in state.unselected)
+    elif state.reachable and state.unselected_sources:
+        marks = (f"{source.mark} {source.address}".strip() for source in state.unselected_sources)
         at = evidence("chronyc sources" if daemon.kind == "chrony" else "ntpq -p", listed(marks, 4))
     finding = Finding(
         message,
@@ -121,10 +125,10 @@ def _reason(name: str, state: Synchronization) -> tuple[str, str]:
     """Returns why the daemon does not synchronise the clock, and what to do about that."""
 
     def sources_where(test: Callable[[TimeSource], bool]) -> str:
-        return listed([source.address for source in state.unselected if test(source)], 4)
+        return listed([source.address for source in state.unselected_sources if test(source)], 4)
 
-    if state.unresolved:
-        names = listed(state.unresolved, 4)
+    if state.unresolved_names:
+        names = listed(state.unresolved_names, 4)
         return (
             f"{name} has no time source, because it cannot resolve {names}",
             "correct the names or the name servers in /etc/resolv.conf, or give the addresses",
@@ -168,7 +172,7 @@ def _reason(name: str, state: Synchronization) -> tuple[str, str]:
 def _interfaces_to(servers: tuple[str, ...], interfaces: Interfaces) -> tuple[Thing, ...]:
     """Returns the interfaces in the networks of the servers, or all working interfaces if the servers are
     behind a router."""
-    literals = [address for address in map(parse, servers) if isinstance(address, Literal)]
+    literals = [address for address in map(parse, servers) if isinstance(address, IpLiteral)]
     near = [local.interface for literal in literals for local in interfaces.in_network_of(literal)]
     working = (
         nic.name

@@ -54,7 +54,7 @@ nodelist {
 """
 
 from hadoctor.finding import Blocks, Finding, Note, Severity, guided
-from hadoctor.model.address import Literal
+from hadoctor.model.address import IpLiteral
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -66,7 +66,7 @@ def mixed_ip_versions(corosync: Corosync) -> Findings:
         literals = [
             (member, address)
             for member, address in addresses
-            if isinstance(address, Literal) and address.family in corosync.families
+            if isinstance(address, IpLiteral) and address.family in corosync.families
         ]
         others = [member for member, address in literals if address.family != literals[0][1].family]
         if others:

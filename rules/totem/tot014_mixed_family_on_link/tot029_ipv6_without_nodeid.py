@@ -47,7 +47,7 @@ nodelist {
 """
 
 from hadoctor.finding import Blocks, Finding, Severity, guided
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -60,13 +60,13 @@ def ipv6_without_nodeid(corosync: Corosync) -> Findings:
     if corosync.transport == "knet" or not corosync.is_certainly_unset("nodelist.node.nodeid"):
         return
     is_v2 = corosync.target.before("3.0")
-    nodes = [corosync.local] if is_v2 else list(corosync.nodes)
+    nodes = [corosync.assumed_local_node] if is_v2 else list(corosync.nodes)
     for node in nodes:
         entry = node.addresses.get(0) if node else None
         literal = parse(entry.text) if entry else None
         if not node or not entry or node.nodeid:
             continue
-        if not isinstance(literal, Literal) or literal.family == 4:
+        if not isinstance(literal, IpLiteral) or literal.family == 4:
             continue
         if is_v2 and (6 not in corosync.families or corosync.number("totem.nodeid")):
             continue

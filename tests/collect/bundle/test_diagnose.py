@@ -15,7 +15,7 @@ from hadoctor.cli.observe import run_diagnose
 from hadoctor.cli.options import Options
 from hadoctor.collect.bundle import layouts
 from hadoctor.collect.bundle.load import load
-from hadoctor.collect.bundle.tree import File, Tree, logged_events
+from hadoctor.collect.bundle.tree import BundleFile, FileTree, logged_events
 from hadoctor.diagnosis.bundles import read_bundle, snapshot_of_bundle
 from hadoctor.facts.node.fencing import SbdDisks
 from hadoctor.facts.node.identity import Identity
@@ -150,8 +150,8 @@ def test_nothing_comes_from_this_machine(diagnose, tmp_path):
 
 def test_links_stay_inside():
     links = {"a/loop": "loop", "a/out": "../b", "a/root": "/c"}
-    files = {name: File(link=target) for name, target in links.items()}
-    tree = Tree({**files, "b": File(b"b"), "a/c": File(b"c")}).below("a")
+    files = {name: BundleFile(link=target) for name, target in links.items()}
+    tree = FileTree({**files, "b": BundleFile(b"b"), "a/c": BundleFile(b"c")}).below("a")
     assert [tree.text(name) for name in ("loop", "out", "root")] == ["", "", "c"]
 
 
@@ -177,7 +177,7 @@ def test_what_was_not_collected_is_no_finding(name, diagnose, monkeypatch):
     for _ in range(rounds(3)):
         some = {p: file for p, file in files.items() if chance.random() < 0.6 or "RUNNING" in p}
         monkeypatch.setattr(
-            "hadoctor.diagnosis.bundles.load", lambda _, some=some: (Tree(some), [])
+            "hadoctor.diagnosis.bundles.load", lambda _, some=some: (FileTree(some), [])
         )
         report = diagnose("bundle")[1]
         assert (set(codes(report).split()) - {"FEN004"}, report["broken"]) == (set(), [])
@@ -196,7 +196,7 @@ def test_damaged_files_break_nothing(name):
         return file._replace(data=b" ".join(words))
 
     for _ in range(rounds(3)):
-        for node in layouts.find_nodes(Tree({p: damaged(f) for p, f in files.items()}), name):
+        for node in layouts.find_nodes(FileTree({p: damaged(f) for p, f in files.items()}), name):
             assert "the probe failed" not in repr(
                 snapshot_of_bundle(node, logged_events(node)).facts
             )

@@ -11,7 +11,7 @@ import pytest
 
 from hadoctor.collect.bundle.firewall import recorded_firewall
 from hadoctor.collect.bundle.load import load
-from hadoctor.collect.bundle.tree import CollectedNode, Tree, logged_events
+from hadoctor.collect.bundle.tree import CollectedNode, FileTree, logged_events
 from hadoctor.collect.bundle.world import addresses_json, answer_route_get
 from hadoctor.collect.probe.pacemaker import CRM_MON, read_cluster
 from hadoctor.collect.probe.query import parse_xml_output
@@ -29,7 +29,7 @@ RULES = FOLDER.parent / "firewall"
 
 
 def node(outputs):
-    return CollectedNode("n1", "sos report", 1797614902, 3600, Tree({}), outputs)
+    return CollectedNode("n1", "sos report", 1797614902, 3600, FileTree({}), outputs)
 
 
 def isolated(setup, *commands):
@@ -47,7 +47,10 @@ def meaning(found):
         (table.label, name): (
             chain[2:],
             [
-                ({repr(t) if isinstance(t, FieldCondition) else None for t in r.tests}, r.action)
+                (
+                    {repr(t) if isinstance(t, FieldCondition) else None for t in r.conditions},
+                    r.action,
+                )
                 for r in chain.rules
             ],
         )

@@ -7,18 +7,18 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.inputs.files import from_bytes, subjects, subjects_in_text
+from hadoctor.collect.inputs.files import from_bytes, subjects_at_paths, subjects_in_text
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Hosts, Interfaces
 from hadoctor.facts.kinds import AuthkeyFile
 from hadoctor.facts.subject import Subject
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 
 def facts(folder: Path | str) -> Subject:
-    subject = from_bytes("corosync.conf", b"totem {\n}\n", DEFAULTS, str(folder))
+    subject = from_bytes("corosync.conf", b"totem {\n}\n", DEFAULT_TARGETS, str(folder))
     assert isinstance(subject, Subject)
     return subject
 
@@ -35,7 +35,7 @@ def test_hosts_of_an_unpacked_etc(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
     (folder / "corosync.conf").write_text("totem {\n}\n")
     assert isinstance(facts(folder).facts.get(Hosts), Hosts)
     monkeypatch.chdir(folder)
-    (subject,) = subjects(["corosync.conf"], DEFAULTS)
+    (subject,) = subjects_at_paths(["corosync.conf"], DEFAULT_TARGETS)
     assert isinstance(subject, Subject)
     assert isinstance(subject.facts.get(Hosts), Hosts)
 
@@ -95,7 +95,8 @@ def test_a_node_is_known_not_to_have_a_file(there: bool) -> None:
     }
     data = json.dumps(node).encode() if there else text.encode()
     report = run(
-        subjects_in_text("n1.json" if there else "corosync.conf", data, DEFAULTS), select_rules()
+        subjects_in_text("n1.json" if there else "corosync.conf", data, DEFAULT_TARGETS),
+        select_rules(),
     )
     assert {s.code for s in report.skipped} & {"SEC002", "SYS001"} == (
         set() if there else {"SEC002", "SYS001"}

@@ -12,7 +12,7 @@ from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
 from hadoctor.finding import Severity
 from hadoctor.source import Source
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 CONF = (Path(__file__).parents[3] / "fixtures/blanked/addresses.txt").read_text()
 BLANKS = (
@@ -33,8 +33,8 @@ def serious(report):
 
 def pasted(kind, value):
     text = TWO_ADDRESSES[kind].replace("VALUE", value)
-    subject = read_pasted(Source("paste", text.encode()), kind, DEFAULTS)
-    return run([subject], select_rules(), DEFAULTS)
+    subject = read_pasted(Source("paste", text.encode()), kind, DEFAULT_TARGETS)
+    return run([subject], select_rules(), DEFAULT_TARGETS)
 
 
 @pytest.mark.parametrize("kind", TWO_ADDRESSES)
@@ -49,7 +49,9 @@ def test_blanked_addresses_are_not_the_same(kind):
 def test_the_output_of_pcs_config():
     text = b"Resources:\n Resource: a (class=ocf type=IPaddr2)\n  Attributes: ip=x.x.x.x\n"
     report = run(
-        [read_pasted(Source("paste", text), "pcs-config", DEFAULTS)], select_rules(), DEFAULTS
+        [read_pasted(Source("paste", text), "pcs-config", DEFAULT_TARGETS)],
+        select_rules(),
+        DEFAULT_TARGETS,
     )
     assert any("x.x.x.x" in skipped.why for skipped in report.skipped)
 

@@ -7,7 +7,7 @@ import pytest
 import hadoctor
 from hadoctor.collect.inputs import embedded
 from hadoctor.source import Source
-from hadoctor.syntax.derived import origin
+from hadoctor.syntax.derived import original_span
 
 VIP = "pcs resource create vip IPaddr2 ip=192.0.2.50 cidr_netmaks=24"
 PRIMITIVE = "primitive vip IPaddr2 params ip=192.0.2.50 cidr_netmaks=24"
@@ -75,7 +75,7 @@ def test_any_mix_of_markup_is_read_without_a_crash():
         text = "- command: " * name.endswith("yml") + "".join(chance.choices(words, k=14))
         source = Source(name, text.encode())
         for part in embedded.parts(source):
-            at = origin(part.source.span(0, len(part.source.data)))
+            at = original_span(part.source.span(0, len(part.source.data)))
             assert at.source is source
             assert at.end <= len(source.data)
 

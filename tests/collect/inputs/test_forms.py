@@ -14,11 +14,11 @@ import tarfile
 import pytest
 
 import hadoctor
-from hadoctor.collect.inputs.snapshot import NodeSnapshot, NodeText, dump
+from hadoctor.collect.inputs.snapshot import NodeSnapshot, NodeText, dump_facts
 from hadoctor.engine.fix import fix, make_checker
 from hadoctor.engine.registry import select_rules
 from hadoctor.finding import Applicability
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.generated import rounds
 from tests.test_wild import framed
 
@@ -96,7 +96,7 @@ def said(data, name="<text>", above=0):
 
 def fixed(data, name="<text>"):
     return fix(
-        data, make_checker(name, select_rules((), ()), DEFAULTS), frozenset(Applicability)
+        data, make_checker(name, select_rules((), ()), DEFAULT_TARGETS), frozenset(Applicability)
     ).data
 
 
@@ -184,7 +184,7 @@ def test_a_command_in_a_comment_of_a_cib_stays():
 
 
 def test_saved_facts_between_messages_of_ssh():
-    saved = dump(
+    saved = dump_facts(
         NodeSnapshot("n1", 0, {"corosync.conf": NodeText("c", TEXTS["conf"].encode())}, {})
     )
     around = f"Warning: Permanently added 'n1' to the list.\n{saved}\nConnection to n1 closed.\n"

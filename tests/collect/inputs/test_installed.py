@@ -9,7 +9,7 @@ from hadoctor.collect.inputs.snapshot import NodeSnapshot, installed_targets
 from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.subject import Subject
-from hadoctor.target import DEFAULTS, Target
+from hadoctor.target import DEFAULT_TARGETS, Target
 
 
 def target(program: str, version: str) -> Target:
@@ -53,7 +53,7 @@ def test_an_older_release_is_treated_as_the_oldest() -> None:
 )
 def test_a_bundle_of_podman(version: str, accepted: bool) -> None:
     """crmsh supports podman since 4.6.1."""
-    targets = DEFAULTS._replace(crmsh=target("crmsh", version))
+    targets = DEFAULT_TARGETS._replace(crmsh=target("crmsh", version))
     subject = from_bytes("example.crm", b"bundle b podman image=i\n", targets)
     assert isinstance(subject, Subject)
     file = subject.facts.get(PacemakerFile)

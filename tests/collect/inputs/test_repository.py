@@ -11,12 +11,12 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from hadoctor.collect.inputs.corosync import would_git_add
-from hadoctor.collect.inputs.files import subjects
+from hadoctor.collect.inputs.files import subjects_at_paths
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SecretsFile
 from hadoctor.facts.subject import Subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 NAME = Path("etc", "corosync", "authkey")
 PATTERNS = {
@@ -123,7 +123,7 @@ def test_a_password_in_a_work_tree(tmp_path: Path, text: str, found: list[bool])
     (tmp_path / "web.crm").write_text(text)
     for ignored in ("", "web.crm\n"):
         (tmp_path / ".gitignore").write_text(ignored)
-        (subject,) = subjects([str(tmp_path)], DEFAULTS)
+        (subject,) = subjects_at_paths([str(tmp_path)], DEFAULT_TARGETS)
         assert isinstance(subject, Subject)
         pacemaker, file = subject.facts.get(Pacemaker), subject.facts.get(SecretsFile)
         assert isinstance(pacemaker, Pacemaker)

@@ -22,9 +22,9 @@ from hadoctor.collect.inputs.snapshot import (
     NodeSnapshot,
     NodeText,
     _load_fact,
-    dump,
-    load,
-    subjects,
+    dump_facts,
+    load_facts,
+    node_subjects,
 )
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
@@ -32,7 +32,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.serialize import LoadError
 from hadoctor.facts.subject import Input, Subject
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 NODE = NodeSnapshot(
     "n1",
@@ -55,25 +55,27 @@ NODE = NodeSnapshot(
 
 def test_saved_nodes_share_equal_facts() -> None:
     """The results of the rules are shared only for the same objects."""
-    saved = dump(NODE).encode()
-    first, second = (list(subjects(load(saved), DEFAULTS, name))[-1] for name in "ab")
+    saved = dump_facts(NODE).encode()
+    first, second = (
+        list(node_subjects(load_facts(saved), DEFAULT_TARGETS, name))[-1] for name in "ab"
+    )
     assert first.facts.get(Identity) == NODE.facts[Identity]
     assert first.facts.get(Identity) is second.facts.get(Identity)
 
 
 def test_it_comes_back() -> None:
-    node = load(dump(NODE).encode())
+    node = load_facts(dump_facts(NODE).encode())
     assert (node.name, node.collected_at) == ("n1", 1000.5)
     assert node.facts == NODE.facts
     assert node.texts.keys() == NODE.texts.keys()
 
 
 def test_no_secret_is_in_it() -> None:
-    assert "geheim" not in dump(NODE)
+    assert "geheim" not in dump_facts(NODE)
 
 
 def test_it_is_known_and_checked() -> None:
-    found = list(subjects_in_text("n1.json", dump(NODE).encode(), DEFAULTS))
+    found = list(subjects_in_text("n1.json", dump_facts(NODE).encode(), DEFAULT_TARGETS))
     assert [one.input.kind for one in found if isinstance(one, Subject)] == [
         "corosync.conf",
         "cib",
@@ -85,7 +87,7 @@ def test_it_is_known_and_checked() -> None:
 
 
 def test_unknown_facts_come_back_with_their_reason() -> None:
-    node = load(dump(NODE._replace(facts={Identity: Unknown("no root")})).encode())
+    node = load_facts(dump_facts(NODE._replace(facts={Identity: Unknown("no root")})).encode())
     assert node.facts[Identity] == Unknown("no root")
 
 
@@ -103,11 +105,11 @@ def test_unknown_facts_come_back_with_their_reason() -> None:
     ids=str,
 )
 def test_what_does_not_fit_is_refused(change: dict[str, object]) -> None:
-    data = {**json.loads(dump(NODE)), **change}
+    data = {**json.loads(dump_facts(NODE)), **change}
     with pytest.raises(LoadError):
-        load(json.dumps(data).encode())
+        load_facts(json.dumps(data).encode())
     first, *more = subjects_in_text(
-        "x.json", json.dumps({"format": "hadoctor-facts-1", **data}).encode(), DEFAULTS
+        "x.json", json.dumps({"format": "hadoctor-facts-1", **data}).encode(), DEFAULT_TARGETS
     )
     assert isinstance(first, (Input, Subject))
     assert all(isinstance(one, Subject) for one in more)
@@ -167,11 +169,11 @@ def test_hostile_files_have_an_answer(name: str, tmp_path: Path) -> None:
 @given(st.binary(max_size=300))
 def test_no_bytes_raise_anything_else(data: bytes) -> None:
     with contextlib.suppress(LoadError):
-        load(b'{"format": "hadoctor-facts-1", "facts": ' + data)
+        load_facts(b'{"format": "hadoctor-facts-1", "facts": ' + data)
 
 
 def test_a_file_that_is_not_saved_facts_stays_what_it_is(tmp_path: Path) -> None:
-    (one,) = subjects_in_text("corosync.conf", b"totem {\n}\n", DEFAULTS)
+    (one,) = subjects_in_text("corosync.conf", b"totem {\n}\n", DEFAULT_TARGETS)
     assert isinstance(one, Subject)
     assert one.input.kind == "corosync.conf"
 
@@ -183,11 +185,14 @@ def test_masking_hides_tokens_and_changes_no_finding(name) -> None:
     conf = b"totem {\n    version: 2\n    token: 300\n    key: %s # old }\n}\n" % key
     texts = {CONF: NodeText("corosync.conf", conf), CIB: NodeText("cibadmin --query", cib)}
     node = NODE._replace(texts=texts, facts={Identity: Unknown("failed: -P it's-Zq7Xw9")})
-    saved = dump(node)
+    saved = dump_facts(node)
     assert "Zq7Xw9" not in saved
     assert key[:20].decode() not in saved
 
     def findings(one):
-        return [str(found) for found in run(subjects(one, DEFAULTS), select_rules()).findings]
+        return [
+            str(found)
+            for found in run(node_subjects(one, DEFAULT_TARGETS), select_rules()).findings
+        ]
 
-    assert findings(load(saved.encode())) == findings(node) != []
+    assert findings(load_facts(saved.encode())) == findings(node) != []

@@ -14,12 +14,12 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from hadoctor.collect.inputs.files import subjects_in_text
-from hadoctor.collect.inputs.snapshot import dump
+from hadoctor.collect.inputs.snapshot import dump_facts
 from hadoctor.collect.probe import node
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
 from hadoctor.report import human
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.frozen import Frozen
 from tests.generated import rounds
 
@@ -47,7 +47,7 @@ NASTY: tuple[Any, ...] = (
 @cache
 def saved(name: str) -> Any:
     answers = json.loads((FOLDER / f"{name}.json").read_text(encoding="utf-8"))
-    return json.loads(dump(node.probe_node(Frozen(answers)).node))
+    return json.loads(dump_facts(node.probe_node(Frozen(answers)).node))
 
 
 def places(value: Any) -> Iterator[tuple[Any, Any]]:
@@ -71,7 +71,7 @@ def test_anything_may_be_anything(name: str, number: int, nasty: Any) -> None:
     found = [
         one
         for file, data in texts
-        for one in subjects_in_text(file, json.dumps(data).encode(), DEFAULTS)
+        for one in subjects_in_text(file, json.dumps(data).encode(), DEFAULT_TARGETS)
     ]
     report = run(found, select_rules())
     assert not report.broken

@@ -9,7 +9,7 @@ from hadoctor import check
 from hadoctor.collect.inputs import embedded
 from hadoctor.collect.inputs.embedded import script
 from hadoctor.source import Source
-from hadoctor.syntax.derived import origin
+from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.pcs import parse_commands
 from tests.generated import rounds
 
@@ -159,7 +159,7 @@ def test_any_text_is_read_and_has_its_places():
     for _ in range(rounds(400)):
         source = Source("x", " ".join(chance.choices(bits, k=25)).replace("  ", "").encode())
         for part in script.parts(source):
-            place = origin(part.source.whole)
+            place = original_span(part.source.whole)
             assert place.source is source
             assert 0 <= place.start <= place.end <= len(source.data)
 

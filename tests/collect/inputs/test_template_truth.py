@@ -9,7 +9,7 @@ import pytest
 import hadoctor
 from hadoctor.generate.convert import configurations, convert
 from hadoctor.source import Source
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.generated import rounds
 
 FIXTURES = Path(__file__).parents[3] / "fixtures"
@@ -74,7 +74,7 @@ def test_placeholders_add_no_finding(seed):
 def test_placeholders_add_no_finding_in_xml(seed):
     dice = random.Random(seed)
     path = dice.choice([one for one in FILES if one.suffix == ".crm"])
-    inside = configurations(Source(path.name, path.read_bytes()), "crm", DEFAULTS)
+    inside = configurations(Source(path.name, path.read_bytes()), "crm", DEFAULT_TARGETS)
     text = convert(list(inside), "cib").text
     template, name = with_placeholders(text, VALUES[".xml"], dice), "templates/cib.xml"
     assert found(template, name) <= found(text, name, notes=True), template

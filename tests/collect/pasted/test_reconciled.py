@@ -40,7 +40,9 @@ def diagnose(tmp_path, capsys):
                 Options(paths=(), no_config=True, verbose=verbose), None, [f"{tmp_path}/paste.txt"]
             )
         report = " ".join(capsys.readouterr().out.split())
-        return ended.value.code, re.sub(r" (?=(?:error|warning|info) [A-Z]+\d{3} )", "\n", report)
+        return ended.value.code, re.sub(
+            r" (?=(?:error|warning|info) [A-Z]+\d{3} )", "\n", report
+        )
 
     return run
 

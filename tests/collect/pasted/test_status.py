@@ -162,7 +162,7 @@ def test_wordings_of_a_failure(line, code, reason):
 def test_what_is_not_shown_is_marked():
     state = facts("Pacemaker Nodes:\n Online: a\n Standby: b\n Offline:\n")[ClusterState]
     assert [(one.name, one.standby) for one in state.nodes] == [("a", False), ("b", True)]
-    assert state.unshown == ("configuration", "dc", "resources")
+    assert state.missing_parts == ("configuration", "dc", "resources")
 
 
 def test_a_later_success_ends_a_failed_fencing():

@@ -182,7 +182,7 @@ def test_drop_ins_that_systemd_has_not_read(
     there = world({f"{folder}/{n}": "[Unit]\n" for n in names}, folders={folder: names})
     service = Service("corosync", drop_ins=tuple(f"{folder}/{name}" for name in known))
     assert _has_unread_drop_in(there, service) is unread
-    assert not _has_unread_drop_in(there, service._replace(state="masked"))
+    assert not _has_unread_drop_in(there, service._replace(unit_file_state="masked"))
 
 
 def test_a_drop_in_that_is_taken_away() -> None:

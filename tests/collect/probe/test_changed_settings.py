@@ -12,7 +12,7 @@ def test_the_settings_in_the_folder_of_a_resource_count_but_not_its_data(tmp_pat
     for name in ("postgresql.conf", "postmaster.opts"):
         (tmp_path / name).write_text("a\n")
     uses = ResourceDependencies(Frozen({}), None)
-    uses.named["db"] = {str(tmp_path)}
+    uses.named_paths["db"] = {str(tmp_path)}
     found = files.file_changes(Machine(), [], uses, time.time() - 600, ())
     names = [one.name for one in found if one.name.startswith(str(tmp_path))]
     assert names == [f"{tmp_path}/postgresql.conf"]

@@ -283,5 +283,5 @@ def test_files_that_cannot_be_searched(etc, monkeypatch, question, why):
     found = changes.find_changes(
         Machine(), EMPTY._replace(collected_at=time.time()), (), [str(etc)]
     )
-    assert found.unread["files"] == Unknown(why)
+    assert found.why_not_searched["files"] == Unknown(why)
     assert "a.conf" not in str(found.changes)

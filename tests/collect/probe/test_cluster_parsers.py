@@ -145,13 +145,17 @@ def test_what_resources_are_in() -> None:
     found = pacemaker.read_cluster(root)
     assert found is not None
     first, second = found.resources
-    assert (first.parents, first.around, first.is_clone_instance, first.nodes) == (
+    assert (first.parents, first.parent_kind, first.is_clone_instance, first.nodes) == (
         ("c", "g"),
         "group",
         True,
         ("n1",),
     )
-    assert (second.parents, second.around, second.is_clone_instance) == (("b",), "bundle", True)
+    assert (second.parents, second.parent_kind, second.is_clone_instance) == (
+        ("b",),
+        "bundle",
+        True,
+    )
 
 
 def test_a_cluster_that_cannot_be_asked() -> None:

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import saved_kinds, subjects
+from hadoctor.collect.inputs.snapshot import node_subjects, saved_kinds
 from hadoctor.collect.probe import node
 from hadoctor.collect.probe.pacemaker import CRM_MON
 from hadoctor.engine import Report
@@ -16,7 +16,7 @@ from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts.node.gaps import IN_TRANSITION
 from hadoctor.facts.serialize import dump, load
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.frozen import Frozen
 
 FOLDER = Path(__file__).parents[3] / "fixtures" / "nodes"
@@ -49,7 +49,7 @@ def world(name: str) -> Frozen:
 
 def report(name: str) -> Report:
     asked = node.probe_node(world(name))
-    return run(subjects(asked.node, DEFAULTS), select_rules(), DEFAULTS)
+    return run(node_subjects(asked.node, DEFAULT_TARGETS), select_rules(), DEFAULT_TARGETS)
 
 
 @pytest.mark.parametrize("name", FOUND)
@@ -100,6 +100,10 @@ def test_an_address_that_is_moving_is_not_a_duplicate(moment: int, monkeypatch) 
         return (world("sound").run if differs else recorded)(*command, **limit)
 
     monkeypatch.setattr(moving, "run", answer)
-    found = run(subjects(node.probe_node(moving).node, DEFAULTS), select_rules(), DEFAULTS)
+    found = run(
+        node_subjects(node.probe_node(moving).node, DEFAULT_TARGETS),
+        select_rules(),
+        DEFAULT_TARGETS,
+    )
     assert "RUN007" not in {one.code for one in found.findings}
     assert IN_TRANSITION in [one.why for one in found.unseen]

@@ -91,8 +91,8 @@ def test_errors_of_the_interfaces_of_the_cluster() -> None:
     (one,) = found.carriers
     assert one.name == "bond0.7"
     assert one.errors == {"rx_errors": 9112, "rx_crc_errors": 9112}
-    assert one.new == {"rx_errors": 12, "rx_crc_errors": 12}
-    assert (one.losses, one.bonds) == (3, ("bond0",))
+    assert one.recent_errors == {"rx_errors": 12, "rx_crc_errors": 12}
+    assert (one.carrier_losses, one.bonds) == (3, ("bond0",))
     assert found.bonds == (Bond("bond0", (Port("eth1", True), Port("eth2", False))),)
 
 
@@ -133,7 +133,7 @@ def test_time_that_corosync_does_not_get() -> None:
         )
     )
     assert isinstance(found, CpuTime)
-    assert (found.policy, found.locked, found.waiting) == ("SCHED_OTHER", False, 0.5)
+    assert (found.policy, found.memory_locked, found.waiting) == ("SCHED_OTHER", False, 0.5)
     assert (found.stolen, found.idle) == (0.125, 0.75)
     (quota,) = found.quotas
     assert quota == ("/system.slice/corosync.service", 0.2, 120, 34.0, 3)

@@ -24,14 +24,18 @@ def test_the_key_is_not_in_the_fact() -> None:
     )
     assert isinstance(found, Authkey)
     assert found.file.permissions == "-rw-r--r--"
-    assert (found.distinct, found.text, len(found.file.digest or "")) == (256, False, 16)
+    assert (found.distinct_bytes, found.is_printable, len(found.file.digest or "")) == (
+        256,
+        False,
+        16,
+    )
     assert KEY.hex()[:16] not in repr(found)
 
 
 def test_a_key_that_can_be_guessed_has_no_hash() -> None:
     found = authkey(world({"/etc/corosync/authkey": b"secret word " * 20}))
     assert isinstance(found, Authkey)
-    assert found.text
+    assert found.is_printable
     assert found.file.digest is None
 
 
@@ -66,7 +70,7 @@ def test_folders_that_are_missing() -> None:
     assert "/var/log/x" in found.absent
     assert "/var/lib/pacemaker/pengine" in found.missing
     assert "/var/lib/corosync" not in found.missing
-    assert found.users == ("user hacluster",)
+    assert found.accounts == ("user hacluster",)
 
 
 def test_the_folder_of_the_agents_is_missed_where_the_host_makes_it_at_boot() -> None:
@@ -100,7 +104,7 @@ def test_room_by_file_system() -> None:
         )
     )
     assert isinstance(found, Storage)
-    assert [(r.path, r.mount, r.temporary) for r in found.rooms] == [
+    assert [(r.path, r.mount, r.in_memory) for r in found.file_systems] == [
         ("/var/log", "/", False),
         ("/dev/shm", "/dev/shm", True),
     ]

@@ -27,4 +27,4 @@ def test_rules_of_firewalld_are_seen_by_nft_alone(runs: str, seen: bool) -> None
     node = world(processes=[ProcessInfo(runs, 7)])
     found = firewall(Without(node._answers))
     assert isinstance(found, Firewall)
-    assert (found.blind == ()) == seen
+    assert (found.why_unreadable == ()) == seen

@@ -29,12 +29,12 @@ def test_unit() -> None:
     }
     unit = read_unit("firewalld", properties)
     assert unit.active
-    assert unit.boots is False
+    assert unit.starts_at_boot is False
     assert unit.conflicts == ("nftables.service",)
 
 
 def test_what_cannot_be_told() -> None:
-    assert read_unit("iptables", {"UnitFileState": "static"}).boots is None
+    assert read_unit("iptables", {"UnitFileState": "static"}).starts_at_boot is None
 
 
 def test_one_that_has_failed_is_not_merely_off() -> None:

@@ -12,7 +12,7 @@ from hadoctor.collect.probe.gather import WatchedWorld
 from hadoctor.collect.probe.world import COMMAND_TIMEOUT, CommandResult
 from hadoctor.facts.node.applications import HanaDatabases, HanaHook
 from hadoctor.facts.serialize import dump, load
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.frozen import Frozen
 from tests.collect.probe.worlds import world
 from tests.generate.host import Host
@@ -101,7 +101,7 @@ def node(tmp_path):
 
 
 def asked(one):
-    found = WatchedWorld(one).fact(hana_databases, one)
+    found = WatchedWorld(one).run_probe(hana_databases, one)
     assert load(HanaDatabases, dump(found)) == found
     (database,) = found.databases
     return database
@@ -144,7 +144,7 @@ def test_before_the_sites_are_known(node, sudoers, count):
 def test_the_printed_command_allows_the_hook(node):
     one = node("ALL ALL=(ALL) ALL\n@includedir /etc/sudoers.d")
     before = asked(one)
-    pacemaker = pacemaker_of(NodeText("cib", one.text.encode()), DEFAULTS)
+    pacemaker = pacemaker_of(NodeText("cib", one.text.encode()), DEFAULT_TARGETS)
     (finding,) = hana_hook_denied.check(pacemaker, HanaDatabases((before,)))
     assert one.run("sh", "-c", finding.fix.title.removeprefix("on both sites: ")).ok
     assert asked(one).refused == ()

@@ -36,8 +36,8 @@ def test_identity() -> None:
     assert (found.os_id, found.os_version, found.systemd) == ("debian", "12", True)
     assert found.virtualization == "none"
     assert not found.container
-    assert found.machine is not None
-    assert "0123" not in found.machine
+    assert found.machine_id_hash is not None
+    assert "0123" not in found.machine_id_hash
 
 
 def test_packages_of_dpkg_and_rpm() -> None:
@@ -67,11 +67,15 @@ def test_routes_from_each_own_address() -> None:
     )
     assert isinstance(found, Routes)
     (route,) = found.routes
-    assert (route.interface, route.expected, route.why) == ("docker0", "eth1", "")
+    assert (route.interface, route.expected_interface, route.why_unreachable) == (
+        "docker0",
+        "eth1",
+        "",
+    )
     refused = (2, "", "RTNETLINK answers: Network is unreachable\n")
     found = routes(world(HOST, {"ip -j addr": ADDRESSES, asked: refused}))
     assert isinstance(found, Routes)
-    assert found.routes[0].why == "network is unreachable"
+    assert found.routes[0].why_unreachable == "network is unreachable"
 
 
 def test_routes_to_names() -> None:

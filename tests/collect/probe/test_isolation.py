@@ -19,7 +19,7 @@ from hadoctor.collect.probe.system import System
 from hadoctor.collect.remote import route
 from hadoctor.collect.remote.connection import connect
 from hadoctor.collect.remote.route import PROBE_AGENT, SshRoute
-from hadoctor.collect.remote.world import Remote
+from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.facts import Unknown
 from tests import old_python, required
 from tests.collect.remote.standin import StandIn
@@ -120,7 +120,7 @@ def test_on_another_node(
     config = folder / "redis.conf"
     config.write_text(f"dir /var/tmp\nrequirepas {SECRET}\n")
     with connect(SshRoute("n1"), PROBE_AGENT) as connection:
-        far = Remote(connection)
+        far = RemoteWorld(connection)
         test = far.on_node(run_isolated, ["/usr/bin/redis-server", str(config)], "nobody", [])
         settings = far.on_node(read_settings, [str(config)], [])
         compared = [((str(config),), (), (), (), ())], ["n1"], []

@@ -25,7 +25,7 @@ from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.facts.node.firewall import RunningService
 from hadoctor.facts.node.replication import CopyState, ReplicaReports
 from hadoctor.model.pacemaker.services import service_of
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 PASSWORD = "hunter2-Hunter2"
 OWN = {"replication_user": "repl", "replication_passwd": PASSWORD}
@@ -58,7 +58,7 @@ class Node(DirectWorld):
 
     def __init__(self, agent="ocf:heartbeat:mysql", parameters=OWN, rule="", **instance):
         self.cib = cib(agent, parameters, rule)
-        self.pacemaker = pacemaker_of(NodeText("cib.xml", self.cib.encode()), DEFAULTS)
+        self.pacemaker = pacemaker_of(NodeText("cib.xml", self.cib.encode()), DEFAULT_TARGETS)
         self.resource = self.pacemaker.resources["db"]
         instances = (
             ResourceState("db", agent, "Promoted", ("n1",)),
@@ -117,7 +117,7 @@ def test_a_plain_diagnosis_does_not_log_in_to_mysql(node):
 def test_only_planned_work_logs_in_to_mysql(node, planned, logins):
     n2 = node()
     facts = {
-        ClusterState: n2.cluster._replace(at_work=True),
+        ClusterState: n2.cluster._replace(in_transition=True),
         ReplicaReports: ReplicaReports(node="n2"),
     }
     settled = with_settled_state(n2, NodeSnapshot("n2", 0, {}, facts), for_planned_work=planned)

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.inputs import snapshot as saved
-from hadoctor.collect.inputs.snapshot import subjects
+from hadoctor.collect.inputs.snapshot import node_subjects
 from hadoctor.collect.probe import node
 from hadoctor.collect.probe.gather import WatchedWorld
 from hadoctor.engine.pipeline import run
@@ -19,7 +19,7 @@ from hadoctor.facts.node.gaps import Gaps
 from hadoctor.facts.wire import dump_unknown
 from hadoctor.report import board
 from hadoctor.report.gaps import unchecked_sentences
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.frozen import Frozen
 
 SOUND = Path(__file__).parents[3] / "fixtures" / "worlds" / "healthy-with-firewalld.json"
@@ -48,7 +48,7 @@ class Spy(Frozen):
 
 
 def judged(snapshot):
-    return run(subjects(snapshot, DEFAULTS), select_rules(), DEFAULTS)
+    return run(node_subjects(snapshot, DEFAULT_TARGETS), select_rules(), DEFAULT_TARGETS)
 
 
 def said(report):
@@ -63,10 +63,13 @@ def test_a_fact_is_the_same_or_says_what_is_missing(probe, failure):
     for question, about in sorted(spy.asked):
         world = with_answer(question, about, dump_unknown(failure))
         watched = WatchedWorld(world)
-        fact = watched.fact(probe.ask, world)
+        fact = watched.run_probe(probe.ask, world)
         # The resolver's silence is a finding of its own.
         if question != "resolve":
-            assert fact in (whole, failure) or failure in watched.gaps, (question, about)
+            assert fact in (whole, failure) or failure in watched.tolerated_failures, (
+                question,
+                about,
+            )
 
 
 @pytest.mark.parametrize("failure", FAILURES)
@@ -102,7 +105,7 @@ def test_nonsense_is_not_an_empty_list(program, failure):
 
 def test_a_slow_firewall_cmd_gets_no_tick():
     world = with_answer("run", "firewall-cmd\0--list-all-zones", FAILURES["late"])
-    snapshot = saved.load(saved.dump(node.probe_node(world).node).encode())
+    snapshot = saved.load_facts(saved.dump_facts(node.probe_node(world).node).encode())
     assert snapshot.facts[Gaps] == Gaps({"FirewallUnits": LATE})
     report = judged(snapshot)
     assert board.why_unverified(report, "firewall") == f"not certain: {LATE.why}"

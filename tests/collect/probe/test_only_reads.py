@@ -78,7 +78,7 @@ def test_what_is_run_is_declared(name: str) -> None:
         spy = made()
     else:
         spy = Spy(json.loads((FOLDER / f"{name}.json").read_text(encoding="utf-8")))
-    facts = node.probe_node(spy, sending=True).node.facts
+    facts = node.probe_node(spy, intrusive=True).node.facts
     assert "the probe failed" not in repr(facts)
     assert spy.asked
     if name == "made":

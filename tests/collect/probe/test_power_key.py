@@ -55,7 +55,7 @@ def test_the_last_file_counts_and_the_first_folder() -> None:
     ignore, halt = "[Login]\nHandlePowerKey=ignore\n", "[Login]\nHandlePowerKey=halt\n"
     assert asked({}) == PowerKey()
     assert asked({MAIN: ignore}, "ignore") == PowerKey(
-        "ignore", MAIN, "HandlePowerKey=ignore", running="ignore"
+        "ignore", MAIN, "HandlePowerKey=ignore", running_action="ignore"
     )
     late, early = f"/usr/lib/{LOGIND_CONF}.d/60.conf", f"/etc/{LOGIND_CONF}.d/50.conf"
     assert asked({MAIN: halt, late: ignore, early: halt}).origin == late

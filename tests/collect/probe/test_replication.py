@@ -22,12 +22,12 @@ from hadoctor.collect.probe.system import System
 from hadoctor.collect.remote import route
 from hadoctor.collect.remote.connection import connect
 from hadoctor.collect.remote.route import PROBE_AGENT, SshRoute
-from hadoctor.collect.remote.world import Remote
+from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.facts.node.replication import read_replications, why_not_rejoining
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests import old_python, required
 from tests.collect.remote.standin import StandIn
 from tests.lab.polling import until
@@ -38,7 +38,7 @@ CLONE = "clone c db meta promotable=true"
 
 def configured(primitive: str, clone: str = CLONE) -> Pacemaker:
     text = f"primitive db {primitive}\n{clone}\n"
-    return from_crm(Source("cib.crm", text.encode()), DEFAULTS)[1]
+    return from_crm(Source("cib.crm", text.encode()), DEFAULT_TARGETS)[1]
 
 
 def running(*roles: str) -> ClusterState:
@@ -237,7 +237,7 @@ def test_over_ssh(
     monkeypatch.setattr(route, "PYTHONS", old_python.needed() if old else sys.executable)
     StandIn(tmp_path, monkeypatch).script("n1")
     with connect(SshRoute("n1"), PROBE_AGENT) as connection:
-        far = Remote(connection)
+        far = RemoteWorld(connection)
         answers = [
             far.on_node(tasks.redis_replication, f"{folder}/redis.sock", str(replica.config))
             for folder in (primary.folder, replica.folder, tmp_path)

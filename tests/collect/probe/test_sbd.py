@@ -54,14 +54,14 @@ def devices() -> Iterator[tuple[str, ...]]:
 class TestReal:
     def test_an_empty_disk(self, devices: tuple[str, ...]) -> None:
         (disk,) = asked(devices[0])
-        assert "no header" in disk.trouble
+        assert "no header" in disk.why_unusable
 
     def test_what_create_writes(self, devices: tuple[str, ...]) -> None:
         sbd(devices[0], "-115", "-430", *FAST, "create")
         sbd(devices[1], "-15", "-410", *FAST, "create")
         one, two = asked(*devices)
-        assert list(one.times.values()) == [15, 0, 1, 30]
-        assert list(two.times.values()) == [5, 0, 1, 10]
+        assert list(one.timeouts.values()) == [15, 0, 1, 30]
+        assert list(two.timeouts.values()) == [5, 0, 1, 10]
         assert len(one.uuid) == 36
         assert one.uuid != two.uuid
         assert one.slots == two.slots == ()
@@ -85,10 +85,10 @@ class TestReal:
         sbd(devices[1], *FAST, "create")
         gone, there, file = asked("/dev/not-there", devices[1], "/etc/hosts")
         (name,) = asked("sdb")
-        assert gone.trouble == "it does not exist"
-        assert there.trouble == ""
-        assert file.trouble == "it cannot be opened"
-        assert name.trouble == "it is not an absolute path"
+        assert gone.why_unusable == "it does not exist"
+        assert there.why_unusable == ""
+        assert file.why_unusable == "it cannot be opened"
+        assert name.why_unusable == "it is not an absolute path"
         assert not SbdDisks((gone, there)).has_usable_majority
         assert SbdDisks((gone, there, there)).has_usable_majority
 

@@ -62,7 +62,7 @@ def test_a_floating_address_is_not_the_hosts_own() -> None:
         config = f"bind 10.0.0.100:80\nserver app {addresses[0]}:81\n"
         files = {"/etc/haproxy/haproxy.cfg": config, CIB_PATH: cib}
         (file,) = service_configs(world(files, {"ip -j addr": json.dumps(interfaces)})).files
-        return file.digest
+        return file.neutral_digest
 
     assert digest("10.0.0.1", "10.0.0.100") == digest("10.0.0.2")
 

@@ -44,7 +44,7 @@ def quoted(tmp_path, monkeypatch):
         if link:
             (tmp_path / link).symlink_to(tmp_path / name)
         places = ServiceLogs(
-            named=(str(tmp_path / (link or name)),), users=("root",), shared=shared
+            paths_from_cib=(str(tmp_path / (link or name)),), users=("root",), shared_mounts=shared
         )
         request = FailedAction("db", "start")._asdict(), f"{now} ", places._asdict()
         (log,) = read_failed_actions(System(), [request])
@@ -80,9 +80,9 @@ def test_processes_and_ports_are_found():
         port = server.getsockname()[1]
         questions = [("", ["no-such-name"], []), ("", [], [port]), ("", [name], [])]
         missing, in_kernel, own = service_processes(System(), questions)
-    assert (missing.number, missing.listeners) == (0, ())
+    assert (missing.process_count, missing.listeners) == (0, ())
     assert in_kernel.listeners == (Listener("tcp", "127.0.0.1", port),)
-    assert own.number
+    assert own.process_count
     assert not own.frozen
 
 
@@ -137,6 +137,6 @@ def test_redis_refuses_writes_when_it_cannot_save(tmp_path):
         finally:
             server.kill()
     log.chmod(0o644)
-    places = ServiceLogs(named=(str(log),))._asdict()
+    places = ServiceLogs(paths_from_cib=(str(log),))._asdict()
     lines = read_refusal(System(), "", 60, places, list(patterns_of("redis")))
     assert lines[1].text.startswith("Failed opening the temp RDB file")

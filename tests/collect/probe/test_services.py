@@ -39,7 +39,7 @@ def test_services_of_systemd() -> None:
     found = services(world({}, {SHOW: "\n".join(blocks)}, stats=SYSTEMD))
     assert isinstance(found, Services)
     (one,) = found.services
-    assert (one.name, one.enabled, one.active, one.result) == (
+    assert (one.name, one.enabled, one.active_state, one.result) == (
         "pacemaker",
         False,
         "failed",
@@ -57,7 +57,10 @@ def test_a_refused_unit_is_not_one_that_was_not_read() -> None:
     )
     found = services(world({}, {SHOW: "\n".join(blocks)}, stats=SYSTEMD))
     assert isinstance(found, Services)
-    assert (found.services[0].refused, found.services[0].stale) == (True, False)
+    assert (found.services[0].has_bad_setting, found.services[0].needs_daemon_reload) == (
+        True,
+        False,
+    )
 
 
 def test_services_of_init_scripts() -> None:
@@ -87,7 +90,7 @@ def test_network_at_boot() -> None:
     assert isinstance(found, NetworkSetup)
     (link,) = found.links
     assert (link.manager, link.hotplug, link.line) == ("ifupdown", True, "allow-hotplug eth1")
-    assert not found.known
+    assert not found.units_known
     network = "/run/systemd/network/10-eth1.network"
     files |= {
         "/run/systemd/netif/links/2": f"ADMIN_STATE=configured\nNETWORK_FILE={network}\n",

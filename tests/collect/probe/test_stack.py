@@ -50,7 +50,7 @@ def test_configuration_of_corosync(words: str, variables: dict[str, str], file: 
     process = ProcessInfo("corosync", 7, tuple(words.split()), variables=variables)
     found = stack(world(processes=[process]))
     assert isinstance(found, Stack)
-    assert found.processes[0].configuration == file
+    assert found.processes[0].config_path == file
 
 
 @pytest.mark.parametrize(("release", "file"), [("2.4.6", "/srv/b.conf"), ("3.1.7", "")])
@@ -59,4 +59,4 @@ def test_only_corosync_2_reads_the_variable(release: str, file: str) -> None:
         "corosync", 7, ("corosync",), variables={"COROSYNC_MAIN_CONFIG_FILE": "/srv/b.conf"}
     )
     version = {"corosync -v": f"Corosync Cluster Engine, version '{release}'\n"}
-    assert stack(world(commands=version, processes=[process])).processes[0].configuration == file
+    assert stack(world(commands=version, processes=[process])).processes[0].config_path == file

@@ -13,7 +13,7 @@ KEYS = {
     "runtime.config.totem.token": "3000",
 }
 HEALTHY = {
-    Stack: Stack(configured=True, pacemaker_used=False),
+    Stack: Stack(has_corosync_conf=True, pacemaker_used=False),
     QuorumState: QuorumState(quorate=True),
     RunningMap: RunningMap(KEYS),
     KnetLinks: KnetLinks((LinkState(2, 0, connected=True),)),

@@ -28,7 +28,7 @@ Environment=A=hunter2 \\
 
 
 def test_free_text_is_left_out():
-    unit = Service("corosync", active="active", drop_ins=("/a.conf",))
+    unit = Service("corosync", active_state="active", drop_ins=("/a.conf",))
     found = with_overrides(world({"/a.conf": DROP_IN}), unit)
     assert [one.line for one in found.overrides] == [
         "LimitNOFILE=12",
@@ -64,7 +64,7 @@ def test_the_kernel_says_why_a_daemon_was_killed():
             (900, "kernel", "Out of memory: Killed process 770 (java) total-vm:1kB"),
         ),
     }
-    unit = Service("corosync", active="failed", result="signal", status=9)
+    unit = Service("corosync", active_state="failed", result="signal", exit_status=9)
     found = explain_unit(world(commands=commands, stats=SYSTEMD), unit)
     assert (found.signal, found.out_of_memory, found.last_lines) == ("KILL", True, ())
     assert "77 (corosync)" in found.kernel_line
@@ -72,10 +72,10 @@ def test_the_kernel_says_why_a_daemon_was_killed():
 
 def test_a_healthy_node_is_asked_nothing():
     units = (
-        Service("corosync", True, active="active"),
-        Service("pacemaker", True, active="active"),
-        Service("sbd", False, active="inactive"),
-        Service("corosync-qdevice", True, active="inactive"),
+        Service("corosync", True, active_state="active"),
+        Service("pacemaker", True, active_state="active"),
+        Service("sbd", False, active_state="inactive"),
+        Service("corosync-qdevice", True, active_state="inactive"),
     )
     stack = Stack((Process("corosync", 7), Process("pacemakerd", 8)))
     facts = {Services: Services(units), Stack: stack, ClusterState: ClusterState(dc="a")}

@@ -8,10 +8,10 @@ import pytest
 
 from hadoctor.cli import main
 from hadoctor.collect.remote import connection
-from hadoctor.collect.remote.connection import LostError
+from hadoctor.collect.remote.connection import ConnectionLostError
 from hadoctor.collect.remote.route import PROBE_AGENT, READY, SshRoute
 from hadoctor.collect.remote.survey import survey
-from hadoctor.collect.remote.world import Remote
+from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import ConnectionFailure
 from tests.collect.remote.standin import RUN, conf
@@ -60,7 +60,7 @@ def test_its_words_cannot_control_the_terminal(ssh):
 def test_more_than_was_asked_for(ssh):
     ssh.script("n1", f"sed -u 's/,4]]$/,400]]/' | {RUN}")
     with connection.connect(SshRoute("n1"), PROBE_AGENT) as line:
-        assert Remote(line).read("/etc/passwd", 4) == Unknown("it sent an invalid answer")
+        assert RemoteWorld(line).read("/etc/passwd", 4) == Unknown("it sent an invalid answer")
 
 
 def test_all_answers_together_are_limited(ssh, monkeypatch):
@@ -68,7 +68,7 @@ def test_all_answers_together_are_limited(ssh, monkeypatch):
     ssh.script("n1")
     with connection.connect(SshRoute("n1"), PROBE_AGENT) as line:
         line.ask("reads", ["/bin/sh"], 50_000)
-        with pytest.raises(LostError, match="too much"):
+        with pytest.raises(ConnectionLostError, match="too much"):
             line.ask("reads", ["/bin/sh"], 50_000)
 
 

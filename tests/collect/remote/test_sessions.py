@@ -7,9 +7,9 @@ import shlex
 import pytest
 
 from hadoctor.collect.remote import route
-from hadoctor.collect.remote.connection import LostError, connect
+from hadoctor.collect.remote.connection import ConnectionLostError, connect
 from hadoctor.collect.remote.route import PROBE_AGENT, READY, SshRoute
-from hadoctor.collect.remote.world import Remote
+from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.journal import EntryState, Unreadable
 from hadoctor.repair.sessions import NodeSession, read_journal
@@ -76,7 +76,7 @@ def test_stars_never_replace_a_secret(journal, files):
     path = files / "fstab"
     path.write_bytes(FSTAB)
     with connect(N1, PROBE_AGENT) as connection:
-        world = Remote(connection)
+        world = RemoteWorld(connection)
         seen = world.read(str(path))
     assert b"Tr0ub4dor" not in seen
 
@@ -100,5 +100,5 @@ def test_an_invalid_answer_ends_the_connection(ssh, answer):
     ssh.script("n1", f"echo {READY}; {replies}; cat > {os.devnull}")
     with NodeSession(N1) as node:
         assert node.begin(Repair("mend", (), ())).status is Status.LOST
-        with pytest.raises(LostError, match="invalid answer"):
+        with pytest.raises(ConnectionLostError, match="invalid answer"):
             read_journal(node.connection)

@@ -104,7 +104,7 @@ def test_the_start_of_an_agent_may_take_longer_than_a_heartbeat(ssh, monkeypatch
     ssh.script("slow", f"echo {READY}; sleep 2; echo '[0,true,42]'; sleep 99")
     with connection.connect(SshRoute("slow"), PROBE_AGENT) as agent:
         assert agent.ask("first") == 42
-        with pytest.raises(connection.LostError, match="stopped answering"):
+        with pytest.raises(connection.ConnectionLostError, match="stopped answering"):
             agent.ask("second")
 
 

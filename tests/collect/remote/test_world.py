@@ -16,7 +16,7 @@ from hadoctor.collect.probe.world import SIZE_MAX, Mounts, ProcessorTimes
 from hadoctor.collect.remote import route, world
 from hadoctor.collect.remote.connection import connect
 from hadoctor.collect.remote.route import PROBE_AGENT, SshRoute
-from hadoctor.collect.remote.world import Remote
+from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.facts.logs.catalogue import search_keys
 from hadoctor.facts.logs.records import Record
 from hadoctor.facts.node.host import Memory
@@ -35,7 +35,7 @@ def far(request, ssh, monkeypatch):
     monkeypatch.setattr(route, "PYTHONS", request.param)
     ssh.script("n1", 'printf "Welcome\\nno newline"; TZ=JST-9 sh -c "$command"')
     with connect(SshRoute("n1"), PROBE_AGENT) as connection:
-        yield Remote(connection)
+        yield RemoteWorld(connection)
 
 
 def test_the_far_side_has_the_syntax_of_python_3_6():

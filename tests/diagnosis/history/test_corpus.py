@@ -124,7 +124,7 @@ def assert_right(name, found):
     for incident, truth, says in zip(found, truths(name), SAYS[name], strict=True):
         assert (incident.trigger.value, incident.node) == (truth["trigger"], truth["node"])
         assert re.search(says, incident.cause), incident.cause
-        assert any(step.decisive and step.lines for step in incident.steps)
+        assert any(step.shows_cause and step.lines for step in incident.steps)
         outages = [one for one in incident.outages if one.resource == "db"]
         measured = [] if name == UNSEEN else truth["outages"]
         assert all(fits(*pair) for pair in zip(outages, measured, strict=True))
@@ -213,5 +213,6 @@ def test_lines_that_are_missing_or_out_of_order(name):
             assert incident.cause
             assert incident.start <= incident.end
             assert all(
-                one.earliest <= one.latest <= (one.end or one.latest) for one in incident.outages
+                one.earliest_start <= one.latest_start <= (one.end or one.latest_start)
+                for one in incident.outages
             )

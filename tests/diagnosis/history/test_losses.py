@@ -82,7 +82,7 @@ def test_each_case_is_one_incident_with_its_cause(tmp_path, name):
     assert f"{incident.trigger.value} {incident.node}" == ENDS[name][0]
     assert incident.cause.endswith(ENDS[name][1])
     assert -10 <= incident.start - START <= 0
-    assert any(step.decisive and step.lines for step in incident.steps)
+    assert any(step.shows_cause and step.lines for step in incident.steps)
     assert not found.skews
 
 

@@ -80,7 +80,9 @@ def test_each_fault_is_told_with_its_outage(name, stamps):
         outages = [one for one in incident.outages if one.resource == "vip"]
         assert len(outages) == (fault.outage is not None), incident.cause
         for one in outages:
-            assert one.end - one.latest - 2 <= fault.outage <= one.end - one.earliest + 2
+            assert (
+                one.end - one.latest_start - 2 <= fault.outage <= one.end - one.earliest_start + 2
+            )
 
 
 @pytest.mark.parametrize("name", SESSIONS)
@@ -92,7 +94,7 @@ def test_no_wrong_cause_from_a_part_of_the_logs(name, part):
     ]
     for incident in build_history(some).incidents:
         if incident.trigger.value in ("unknown", "went-silent"):
-            assert incident.unknown
+            assert incident.open_questions
             continue
         nearest = min(starts, key=lambda time: abs(time - incident.start))
         fault = SESSIONS[name][starts.index(nearest)]

@@ -105,7 +105,7 @@ def test_the_mark_between_two_boots(tmp_path):
 
 def test_saved_facts(tmp_path):
     (log,) = read(tmp_path / "log", {"syslog": f"Dec 25 10:00:00 n1 {DOWN}"}).nodes
-    data = snapshot.dump(NodeSnapshot("n1", NOW, {}, {Log: Log(events=log.events)}))
+    data = snapshot.dump_facts(NodeSnapshot("n1", NOW, {}, {Log: Log(events=log.events)}))
     (found,) = read(tmp_path / "facts", {"n1.json": data}).nodes
     assert found == NodeLog("n1", log.events)
     (whole,), (selection,) = (build_history([one]).incidents for one in (log, found))

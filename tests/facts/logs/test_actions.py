@@ -167,7 +167,7 @@ def test_a_start_that_hangs_has_logged_why():
         '2026-12-27 11:59:31.1 UTC [7] LOG:  invalid authentication method "md55"\n'
         "2026-12-27 11:59:31.1 UTC [7] FATAL:  could not load pg_hba.conf\n"
     )
-    action = FailedAction("a", "start", NOON, timed_out=True, noticed=False, seconds=30)
+    action = FailedAction("a", "start", NOON, timed_out=True, has_result=False, running_seconds=30)
     file = LogRecords("its.log", service_records(text, NOON, 0))
     assert (
         texts(read_action(action, NO_LOG, NO_LOG, [file]))[0]
@@ -246,7 +246,7 @@ def test_the_monitor_that_a_failed_start_has_overwritten():
         Path(__file__).parents[3] / "fixtures/services/pgsql-monitor-then-start.log"
     ).read_text()
     log = LogRecords("", list(read_text_log(text, {"pgsql": 0}, NOON + 86400, 0)))
-    action = FailedAction("pgsql", "monitor", log.records[-1].time, overwritten=True)
+    action = FailedAction("pgsql", "monitor", log.records[-1].time, is_overwritten=True)
     assert "no password supplied" in texts(read_action(action, log, NO_LOG))[-1]
     recovered = journal(*execution(0, 1, "monitor", "error (old)"), *execution(2, 3, "start", "ok"))
     assert not read_action(action._replace(resource="a", time=9), recovered, NO_LOG).time

@@ -56,7 +56,9 @@ def test_samples_for_history(kind):
 def test_kinds_are_complete():
     for kind in message_kinds("node").values():
         assert kind.wordings
-        assert bool(kind.meaning) == bool(kind.look) == (kind_of_symptom(kind.name) is kind)
+        assert (
+            bool(kind.meaning) == bool(kind.where_to_look) == (kind_of_symptom(kind.name) is kind)
+        )
         assert re.search(kind.pattern, kind.wordings[-1].samples[0][0], re.I)
 
 

@@ -30,12 +30,18 @@ def test_each_sample_is_read_by_its_own_entry():
 
 def test_entries_are_complete():
     for name, kind in EVERY.items():
-        assert bool(kind.says) == bool(kind.do), name
-        assert {*kind.until.split(), *kind.then.split(), *kind.undone.split()} <= set(EVERY), name
-        for line, _ in (sample for one in kind.wordings for sample in one.samples if kind.says):
+        assert bool(kind.explanation) == bool(kind.next_step), name
+        assert {
+            *kind.resolved_by.split(),
+            *kind.followed_by.split(),
+            *kind.cancelled_by.split(),
+        } <= set(EVERY), name
+        for line, _ in (
+            sample for one in kind.wordings for sample in one.samples if kind.explanation
+        ):
             meant = explain_kind(name, kind.values(line))
             assert "{" not in meant.sentence + meant.next_step
-            required = re.findall(r"\{(\w+)", re.sub("<<.*?>>", "", kind.says))
+            required = re.findall(r"\{(\w+)", re.sub("<<.*?>>", "", kind.explanation))
             assert set(required) <= {NODE_PLACEHOLDER, *kind.values(line)}, line
 
 

@@ -36,7 +36,7 @@ def shown(element: Element) -> str:
     attributes = "".join(f" {name}='{value.text}'" for name, value in element.attributes.items())
     inside = [shown(child) for child in element.children]
     for comment in reversed(element.comments):
-        inside.insert(comment.before, f"<!--{comment.text}-->")
+        inside.insert(comment.next_child_index, f"<!--{comment.text}-->")
     if not inside:
         return f"<{element.tag}{attributes}/>"
     return f"<{element.tag}{attributes}>{''.join(inside)}</{element.tag}>"

@@ -8,8 +8,8 @@ from hadoctor.collect.inputs import embedded
 from hadoctor.model.crm.dump import dump
 from hadoctor.model.crm.load import LoadedCrm, load
 from hadoctor.source import Source
-from hadoctor.syntax.derived import origin
-from hadoctor.target import DEFAULTS
+from hadoctor.syntax.derived import original_span
+from hadoctor.target import DEFAULT_TARGETS
 
 
 def loaded(text: str) -> LoadedCrm:
@@ -18,7 +18,7 @@ def loaded(text: str) -> LoadedCrm:
 
 
 def shown(text: str) -> str:
-    return dump(loaded(text).configuration, DEFAULTS.crmsh)
+    return dump(loaded(text).configuration, DEFAULT_TARGETS.crmsh)
 
 
 VIP = "primitive vip IPaddr2 \\\n\tparams ip=10.0.0.9\n"
@@ -48,7 +48,7 @@ VIP = "primitive vip IPaddr2 \\\n\tparams ip=10.0.0.9\n"
 def test_wrappings(text: str) -> None:
     found = loaded(text)
     assert not found.refusals
-    assert found.session is not None
+    assert found.session_at is not None
     assert not found.accepted  # It is not a file to load.
     assert shown(text) == VIP
 
@@ -69,7 +69,7 @@ def test_a_comment_is_no_session() -> None:
         "# made with: crm configure primitive x Dummy\nprimitive vip IPaddr2 params ip=10.0.0.9\n"
     )
     found = loaded(text)
-    assert found.session is None
+    assert found.session_at is None
     assert found.accepted
     assert len(found.script.statements) == 1
 
@@ -77,7 +77,7 @@ def test_a_comment_is_no_session() -> None:
 def test_places_stay_where_they_are() -> None:
     found = loaded("$ sudo crm configure primitve vip IPaddr2\n")
     (refusal,) = found.refusals
-    assert origin(refusal.at).first == (1, 22)
+    assert original_span(refusal.at).first == (1, 22)
     assert refusal.at.text == "primitve"
 
 
@@ -92,12 +92,12 @@ def test_messages_of_the_shell_in_a_dump() -> None:
     found = loaded("WARNING: (unpack_config) something\n" + VIP)
     (refusal,) = found.refusals
     assert "message of the shell" in refusal.message
-    assert dump(found.configuration, DEFAULTS.crmsh) == VIP
+    assert dump(found.configuration, DEFAULT_TARGETS.crmsh) == VIP
 
 
 def test_variables_of_a_script_are_not_read() -> None:
     found = loaded("crm configure group $name a b\ncrm configure primitive vip \\\n  IPaddr2\n")
-    assert len(found.variables) == 1
+    assert len(found.statements_with_variables) == 1
     assert not found.refusals
     assert not found.is_fully_parsed
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any, NamedTuple
 
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.firewall.packets import (
     ConnectionState,
     DestinationKind,
@@ -52,9 +52,9 @@ class Sent(NamedTuple):
         )
 
 
-def literal(text: str) -> Literal:
+def literal(text: str) -> IpLiteral:
     found = parse(text)
-    assert isinstance(found, Literal)
+    assert isinstance(found, IpLiteral)
     return found
 
 

@@ -7,12 +7,12 @@ from hadoctor.rules.firewall._near_misses import find_near_misses
 
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.iptables import read
 from hadoctor.model.firewall.obstacles import Passage
 from hadoctor.model.firewall.packets import Host
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 CONF = """totem {
     version: 2
@@ -41,13 +41,13 @@ def missed(transport: str, *rules: str, policy: str = "DROP") -> list[tuple[str,
     text = CONF.replace("TRANSPORT", transport)
     if transport != "knet":
         text = "".join(line for line in text.splitlines(True) if "ring1" not in line)
-    subject = from_bytes("corosync.conf", text.encode(), DEFAULTS)
+    subject = from_bytes("corosync.conf", text.encode(), DEFAULT_TARGETS)
     assert isinstance(subject, Subject)
     corosync = subject.facts.get(Corosync)
     assert isinstance(corosync, Corosync)
     lines = ("*filter", f":INPUT {policy} [0:0]", ":OUTPUT ACCEPT [0:0]", *rules, "COMMIT", "")
     addresses = [parse("10.0.0.1"), parse("10.0.1.1")]
-    own = {a: f"eth{n}" for n, a in enumerate(addresses) if isinstance(a, Literal)}
+    own = {a: f"eth{n}" for n, a in enumerate(addresses) if isinstance(a, IpLiteral)}
     found = list(
         find_near_misses(read("\n".join(lines), 4), corosync, Host(corosync.nodes[0], own))
     )

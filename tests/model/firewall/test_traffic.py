@@ -24,7 +24,7 @@ from hadoctor.model.firewall.packets import (
     reverse,
     service_packets,
 )
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 from .lab import literal
 from .recorded import KNET, recorded
@@ -56,7 +56,7 @@ ONE_LINK = "".join(line for line in NODES.splitlines(True) if "ring1" not in lin
 
 def corosync(totem: str = "", nodes: str = ONE_LINK, more: str = "") -> Corosync:
     text = f"totem {{\n    version: 2\n{totem}\n}}\n{nodes}{more}"
-    subject = from_bytes("corosync.conf", text.encode(), DEFAULTS)
+    subject = from_bytes("corosync.conf", text.encode(), DEFAULT_TARGETS)
     assert isinstance(subject, Subject)
     found = subject.facts.get(Corosync)
     assert isinstance(found, Corosync)

@@ -12,11 +12,11 @@ from hadoctor.facts.subject import Subject
 from hadoctor.finding import Applicability, Edit
 from hadoctor.model.pacemaker import edits
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 
 def read(text: str, name: str = "x.crm") -> Pacemaker:
-    subject = from_bytes(name, text.encode(), DEFAULTS)
+    subject = from_bytes(name, text.encode(), DEFAULT_TARGETS)
     assert isinstance(subject, Subject)
     file, pacemaker = subject.facts.get(PacemakerFile), subject.facts.get(Pacemaker)
     assert isinstance(file, PacemakerFile)

@@ -15,9 +15,9 @@ from hadoctor.model.pacemaker.options import (
     names,
     option,
     places_with_option,
+    property_names,
     replacement_for,
     rows_of_all_releases,
-    spellings,
     suggest_option,
 )
 from hadoctor.model.pacemaker.options.resource import REPLACEMENTS
@@ -57,7 +57,7 @@ def test_a_row_for_each_release() -> None:
 def test_renamed() -> None:
     assert named(Place.PROPERTY, "stonith-enabled", OLD).name == "stonith-enabled"
     assert named(Place.PROPERTY, "stonith-enabled", NEW).name == "fencing-enabled"
-    assert named(Place.PROPERTY, "stonith-enabled", NEW).legacy_warns
+    assert named(Place.PROPERTY, "stonith-enabled", NEW).warns_of_old_names
     assert option(Place.PROPERTY, "fencing-enabled", OLD) is None
     assert rows_of_all_releases(Place.PROPERTY, "fencing-enabled")
     assert named(Place.PROPERTY, "crmd-transition-delay", OLD).name == "transition-delay"
@@ -148,8 +148,8 @@ def test_as_the_daemons_say(daemon: str) -> None:
 )
 def test_spellings(name: str, number: str, read: tuple[str, ...]) -> None:
     target = Target(number, release(number))
-    assert spellings(name, target) == read
+    assert property_names(name, target) == read
     older = {new: old for (_, old), new in REPLACEMENTS.items()}
-    translated = spellings(name, target, translated=True)
+    translated = property_names(name, target, translated=True)
     assert translated[: len(read)] == read
     assert set(translated[len(read) :]) == {older[one] for one in read if one in older}

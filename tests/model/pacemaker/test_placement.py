@@ -7,7 +7,7 @@ from hadoctor.facts.subject import Subject
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import banned_from, bans
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 TEXT = """node alice
 node bob
@@ -27,7 +27,7 @@ property stonith-enabled=true
 
 
 def model() -> Pacemaker:
-    subject = from_bytes("x.crm", TEXT.encode(), DEFAULTS)
+    subject = from_bytes("x.crm", TEXT.encode(), DEFAULT_TARGETS)
     assert isinstance(subject, Subject)
     found = subject.facts.get(Pacemaker)
     assert isinstance(found, Pacemaker)
@@ -49,14 +49,14 @@ def test_node_names() -> None:
     assert nodes.has("far")
     assert nodes.has("guest")
     assert not nodes.has("vm")
-    assert set(nodes.connected) == {"far"}
+    assert set(nodes.remote_without_guests) == {"far"}
     assert nodes.similar_name("alcie") == "alice"
     assert nodes.similar_name("alice.example.com") == "alice"
 
 
 def test_numbers_tell_nodes_apart() -> None:
     text = b"node db1\nnode node-a\nproperty a=b\n"
-    subject = from_bytes("x.crm", text, DEFAULTS)
+    subject = from_bytes("x.crm", text, DEFAULT_TARGETS)
     assert isinstance(subject, Subject)
     found = subject.facts.get(Pacemaker)
     assert isinstance(found, Pacemaker)

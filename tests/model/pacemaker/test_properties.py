@@ -10,7 +10,7 @@ import pytest
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 from .simulated import pacemaker as installed
 
@@ -26,7 +26,7 @@ OLD = """\
 
 def read(text: str, release: str) -> Pacemaker:
     name = "cib.xml" if text.startswith("<") else "example.crm"
-    subject = from_bytes(name, text.encode(), DEFAULTS.with_("pacemaker", release))
+    subject = from_bytes(name, text.encode(), DEFAULT_TARGETS.with_("pacemaker", release))
     assert isinstance(subject, Subject)
     found = subject.facts.get(Pacemaker)
     assert isinstance(found, Pacemaker)
@@ -35,8 +35,8 @@ def read(text: str, release: str) -> Pacemaker:
 
 def test_of_two_names_the_release_decides() -> None:
     text = "property stonith-enabled=true fencing-enabled=false\n"
-    assert read(text, "2.1").fencing is True
-    assert read(text, "3.0").fencing is False
+    assert read(text, "2.1").is_fencing_enabled is True
+    assert read(text, "3.0").is_fencing_enabled is False
 
 
 @pytest.mark.real

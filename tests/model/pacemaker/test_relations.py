@@ -8,7 +8,7 @@ from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import ConstraintGraphs, is_colocated_with, starts_before
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 PRIMITIVES = "".join(f"primitive {name} Dummy\n" for name in "ABCDE")
 GROUP = "group G A B\n"
@@ -16,7 +16,7 @@ CLONE = "clone M C meta promotable=true\n"
 
 
 def pacemaker(text: str) -> Pacemaker:
-    subject = from_bytes("x.crm", (PRIMITIVES + text).encode(), DEFAULTS)
+    subject = from_bytes("x.crm", (PRIMITIVES + text).encode(), DEFAULT_TARGETS)
     assert isinstance(subject, Subject)
     found = subject.facts.get(Pacemaker)
     assert isinstance(found, Pacemaker)
@@ -71,7 +71,7 @@ def test_loops_of_colocations(text: str, loop: str) -> None:
 def test_before() -> None:
     model = pacemaker(GROUP + CLONE + "order o1 M:promote G:start\norder o2 G D")
     a, c, d, e = (model.resources[name] for name in "ACDE")
-    graph = model.cached(ConstraintGraphs).mandatory
+    graph = model.cached(ConstraintGraphs).mandatory_orders
     assert starts_before(graph, c, a) is True
     assert starts_before(graph, c, d) is True
     assert starts_before(graph, d, a) is False

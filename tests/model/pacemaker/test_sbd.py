@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from hadoctor.collect.inputs.files import subjects
+from hadoctor.collect.inputs.files import subjects_at_paths
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.subject import Subject
 from hadoctor.model.pacemaker.fencing import read_sbd_config
 from hadoctor.source import Source
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 TEXT = b"""# SBD_DEVICE="/dev/no"
 SBD_DEVICE="/dev/disk/a; /dev/disk/b"  \r
@@ -57,12 +57,12 @@ def test_beside(tmp_path: Path) -> None:
     conf.write_text("totem {\n}\n")
     dump.write_text("primitive a Dummy\n")
     for path in (conf, dump):
-        (subject,) = subjects([str(path)], DEFAULTS)
+        (subject,) = subjects_at_paths([str(path)], DEFAULT_TARGETS)
         assert isinstance(subject, Subject)
         assert isinstance(subject.facts.get(SbdFile), SbdFile)
     alone = tmp_path / "alone"
     alone.mkdir()
     (alone / "x.crm").write_text("primitive a Dummy\n")
-    (subject,) = subjects([str(alone / "x.crm")], DEFAULTS)
+    (subject,) = subjects_at_paths([str(alone / "x.crm")], DEFAULT_TARGETS)
     assert isinstance(subject, Subject)
     assert isinstance(subject.facts.get(SbdFile), Unknown)

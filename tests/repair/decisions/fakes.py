@@ -21,7 +21,7 @@ import pytest
 
 from hadoctor.cli import main, terminal
 from hadoctor.collect.inputs.snapshot import CONF, NodeSnapshot, NodeText
-from hadoctor.collect.remote.connection import LostError
+from hadoctor.collect.remote.connection import ConnectionLostError
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.collect.snapshots import Snapshots, make_member
@@ -56,7 +56,7 @@ from hadoctor.repair.step import (
     Status,
 )
 from hadoctor.source import Source
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 NODES = ("n1", "n2")
 OUTAGE = LiveLoss(LossKind.OUTAGE, "db", "OUTAGE of db")
@@ -85,7 +85,7 @@ def node_result(name, conf=RIGHT_CONF):
 
 @cache
 def member(name, conf=RIGHT_CONF):
-    return make_member(name, node_result(name, conf).node, DEFAULTS)
+    return make_member(name, node_result(name, conf).node, DEFAULT_TARGETS)
 
 
 def finding(code, severity=Severity.ERROR):
@@ -98,7 +98,7 @@ def _cures(title, code=""):
 
 def repair(title="a", disruption=Disruption.NONE, *, node="n1", code="", cuts_off=False, **fields):
     cures, steps = _cures(title, code), (Run(("do", title), ("undo", title)),)
-    work = Repair(title, cures, steps, disruption, cuts_off=cuts_off)
+    work = Repair(title, cures, steps, disruption, may_disconnect=cuts_off)
     return Job(title, work, node, cures, **fields)
 
 
@@ -210,7 +210,7 @@ class FakeCluster:
             for symptom in job.cures
         ]
         findings += [finding(fault.new_error) for fault in self.applied if fault.new_error]
-        report = Report("", DEFAULTS, (), tuple(findings), (), (), 0, 0, ())
+        report = Report("", DEFAULT_TARGETS, (), tuple(findings), (), (), 0, 0, ())
         if scope is Scope.NODE:
             return Diagnosis(report, Snapshots((member("n1"),)))
         differs = any(isinstance(job.work, Transfer) for job in jobs)
@@ -218,7 +218,7 @@ class FakeCluster:
         nodes = [node for node in confs.items() if node[0] not in self.silent]
         members = tuple(member(*node) for node in nodes)
         results = [node_result(*node) for node in nodes]
-        return Diagnosis(report, Snapshots(members, node_results=results))
+        return Diagnosis(report, Snapshots(members, ssh_results=results))
 
     def order(self, verb, fault, usual):
         """Records an order, and returns the node's answer."""
@@ -313,7 +313,7 @@ class FakeSession:
     def read_journal(self):
         journal = self._cluster.journals.get(self._name, [])
         if journal is None:
-            self.lost = LostError(ConnectionFailure.LOST, "the connection has ended")
+            self.lost = ConnectionLostError(ConnectionFailure.LOST, "the connection has ended")
             raise self.lost
         return journal
 
@@ -330,7 +330,7 @@ class FakeSession:
 
     def undo_commands(self, identity):
         if self._name in self._cluster.silent:
-            raise LostError(ConnectionFailure.LOST, "the connection has ended")
+            raise ConnectionLostError(ConnectionFailure.LOST, "the connection has ended")
         return (("undo", identity),)
 
     def undo(self, identity):
@@ -380,7 +380,9 @@ class FakePlanner:
 
     def hosts(self):
         members = self.diagnosis.snapshots.members
-        return [LiveHost(node.name, node.facts, DEFAULTS.corosync, (3, 11)) for node in members]
+        return [
+            LiveHost(node.name, node.facts, DEFAULT_TARGETS.corosync, (3, 11)) for node in members
+        ]
 
     def causes(self):
         return {}

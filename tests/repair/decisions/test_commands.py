@@ -100,10 +100,28 @@ def diagnose(monkeypatch):
             [],
             Exit.USAGE,
         ),
-        "a risky repair is kept": (repair(cuts_off=True), "--fix", "y\ny\n", APPLIED, Exit.CLEAN),
-        "it is not kept": (repair(cuts_off=True), "--fix", "y\nn\n", ROLLED_BACK, Exit.UNDONE),
-        "no help": (Fault(repair(), helps=False), "--fix --yes", None, ROLLED_BACK, Exit.UNDONE),
-        "harm": (Fault(repair(), losses=(MOVE,)), "--fix --yes", None, APPLIED, Exit.UNDONE),
+        "a risky repair is kept": (
+            repair(may_disconnect=True),
+            "--fix",
+            "y\ny\n",
+            APPLIED,
+            Exit.CLEAN,
+        ),
+        "it is not kept": (
+            repair(may_disconnect=True),
+            "--fix",
+            "y\nn\n",
+            ROLLED_BACK,
+            Exit.CHANGE_FAILED,
+        ),
+        "no help": (
+            Fault(repair(), helps=False),
+            "--fix --yes",
+            None,
+            ROLLED_BACK,
+            Exit.CHANGE_FAILED,
+        ),
+        "harm": (Fault(repair(), losses=(MOVE,)), "--fix --yes", None, APPLIED, Exit.CHANGE_FAILED),
         "--yes without --fix": (repair(), "--yes", None, [], Exit.USAGE),
         "a format without results": (repair(), "--fix --yes --format brief", None, [], Exit.USAGE),
     },
@@ -151,7 +169,7 @@ def test_the_options_choose_the_scope(diagnose, options, titles, undo):
     "options, code",
     {
         "this node": ("--fix", Exit.INPUT),
-        "files": ("--fix --all", Exit.UNDONE),
+        "files": ("--fix --all", Exit.CHANGE_FAILED),
         "the cluster": ("--fix-cluster", Exit.INPUT),
     },
 )
@@ -188,7 +206,7 @@ def test_json_has_the_results(diagnose, options, job, results, identity, helps):
     assert (result.pop("why") is None) == helps
     state = "kept" if helps else "undone"
     assert result == {"title": "a", "node": job.node, "id": identity, "state": state, "worse": []}
-    assert done.returncode == (Exit.CLEAN if helps else Exit.UNDONE)
+    assert done.returncode == (Exit.CLEAN if helps else Exit.CHANGE_FAILED)
 
 
 @table(
@@ -202,14 +220,14 @@ def test_an_interrupted_repair_is_reported_as_it_is(diagnose, state, said, not_s
     done = diagnose(FakeCluster(recovered={"n1": (journal_entry("x", state),)}), "--fix --yes")
     assert said in done.stdout
     assert not_said not in done.stdout
-    assert done.returncode == (Exit.CLEAN if state is EntryState.UNDONE else Exit.UNDONE)
+    assert done.returncode == (Exit.CLEAN if state is EntryState.UNDONE else Exit.CHANGE_FAILED)
 
 
 @table(
     "options, orders, said, code",
     {
         "a dry run": ("--dry-run", [], "to undo it: hadoctor undo --all old", Exit.CLEAN),
-        "not allowed": ("--yes", [], "needs --allow reload", Exit.UNDONE),
+        "not allowed": ("--yes", [], "needs --allow reload", Exit.CHANGE_FAILED),
         "allowed": ("--yes --allow reload", ["resume old"], "interrupted: old …", Exit.CLEAN),
     },
 )
@@ -284,20 +302,38 @@ def undo(monkeypatch):
         "a script with --on": (REPAIRS, "--on n1", None, [], Exit.USAGE),
         "a script with --yes": (REPAIRS, "--all --yes", None, UNDONE, Exit.CLEAN),
         "all nodes, and the answer is n": (REPAIRS, "--all", "n\n", [], Exit.FINDINGS),
-        "a node is off": (REPAIRS | {"silent": ("n2",)}, "--all --yes", None, [], Exit.UNDONE),
+        "a node is off": (
+            REPAIRS | {"silent": ("n2",)},
+            "--all --yes",
+            None,
+            [],
+            Exit.CHANGE_FAILED,
+        ),
         "no repairs": ({}, "", None, [], Exit.USAGE),
-        "another run": (REPAIRS | {"locked_by_another_run": True}, "", None, [], Exit.UNDONE),
+        "another run": (
+            REPAIRS | {"locked_by_another_run": True},
+            "",
+            None,
+            [],
+            Exit.CHANGE_FAILED,
+        ),
         "an objection": (
             REPAIRS | {"prediction": Prediction(objections=("no",))},
             "",
             None,
             [],
-            Exit.UNDONE,
+            Exit.CHANGE_FAILED,
         ),
-        "stuck": (REPAIRS | {"answer": Status.STUCK}, "", None, UNDONE, Exit.UNDONE),
-        "lost": (REPAIRS | {"answer": Status.LOST}, "", None, UNDONE, Exit.UNDONE),
-        "partly undone": (REPAIRS | {"why": "it keeps running"}, "", None, UNDONE, Exit.UNDONE),
-        "a stop of all nodes": (STOPPING_RUN, "--all --yes", None, [], Exit.UNDONE),
+        "stuck": (REPAIRS | {"answer": Status.STUCK}, "", None, UNDONE, Exit.CHANGE_FAILED),
+        "lost": (REPAIRS | {"answer": Status.LOST}, "", None, UNDONE, Exit.CHANGE_FAILED),
+        "partly undone": (
+            REPAIRS | {"why": "it keeps running"},
+            "",
+            None,
+            UNDONE,
+            Exit.CHANGE_FAILED,
+        ),
+        "a stop of all nodes": (STOPPING_RUN, "--all --yes", None, [], Exit.CHANGE_FAILED),
         "with its name": (
             STOPPING_RUN,
             "--all --yes --stop-cluster web",
@@ -307,7 +343,7 @@ def undo(monkeypatch):
         ),
         "with another name": (STOPPING_RUN, "--all --yes --stop-cluster db", None, [], Exit.USAGE),
         "its name is typed": (STOPPING_RUN, "--all", "y\nweb\n", [f"undo {NEW}"], Exit.CLEAN),
-        "its name is not typed": (STOPPING_RUN, "--all", "y\ny\n", [], Exit.UNDONE),
+        "its name is not typed": (STOPPING_RUN, "--all", "y\ny\n", [], Exit.CHANGE_FAILED),
         "--stop-cluster for this node": (REPAIRS, "--stop-cluster web", None, [], Exit.USAGE),
     },
 )
@@ -346,7 +382,7 @@ def test_an_undo_says_how_it_has_ended(undo, state, said):
 
 def test_an_undo_reports_the_harm_that_it_has_done(undo):
     done = undo(FakeCluster(**REPAIRS, losses=(OUTAGE,)), "")
-    assert done.returncode == Exit.UNDONE
+    assert done.returncode == Exit.CHANGE_FAILED
     assert OUTAGE.text in done.stderr
 
 

@@ -23,7 +23,7 @@ from hadoctor.repair.journal import EntryState
 from hadoctor.repair.status import PacemakerStatus
 from hadoctor.scheduler.moves import DownResource
 from hadoctor.scheduler.simulate import SchedulerError
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.tables import table
 
 from .fakes import finding, journal_entry, member, run_command
@@ -69,7 +69,7 @@ class Scene(AbstractContextManager):
 
     def poll(self, **_):
         facts = {
-            Pacemaker: pacemaker_of(NodeText("cib.xml", CIB.encode()), DEFAULTS),
+            Pacemaker: pacemaker_of(NodeText("cib.xml", CIB.encode()), DEFAULT_TARGETS),
             QuorumState: self.quorum,
             FenceHistory: FenceHistory(self.fencing),
         }
@@ -206,7 +206,7 @@ def test_an_outage_needs_allow_down(run, changes):
     {
         "passed": ({}, Exit.CLEAN),
         "refused at the last moment": ({"refused": "busy"}, Exit.INPUT),
-        "aborted": ({"aborted": "a signal"}, Exit.UNDONE),
+        "aborted": ({"aborted": "a signal"}, Exit.CHANGE_FAILED),
         "the node stays on standby": ({"stuck": "no answer"}, Exit.FINDINGS),
         "a problem": ({"problems": ("db is down",)}, Exit.FINDINGS),
         "aborted with a problem": ({"aborted": "a signal", "problems": ("down",)}, Exit.FINDINGS),
@@ -227,5 +227,5 @@ def test_the_drill_gets_its_limit_and_measures_only_running_addresses(run):
     scene = Scene()
     run(scene, "--yes --limit 30")
     (plan,) = scene.plans
-    assert (plan.limit, plan.runs_on, plan.targets) == (30, "n1", DEFAULTS)
+    assert (plan.limit, plan.runs_on, plan.targets) == (30, "n1", DEFAULT_TARGETS)
     assert [address.resource for address in plan.addresses] == ["ip0"]

@@ -298,7 +298,7 @@ def test_a_signal_does_not_interrupt_a_rollback():
     assert job_run(cluster, repair()).carry_out(ask=False).state is Status.UNDONE
 
 
-RISKY = repair(cuts_off=True)
+RISKY = repair(may_disconnect=True)
 
 
 @table(
@@ -335,7 +335,10 @@ def test_a_repair_with_a_timer_is_confirmed_before_the_losses_are_measured():
 
 @table(
     "job, limit",
-    {"a repair": (repair(), repair().work.settle), "a rollout": (rollout(), SETTLE_SECONDS)},
+    {
+        "a repair": (repair(), repair().work.settle_seconds),
+        "a rollout": (rollout(), SETTLE_SECONDS),
+    },
 )
 @pytest.mark.parametrize("is_reacting", [True, False])
 def test_the_verification_waits_while_the_cluster_reacts(job, limit, is_reacting, clock):

@@ -106,7 +106,7 @@ def test_each_job_needs_its_own_answer():
 
 @table("consent, answers", {"asked": (Consent(), (True, True)), "--yes": (ALLOW_ALL, ())})
 def test_keeping_a_risky_repair_is_confirmed_unless_yes_is_given(consent, answers):
-    cluster = FakeCluster([repair(cuts_off=True)])
+    cluster = FakeCluster([repair(may_disconnect=True)])
     run_loop(cluster, Scope.NODE, consent, FakeOperator(*answers))
     assert cluster.orders == ["apply a", "keep a"]
 

@@ -18,14 +18,14 @@ from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Severity
 from hadoctor.repair import planning
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute import LiveHost, Proposal, Version, Winner
+from hadoctor.repair.distribute import ChosenVersion, FileVersion, LiveHost, Proposal
 from hadoctor.repair.jobs import Scope
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.status import NodeAccess
 from hadoctor.repair.step import Disruption
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table
 
@@ -41,7 +41,7 @@ UPGRADE = ("debian13",)
 
 
 def live_hosts():
-    return [LiveHost(name, member(name).facts, DEFAULTS.corosync, (3, 11)) for name in NODES]
+    return [LiveHost(name, member(name).facts, DEFAULT_TARGETS.corosync, (3, 11)) for name in NODES]
 
 
 class Scene:
@@ -105,12 +105,12 @@ class Scene:
         return ()
 
     def _plan_remote_node(self, result, targets, codes, rules, settings, *, selected, upgrade_to):
-        assert (targets, rules.codes, settings) == (DEFAULTS, CODES, SETTINGS)
+        assert (targets, rules.codes, settings) == (DEFAULT_TARGETS, CODES, SETTINGS)
         self.asked |= {"selected": selected, "upgrade_to": upgrade_to}
         return None if result.name in self.lost_at_planning else self._plan(map(finding, codes))
 
     def _plan_node(self, report, facts, world, targets, is_shown):
-        assert (facts, world, targets) == (member("n1").facts, "n1", DEFAULTS)
+        assert (facts, world, targets) == (member("n1").facts, "n1", DEFAULT_TARGETS)
         return self._plan(filter(is_shown, report.findings))
 
     def _sort_by_urgency(self, plan, report, *, selected):
@@ -157,12 +157,12 @@ class FakeCollector:
         if self.on is None:
             return self.diagnose(Snapshots((member("n1"),)))
         results = [*map(node_result, NODES)]
-        return self.diagnose(Snapshots(tuple(map(member, NODES)), node_results=results))
+        return self.diagnose(Snapshots(tuple(map(member, NODES)), ssh_results=results))
 
     def diagnose(self, snapshots):
         found = tuple(reported for reported in self._scene.findings if reported.code in self.codes)
         causes = tuple(Cause(item) for item in found if item.severity > Severity.INFO)
-        report = Report("", DEFAULTS, (), found, (), (), 0, 0, ())
+        report = Report("", DEFAULT_TARGETS, (), found, (), (), 0, 0, ())
         return Diagnosis(report._replace(causes=causes, upgrade=self._scene.upgrade), snapshots)
 
 
@@ -172,8 +172,8 @@ def scene(monkeypatch):
 
 
 def wrong_on_n2(file, code):
-    right, wrong = Version(("n1",)), Version(("n2",))
-    return Proposal(file, code, (right, wrong), (), Winner(right, ""), (transfer().work,))
+    right, wrong = FileVersion(("n1",)), FileVersion(("n2",))
+    return Proposal(file, code, (right, wrong), (), ChosenVersion(right, ""), (transfer().work,))
 
 
 KEY, CONF = wrong_on_n2("authkey", "CLU002"), wrong_on_n2("corosync.conf", "CLU001")

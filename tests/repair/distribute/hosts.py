@@ -2,7 +2,7 @@
 
 from hashlib import sha256
 
-from hadoctor.collect.inputs.corosync import subject
+from hadoctor.collect.inputs.corosync import corosync_subject
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.node.files import AUTHKEY, Authkey, FileState
 from hadoctor.facts.node.identity import Identity
@@ -11,7 +11,7 @@ from hadoctor.facts.node.services import Stack
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.repair.distribute import LiveHost
 from hadoctor.source import Source
-from hadoctor.target import DEFAULT
+from hadoctor.target import DEFAULT_COROSYNC
 
 KEY = bytes(range(256))
 OTHER_KEY = KEY[::-1]
@@ -49,7 +49,10 @@ def host(number, text=GOOD, *, key=KEY, runs=None, members=(1, 2, 3), python=(3,
         known[QuorumState] = QuorumState(quorate=len(members) > 1)
     facts = Facts(known | {type(one): one for one in also})
     return LiveHost(
-        f"n{number}", facts if text is None else _facts(text).merged(facts), DEFAULT, python
+        f"n{number}",
+        facts if text is None else _facts(text).merged(facts),
+        DEFAULT_COROSYNC,
+        python,
     )
 
 
@@ -58,4 +61,4 @@ def cluster(*texts, **options):
 
 
 def _facts(text):
-    return subject(Source("corosync.conf", text), DEFAULT).facts
+    return corosync_subject(Source("corosync.conf", text), DEFAULT_COROSYNC).facts

@@ -3,7 +3,7 @@
 import pytest
 
 from hadoctor.facts.serialize import dump
-from hadoctor.repair.agent import Node
+from hadoctor.repair.agent import RepairRunner
 from hadoctor.repair.apply import FileOrigin, Fingerprint, InstallOrder
 from hadoctor.repair.disk import digest
 from hadoctor.repair.executor import undo
@@ -27,7 +27,7 @@ def journal(tmp_path):
 
 @pytest.fixture
 def node(journal):
-    agent = Node(journal)
+    agent = RepairRunner(journal)
     assert agent.lock() == []
     return agent
 
@@ -50,7 +50,7 @@ def test_kept_and_undone(file, journal, node, mode):
     assert (file.read_bytes(), file.stat().st_mode & 0o777) == (OLD, 0o644)
 
 
-@pytest.mark.parametrize("end", [Node.finish, lambda node: node.decide("wrong")])
+@pytest.mark.parametrize("end", [RepairRunner.finish, lambda node: node.decide("wrong")])
 def test_rolled_back_without_confirmation(file, journal, node, end):
     node.install(order(file), NEW)
     assert file.read_bytes() == NEW

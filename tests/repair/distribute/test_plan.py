@@ -9,9 +9,9 @@ from hypothesis import strategies as st
 from hadoctor.facts.interfaces import read_interfaces
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.repair.distribute import (
+    ChosenVersion,
+    FileVersion,
     NoChoice,
-    Version,
-    Winner,
     choose_version,
     proposals,
     why_unverified,
@@ -105,11 +105,11 @@ def test_undecided(texts, runs, why):
 )
 def test_a_choice_is_safe_and_independent_of_the_order(drawn, unseen, proven):
     versions = [
-        Version((f"n{n}",) * count, ("n",) * running, number, "rejected" * bad)
+        FileVersion((f"n{n}",) * count, ("n",) * running, number, "rejected" * bad)
         for n, (count, running, number, bad) in enumerate(drawn)
     ]
     choice = choose_version(versions, unseen, proven=proven)
-    if isinstance(choice, Winner):
+    if isinstance(choice, ChosenVersion):
         assert choose_version(versions[::-1], unseen, proven=proven) == choice
         assert not choice.version.defect
         assert choice.version.number == max(one.number for one in versions)

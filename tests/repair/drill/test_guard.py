@@ -40,7 +40,7 @@ def test_a_sound_cluster() -> None:
         (SOUND._replace(dc=""), "no designated controller"),
         (SOUND._replace(quorate=False), "not quorate"),
         (SOUND._replace(maintenance=True), "maintenance mode"),
-        (SOUND._replace(stopped=True), "stop-all-resources"),
+        (SOUND._replace(stop_all_resources=True), "stop-all-resources"),
         (SOUND._replace(nodes=SOUND.nodes[:1]), "no node could take over from 'n1'"),
         (two(standby=True), "node 'n2' is on standby"),
         (two(online=False), "node 'n2' is offline"),

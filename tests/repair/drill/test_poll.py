@@ -10,7 +10,7 @@ import pytest
 
 from hadoctor.collect.probe.outage import REQUEST_INTERVAL, Poller, PortPoller, longest_silence
 from hadoctor.collect.probe.packets import SMALL_PING, echo_request, reply_number
-from hadoctor.model.address import Literal, parse
+from hadoctor.model.address import IpLiteral, parse
 
 
 def asked(start: float, end: float) -> list[float]:
@@ -81,16 +81,16 @@ def test_only_a_reply_with_the_mark_counts() -> None:
 @pytest.mark.parametrize("text", ["127.0.0.1", "::1"])
 def test_the_kernel_answers(text: str) -> None:
     address = parse(text)
-    assert isinstance(address, Literal)
+    assert isinstance(address, IpLiteral)
     if address.family == 6 and not os.path.exists("/proc/net/if_inet6"):
         pytest.skip("no IPv6 here")
     with Poller(address) as poller:
         deadline = time.monotonic() + 10
-        while len(poller.answered) < 5 and time.monotonic() < deadline:
+        while len(poller.reply_times) < 5 and time.monotonic() < deadline:
             time.sleep(REQUEST_INTERVAL)
         assert poller.why == ""
-        assert len(poller.answered) >= 5
-        assert poller.silence(poller.answered[1], poller.answered[-1]) is not None
+        assert len(poller.reply_times) >= 5
+        assert poller.silence(poller.reply_times[1], poller.reply_times[-1]) is not None
 
 
 def test_no_raw_sockets(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -98,22 +98,22 @@ def test_no_raw_sockets(monkeypatch: pytest.MonkeyPatch) -> None:
         raise PermissionError(1, "Operation not permitted")
 
     monkeypatch.setattr(socket, "socket", refused)
-    with Poller(Literal(4, 0x7F000001)) as poller:
+    with Poller(IpLiteral(4, 0x7F000001)) as poller:
         assert "operation not permitted" in poller.why
 
 
 def test_a_port_is_measured_without_a_connection() -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
         server.setblocking(False)
-        with PortPoller(Literal(4, 0x7F000001), server.getsockname()[1]) as poller:
+        with PortPoller(IpLiteral(4, 0x7F000001), server.getsockname()[1]) as poller:
             deadline = time.monotonic() + 10
-            while len(poller.answered) < 3 and time.monotonic() < deadline:
+            while len(poller.reply_times) < 3 and time.monotonic() < deadline:
                 time.sleep(REQUEST_INTERVAL)
             with pytest.raises(BlockingIOError):
                 server.accept()
             server.close()
             closed = time.monotonic()
-            while poller.asked[-1] < closed + 0.5 and time.monotonic() < deadline:
+            while poller.request_times[-1] < closed + 0.5 and time.monotonic() < deadline:
                 time.sleep(REQUEST_INTERVAL)
             silence = poller.silence(closed, time.monotonic())
     assert silence

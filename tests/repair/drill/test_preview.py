@@ -12,7 +12,7 @@ from hadoctor.scheduler.moves import Move
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
 from hadoctor.scheduler.start import build_initial_cib, without_monitors
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.scheduler.verdict.available import each_scheduler  # noqa: F401 a fixture
 from tests.scheduler.verdict.clusters import DATABASE, GROUP, THREE, TWO, UNFENCED
 
@@ -24,7 +24,7 @@ STAY = "location stay site 100: alice\nrsc_defaults resource-stickiness=50\n"
 
 def cluster(text: str) -> tuple[Pacemaker, bytes]:
     """The model, and the CIB before anything was started."""
-    (subject,) = [from_bytes("a.crm", text.encode(), DEFAULTS)]
+    (subject,) = [from_bytes("a.crm", text.encode(), DEFAULT_TARGETS)]
     assert isinstance(subject, Subject)
     pacemaker = subject.facts.get(Pacemaker)
     assert isinstance(pacemaker, Pacemaker)

@@ -6,7 +6,7 @@ import signal
 
 import pytest
 
-from hadoctor.collect.probe.outage import Gap, OutageMeter, Silence
+from hadoctor.collect.probe.outage import DrillOutage, OutageMeter, Silence
 from hadoctor.collect.probe.pacemaker import live_cib, query_cluster
 from hadoctor.facts import Unknown
 from hadoctor.repair import drill
@@ -18,7 +18,7 @@ from hadoctor.scheduler import simulate
 from hadoctor.scheduler.moves import DownResource, Move
 from hadoctor.scheduler.preview import BusyError
 from hadoctor.scheduler.simulate import SchedulerError
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.fake_cluster import APP, DATABASE, Cluster
 from tests.repair.tables import assert_objects, assert_reason, table
@@ -62,7 +62,7 @@ class Drill:
 
     def run(self) -> DrillOutcome:
         model = model_of(Cluster().running(APP))
-        plan = DrillPlan("n1", "n3", model, self.expected, (), LIMIT, DEFAULTS)
+        plan = DrillPlan("n1", "n3", model, self.expected, (), LIMIT, DEFAULT_TARGETS)
         return run_drill(self.world, self, plan, [].append)
 
     def begin(self, repair, within: int) -> Result:
@@ -359,7 +359,7 @@ def test_a_failure_is_reported_once(trial):
 
 
 SHORT, ENDLESS = Silence(1.0, 0.05), Silence(9.0, 0.05, ended=False)
-ADDRESS = Gap("app", "10.0.0.9", SHORT, SHORT)
+ADDRESS = DrillOutage("app", "10.0.0.9", SHORT, SHORT)
 PORT = ADDRESS._replace(port=80)
 
 
@@ -383,7 +383,7 @@ def test_the_verdict_on_measured_outages(trial, gap, predicted_down, expected, m
 def plan_for(cluster: Cluster, monkeypatch) -> DrillPlan:
     """Returns the plan of a drill of n1, with the real gate on this cluster."""
     monkeypatch.setattr(drill, "local_access", lambda *_: cluster.access)
-    return DrillPlan("n1", "n3", model_of(cluster), None, (), LIMIT, DEFAULTS)
+    return DrillPlan("n1", "n3", model_of(cluster), None, (), LIMIT, DEFAULT_TARGETS)
 
 
 def test_the_gate_objects_without_the_scheduler(monkeypatch):

@@ -86,7 +86,7 @@ def test_what_is_not_on_the_lists(action: Action) -> None:
 def test_a_damaged_record(data: bytes) -> None:
     (run,) = merge_records({"n1": {ID: data}})
     assert (run.is_unfinished, run.rollout.actions) == (False, ())
-    assert run.doubt.startswith("the record on n1 cannot be used")
+    assert run.why_blocked.startswith("the record on n1 cannot be used")
 
 
 def test_a_newer_record() -> None:
@@ -106,7 +106,7 @@ def test_the_latest_copy_counts() -> None:
 def test_one_node_cannot_order_anything(other: dict[str, bytes]) -> None:
     forged = run_of(KEY)._replace(serial=9, forward=RunProgress((0,)))
     (run,) = merge_records({"n1": {ID: encode_record(forged)}, "n2": other})
-    assert (run.state, run.doubt) == (RunState.STUCK, "n2 does not have the same record")
+    assert (run.state, run.why_blocked) == (RunState.STUCK, "n2 does not have the same record")
 
 
 @pytest.mark.parametrize("claimed", [RunState.RUNNING, RunState.UNDOING])

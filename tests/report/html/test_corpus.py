@@ -7,7 +7,7 @@ import pytest
 
 from hadoctor.scheduler.start import build_initial_cib
 from hadoctor.scheduler.verdict import survive
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.differential.scheduler import Text, simulator
 from tests.report.html.pages import html, parsed, views, words
 from tests.shell.fixtures import CORPUS
@@ -63,7 +63,9 @@ def compare(path, folder):
         assert "Survives" not in page
         return 0
     text = Text(
-        path.name, path.read_bytes(), DEFAULTS.with_("pacemaker", "2.1").with_("crmsh", "4.4")
+        path.name,
+        path.read_bytes(),
+        DEFAULT_TARGETS.with_("pacemaker", "2.1").with_("crmsh", "4.4"),
     )
     first = build_initial_cib(text.pacemaker, None, text.cib)
     cib = folder / "online.xml"

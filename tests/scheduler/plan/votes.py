@@ -9,7 +9,7 @@ from hadoctor.facts.node.running import QuorumState, Voter
 from hadoctor.model.corosync import Corosync
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
-from hadoctor.target import DEFAULT
+from hadoctor.target import DEFAULT_COROSYNC
 
 
 def table(rows):
@@ -17,7 +17,7 @@ def table(rows):
     return pytest.mark.parametrize("row", rows.values(), ids=list(rows))
 
 
-def read(text, target=DEFAULT):
+def read(text, target=DEFAULT_COROSYNC):
     return Corosync(parse(Source("corosync.conf", text.encode()), target), target)
 
 

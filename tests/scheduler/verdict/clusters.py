@@ -6,7 +6,7 @@ from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
 from hadoctor.scheduler.verdict import Loss, Verdict
 from hadoctor.scheduler.verdict.survive import verdicts
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 
 FENCED = """
 primitive fence stonith:fence_virsh params ip=10.0.0.1 op monitor interval=60s
@@ -39,7 +39,7 @@ def judged(text: str, corosync: str = "", name: str = "a.crm") -> Verdict:
 def asked(text: str, corosync: str = "", name: str = "a.crm") -> Verdict:
     """The same, if there may be no verdict."""
     files = {name: text, **({"corosync.conf": corosync} if corosync else {})}
-    found = [from_bytes(path, data.encode(), DEFAULTS) for path, data in files.items()]
+    found = [from_bytes(path, data.encode(), DEFAULT_TARGETS) for path, data in files.items()]
     (verdict,) = verdicts(one for one in found if isinstance(one, Subject))
     return verdict
 

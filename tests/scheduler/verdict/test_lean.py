@@ -10,13 +10,13 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.scheduler.start import without_monitors
 from hadoctor.scheduler.verdict import survive
 from hadoctor.syntax.xml import render
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.scheduler.verdict import available
 from tests.scheduler.verdict.clusters import DATABASE, FENCED, GROUP, THREE, judged
 
 
 def _read(text: str, name: str = "a.crm") -> Pacemaker:
-    subject = from_bytes(name, text.encode(), DEFAULTS)
+    subject = from_bytes(name, text.encode(), DEFAULT_TARGETS)
     assert isinstance(subject, Subject)
     pacemaker = subject.facts.get(Pacemaker)
     assert isinstance(pacemaker, Pacemaker)

@@ -8,12 +8,14 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.scheduler.verdict.survive import quorum_after_loss, quorum_assumption
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
-from hadoctor.target import DEFAULT
+from hadoctor.target import DEFAULT_COROSYNC
 from tests.scheduler.verdict.clusters import corosync
 
 
 def _read(text: str) -> Corosync:
-    return Corosync(parse(Source("corosync.conf", text.encode()), DEFAULT), DEFAULT)
+    return Corosync(
+        parse(Source("corosync.conf", text.encode()), DEFAULT_COROSYNC), DEFAULT_COROSYNC
+    )
 
 
 @pytest.mark.parametrize(

@@ -155,9 +155,9 @@ def test_judge_takes_the_first_schema_that_the_scheduler_knows() -> None:
     from hadoctor.collect.inputs.files import from_bytes
     from hadoctor.facts.subject import Subject
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
-    from hadoctor.target import DEFAULTS
+    from hadoctor.target import DEFAULT_TARGETS
 
-    subject = from_bytes("a.crm", (TWO + GROUP + FENCED).encode(), DEFAULTS)
+    subject = from_bytes("a.crm", (TWO + GROUP + FENCED).encode(), DEFAULT_TARGETS)
     assert isinstance(subject, Subject)
     pacemaker = subject.facts.get(Pacemaker)
     assert isinstance(pacemaker, Pacemaker)

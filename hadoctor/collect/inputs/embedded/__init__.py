@@ -23,7 +23,7 @@ from hadoctor.source import Source, TooLargeError
 if TYPE_CHECKING:
     from hadoctor.facts.subject import Alternatives
     from hadoctor.finding import Finding
-    from hadoctor.syntax.derived import Remark
+    from hadoctor.syntax.derived import SuppressionComment
 
 MAX_PARTS = 200
 DOCUMENTS = (".md", ".markdown", ".mdx", ".adoc", ".asciidoc", ".rst")
@@ -49,20 +49,20 @@ class EmbeddedPart(NamedTuple):
     source: Source
     kind: str
     """Its notation: a key of `NOTATIONS`."""
-    remarks: tuple[Remark, ...] = ()
+    suppression_comments: tuple[SuppressionComment, ...] = ()
     """The `hadoctor:` comments in the text around it."""
-    example: str = ""
+    example_key: str = ""
     """Identifies the example in a document that this part belongs to. It is never paired with configurations
     from outside that example."""
     shell_syntax_findings: tuple[Finding, ...] = ()
     """Findings about damage, such as CRLF, with which a shell reads the commands differently from hadoctor.
     See `PacemakerFile.shell_syntax_findings`."""
     alternatives: Alternatives | None = None
-    excerpt: bool = False
+    is_excerpt: bool = False
     """Whether it has only some settings of a configuration."""
 
 
-def container(source: Source) -> str:
+def container_kind(source: Source) -> str:
     """Returns the kind of this file, which is also the name of the module that reads it; empty if it is
     neither a document, a playbook nor a script."""
     if _is_document(source):
@@ -74,7 +74,7 @@ def container(source: Source) -> str:
 
 def parts(source: Source) -> list[EmbeddedPart]:
     """Returns the configurations embedded in a file; none if it is not a script, document or playbook."""
-    if not (name := container(source)):
+    if not (name := container_kind(source)):
         return []
     embedded: list[EmbeddedPart] = import_module(f"{__name__}.{name}").parts(source)
     return embedded

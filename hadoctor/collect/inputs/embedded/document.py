@@ -12,10 +12,16 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.embedded import EmbeddedPart
-from hadoctor.collect.inputs.embedded.script import Step, parts_of_steps
+from hadoctor.collect.inputs.embedded.script import ScriptStep, parts_of_steps
 from hadoctor.collect.inputs.language import CIB, CONF, CRM, NOTATIONS, PCS
 from hadoctor.source import Source, Span
-from hadoctor.syntax.derived import DerivedSource, Piece, Remark, added_piece, copied_piece
+from hadoctor.syntax.derived import (
+    DerivedSource,
+    Piece,
+    SuppressionComment,
+    added_piece,
+    copied_piece,
+)
 
 Line = tuple[int, int]
 """The start and end offsets of a line, including its continuation lines."""
@@ -64,7 +70,7 @@ def parts(source: Source) -> list[EmbeddedPart]:
     )
 
 
-def commands(source: Source) -> tuple[Source, list[Step]]:
+def commands(source: Source) -> tuple[Source, list[ScriptStep]]:
     """Returns the code of a document, and the commands in each of its blocks. No block is marked as
     optional."""
     code, steps, _ = _join_blocks(source, code_blocks(source) or list(_unmarked_commands(source)))
@@ -86,7 +92,7 @@ def code_blocks(source: Source) -> list[CodeBlock]:
 
 def _join_blocks(
     source: Source, blocks: Sequence[CodeBlock]
-) -> tuple[Source, list[Step], list[EmbeddedPart]]:
+) -> tuple[Source, list[ScriptStep], list[EmbeddedPart]]:
     """Returns the blocks joined into one text, the commands of each block, and the example
     configurations."""
     pieces: list[Piece] = []
@@ -101,7 +107,7 @@ def _join_blocks(
             length = sum(len(piece.text) for piece in plain) + 2
             ranges.append((size, size := size + length))
     code = DerivedSource(source, pieces)
-    steps: list[Step] = []
+    steps: list[ScriptStep] = []
     examples = []
     for start, end in ranges:
         lines, shown = _read_block(code, start, end)
@@ -117,19 +123,19 @@ def _parts_in_blocks(source: Source, blocks: Sequence[CodeBlock]) -> list[Embedd
     # Statements in different blocks may be alternatives, so contradictions between them are not reported.
     alternatives = {source.span(*place): place for place in places}
     extracted = [
-        part._replace(alternatives=alternatives, example=source.name)
+        part._replace(alternatives=alternatives, example_key=source.name)
         for part in parts_of_steps(code, steps)
     ]
     for number, example in enumerate(examples):
         extracted.append(
             example._replace(
-                example=f"{source.name} {number}",
+                example_key=f"{source.name} {number}",
             )
         )
     # The `hadoctor:` comments are collected for the whole file, so only the first part carries
     # them.
     comments = tuple(_suppression_comments(source, places))
-    return [part._replace(remarks=comments) for part in extracted[:1]] + extracted[1:]
+    return [part._replace(suppression_comments=comments) for part in extracted[:1]] + extracted[1:]
 
 
 def _read_block(code: Source, start: int, end: int) -> tuple[list[Line], list[EmbeddedPart]]:
@@ -224,7 +230,7 @@ def _example(code: Source, lines: Sequence[Line], *, has_omissions: bool) -> Emb
             return EmbeddedPart(source, CONF)
         # An excerpt only gets the findings that are valid whatever the rest of the file has.
         balanced = bare.count("{") == bare.count("}")
-        return EmbeddedPart(source, CONF, excerpt=True) if sections and balanced else None
+        return EmbeddedPart(source, CONF, is_excerpt=True) if sections and balanced else None
     if re.search(rf"(?m)^[ \t]*(?:{_CLUSTER_PROGRAM}|crm\()|<<", bare):
         return None
     if _STATEMENT.match(bare):
@@ -258,14 +264,16 @@ def _unmarked_commands(source: Source) -> Iterator[CodeBlock]:
             may_start = line.rstrip()[-1:] in ":." or line.startswith(("#", "===", "---"))
 
 
-def _suppression_comments(source: Source, blocks: Sequence[tuple[int, int]]) -> Iterator[Remark]:
+def _suppression_comments(
+    source: Source, blocks: Sequence[tuple[int, int]]
+) -> Iterator[SuppressionComment]:
     """Yields the `hadoctor:` comments outside the code blocks. Each applies to the next block."""
     for text, at in find_suppression_comments(source):
         number = bisect_left(blocks, (at.start, 0))
         # The comment is outside the blocks if the block before it has already ended.
         if number == 0 or blocks[number - 1][1] <= at.start:
             scope = source.span(*blocks[number]) if number < len(blocks) else at
-            yield Remark(text, at, scope.line, scope.last.line)
+            yield SuppressionComment(text, at, scope.line, scope.last.line)
 
 
 _FENCE = re.compile(r"([ \t>]*(?:(?:[-*+]|\d{1,3}[.)])[ \t]+)?)(`{3,}|~{3,}(?!~))([^`]*)\Z")

@@ -128,7 +128,7 @@ class ShellFlow:
                 )
                 continue
             # In `a || b`, the author expects that `a` may fail.
-            may_fail = any(step.after == "||" for step in steps[at + 1 : at + 2])
+            may_fail = any(step.operator_before == "||" for step in steps[at + 1 : at + 2])
             with self._conditionally(runs=operator not in ("&&", "||"), succeeds=not may_fail):
                 if isinstance(node, Compound):
                     self._compound(node)
@@ -251,11 +251,11 @@ class ShellFlow:
             self._undo(mark)
         if self._assignments(node.words):
             return None
-        callee = program(self._arguments(node.words))
+        callee = final_program(self._arguments(node.words))
         line = text.piece(node.start_with_prompt, node.end)
-        if node.document:
+        if node.here_document:
             stdin = ShellInput(
-                self._expand_unsplit(node.document.parts), node.document.literal, line
+                self._expand_unsplit(node.here_document.parts), node.here_document.literal, line
             )
         outputs = [
             (self._expand_unsplit(word).text, operator == ">>")
@@ -332,7 +332,7 @@ class ShellFlow:
         inner = DerivedSource(self.source, pieces)
         self.budget -= len(inner.data)
         parser = Parser(inner.text, (0, len(inner.data)), self.foreign_line_start)
-        steps = parser.steps()
+        steps = parser.parse_steps()
         self.tolerated_errors += (
             ToleratedError(error_kind, *inner.in_base(start, end)[1:])
             for error_kind, start, end in parser.tolerated_errors
@@ -570,7 +570,7 @@ class Program(NamedTuple):
     """The word that names the program."""
 
 
-def program(words: Sequence[Argument]) -> Program:
+def final_program(words: Sequence[Argument]) -> Program:
     """Returns the program that a command finally runs, skipping wrappers such as sudo and ssh."""
     at, may_open_shell = 0, False
     while at < len(words):

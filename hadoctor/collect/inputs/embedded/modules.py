@@ -18,7 +18,7 @@ ReadScalar = Callable[[Scalar], Pieces]
 
 _CREATE = "{resource_type} [{options}]"
 _NODES = "cluster setup {cluster_name} {node_list:addresses} [totem token={token}]"
-MODULES = {
+MODULE_FORMS = {
     # pcs-modules-2. It joins its parameters to a command line, and then splits that into words.
     "pcs_resource": (
         f"({{resource_class=stonith}}stonith create {{name}} {_CREATE}"
@@ -141,7 +141,7 @@ ignores all attribute sets but the first. The nodes come from the inventory, so 
 def module_command(module: str, parameters: YamlMapping, read: ReadScalar) -> Pieces:
     """Returns the command that a module runs; empty if it only deletes something, or a parameter that
     selects the command is unknown."""
-    form = MODULES[module]
+    form = MODULE_FORMS[module]
     if "{state=absent}" not in form:
         form = "{state!absent}" + form
     return fill_command(form, parameters, read)
@@ -173,10 +173,10 @@ def _with_entry(item: Node, key: str, value: Node | None) -> Node:
 
 
 def _as_word(scalar: Scalar) -> Pieces:
-    return quoted(scalar.pieces)
+    return shell_quoted(scalar.pieces)
 
 
-def quoted(word: Pieces) -> Pieces:
+def shell_quoted(word: Pieces) -> Pieces:
     """Returns a text as one word for a shell."""
     text = joined_text(word)
     if re.fullmatch(r"[\w.:=/,@+-]*", text, re.ASCII):

@@ -16,26 +16,26 @@ from typing import NamedTuple
 from hadoctor.collect.inputs.embedded import EmbeddedPart
 from hadoctor.collect.inputs.embedded.document import configuration_in
 from hadoctor.collect.inputs.embedded.modules import (
-    MODULES,
+    MODULE_FORMS,
     ROLE_PREFIX,
     module_command,
-    quoted,
     role_commands,
+    shell_quoted,
 )
-from hadoctor.collect.inputs.embedded.script import Step, parts_of_steps
+from hadoctor.collect.inputs.embedded.script import ScriptStep, parts_of_steps
 from hadoctor.collect.inputs.folders import head_of
 from hadoctor.collect.inputs.language import CIB, PCS
 from hadoctor.source import Source, Span, TooLargeError
 from hadoctor.syntax.derived import (
-    REMARK_PREFIX,
+    SUPPRESSION_PREFIX,
     Change,
     DerivedSource,
     JoinedSource,
     Piece,
-    Remark,
+    SuppressionComment,
     added_piece,
     joined_text,
-    origin,
+    original_span,
     replace_ranges,
 )
 from hadoctor.syntax.yaml import (
@@ -124,11 +124,12 @@ def parts(source: Source) -> list[EmbeddedPart]:
         found += parts_in_values(source, roots, {task.at: task for task in tasks})
     # The `hadoctor:` comments are collected for the whole file, so only the first part has them.
     return [
-        part._replace(remarks=tuple(_suppression_comments(source, roots))) for part in found[:1]
+        part._replace(suppression_comments=tuple(_suppression_comments(source, roots)))
+        for part in found[:1]
     ] + found[1:]
 
 
-def commands(source: Source) -> tuple[list[Step], list[Span]]:
+def commands(source: Source) -> tuple[list[ScriptStep], list[Span]]:
     """Returns the commands of the tasks as they are written, and the places of the other tasks that may
     change something. A module is among those, as what it does depends on the state of the cluster."""
     roots = yaml_roots(source)
@@ -165,7 +166,7 @@ def _script_parts(source: Source, tasks: list[Task]) -> list[EmbeddedPart]:
         # fail, may define again what already exists.
         optional = (
             task.conditions
-            or task.module in MODULES
+            or task.module in MODULE_FORMS
             or _REMOVES.search(text)
             or not task.keys.entries.keys().isdisjoint(("failed_when", "ignore_errors"))
         )
@@ -187,7 +188,7 @@ def _script_parts(source: Source, tasks: list[Task]) -> list[EmbeddedPart]:
 
 
 def _has_text_of(text: Source, file: Source) -> bool:
-    return any(origin(text.span(start, start)).source is file for start in text.line_starts)
+    return any(original_span(text.span(start, start)).source is file for start in text.line_starts)
 
 
 def equivalent_commands(tasks: Iterable[Task], limit: int) -> list[TaskCommand] | None:
@@ -247,7 +248,7 @@ def _tasks(node: Node | None, outer: tuple[Span, ...]) -> Iterator[Task]:
             yield from _tasks(YamlSequence(step.at, (step,)), (*conditions, step.at))
         for key, (_, value) in task.entries.items():
             module = _COLLECTION.sub("", _BUILT_IN.sub("", key))
-            if module in (*COMMAND_MODULES, *_INCLUDE_MODULES, *MODULES):
+            if module in (*COMMAND_MODULES, *_INCLUDE_MODULES, *MODULE_FORMS):
                 yield Task(task.at, module, value, task, conditions)
 
 
@@ -271,7 +272,7 @@ def _task_commands(task: Task) -> Iterator[list[Piece]]:
         yield []
         return
     seen = set()
-    translate = _module_command if task.module in MODULES else _shell_command
+    translate = _module_command if task.module in MODULE_FORMS else _shell_command
     for number, item in enumerate(task.items):
         pieces = translate(task, item)
         if pieces and (text := joined_text(pieces)) not in seen:
@@ -285,7 +286,7 @@ def _shell_command(task: Task, item: Node | None) -> list[Piece]:
     command = task.parameter("cmd") or task.parameter("argv") or task.value
     texts = [with_loop_item(word, item) for word in items_at(command) if isinstance(word, Scalar)]
     if isinstance(command, YamlSequence):
-        words = ((*quoted(text), added_piece(" ", text[-1].end)) for text in texts if text)
+        words = ((*shell_quoted(text), added_piece(" ", text[-1].end)) for text in texts if text)
         pieces = [piece for word in words for piece in word]
     elif pieces := texts[0] if texts else []:
         # Ansible splits a free-form command first, in search of its own arguments.
@@ -317,7 +318,9 @@ def _module_command(task: Task, item: Node | None) -> list[Piece]:
     if task.module.startswith("pcs_"):
         line = module_command(task.module, parameters, lambda text: with_loop_item(text, item))
         return _free_form(line, shell=False, has_arguments=False)
-    return module_command(task.module, parameters, lambda word: quoted(with_loop_item(word, item)))
+    return module_command(
+        task.module, parameters, lambda word: shell_quoted(with_loop_item(word, item))
+    )
 
 
 def _key_value_pairs(arguments: Scalar) -> dict[str, tuple[Scalar, Node]]:
@@ -370,9 +373,9 @@ def _free_form(pieces: list[Piece], *, shell: bool, has_arguments: bool = True) 
     return replace_ranges(pieces, changes)
 
 
-def _suppression_comments(source: Source, roots: list[Node]) -> Iterator[Remark]:
+def _suppression_comments(source: Source, roots: list[Node]) -> Iterator[SuppressionComment]:
     """Yields the `hadoctor:` comments. Each applies to the task, block or item that begins below it."""
-    if REMARK_PREFIX not in source.data:
+    if SUPPRESSION_PREFIX not in source.data:
         return
     last_line_by_first: dict[int, int] = {}
     lines_inside_values: set[int] = set()
@@ -395,7 +398,9 @@ def _suppression_comments(source: Source, roots: list[Node]) -> Iterator[Remark]
         )
         # A comment inside a multi-line value is part of a command, and `script_parts.py` finds it there.
         if at.line not in lines_inside_values:
-            yield Remark(at.text[1:].strip(), at, below, last_line_by_first.get(below, below))
+            yield SuppressionComment(
+                at.text[1:].strip(), at, below, last_line_by_first.get(below, below)
+            )
 
 
 def _children(node: Node) -> tuple[Node, ...]:
@@ -425,7 +430,8 @@ def with_role_commands(source: Source, own: list[TaskCommand]) -> list[TaskComma
         return everything
     # Placeholders are compared without their blanks.
     texts = [
-        re.sub(JINJA_TAG, lambda tag: "".join(tag[0].split()), text) for _, text, _ in everything
+        re.sub(JINJA_TAG, lambda tag: "".join(tag[0].split()), text)
+        for _, text, _ in everything
     ]
     defined_names = {
         _base_id(found[1] or found[2]) for text in texts for found in _DEFINED_NAME.finditer(text)
@@ -609,4 +615,4 @@ def _string_parts(source: Source, string: Scalar, pieces: list[Piece]) -> list[E
     ):
         return []
     # As an example, it is not taken for the whole configuration, nor paired with other files.
-    return [part._replace(source=code, example=f"{source.name} {string.at.line}")]
+    return [part._replace(source=code, example_key=f"{source.name} {string.at.line}")]

@@ -21,12 +21,12 @@ from hadoctor.model.crm.session import COMMANDS, CRM_PROMPT, KEYWORDS, statement
 from hadoctor.model.invalid_text import decode_utf8, look_alikes
 from hadoctor.source import Source, Span
 from hadoctor.syntax.derived import (
-    REMARK_PREFIX,
+    SUPPRESSION_PREFIX,
     DerivedSource,
     Piece,
     added_piece,
     copied_piece,
-    origin,
+    original_span,
 )
 from hadoctor.syntax.shell import PROMPT, Parser, ToleratedErrorKind
 
@@ -131,7 +131,7 @@ def follow_script(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> She
             is_session=is_session,
             has_root_prompts=has_root_prompts,
         )
-        flow.follow(parser.steps())
+        flow.follow(parser.parse_steps())
         flow.tolerated_errors += parser.tolerated_errors
     return flow
 
@@ -296,7 +296,7 @@ class PartCollector:
         what an earlier file has defined, so contradictions between them are not reported."""
 
     def parts(self) -> Iterator[EmbeddedPart]:
-        loaded = {origin(self.source.span(*bounds)): bounds for bounds in self.loaded}
+        loaded = {original_span(self.source.span(*bounds)): bounds for bounds in self.loaded}
         for kind, commands in self.programs.items():
             for part, pieces in commands.texts.items():
                 text = DerivedSource(self.source, pieces)
@@ -320,7 +320,7 @@ class PartCollector:
         elif step.kind != "comment":
             self.runs_crm |= step.kind == "crm"
             self._write(CRM, _MAIN, [step.piece], changes=False)
-        elif REMARK_PREFIX.decode() in step.piece.text:
+        elif SUPPRESSION_PREFIX.decode() in step.piece.text:
             self.pending_suppressions.append(step.piece)
         elif self.is_notes and not step.piece.text.rstrip().endswith("\\"):
             crm.line([step.piece])
@@ -337,7 +337,7 @@ class PartCollector:
 
     def _call(self, call: Call) -> None:
         name = call.program.name
-        if call.comment and REMARK_PREFIX.decode() in call.comment.text:
+        if call.comment and SUPPRESSION_PREFIX.decode() in call.comment.text:
             self.pending_suppressions.append(call.comment)
         if name == PCS:
             self._pcs(call)
@@ -500,7 +500,7 @@ def faults(file: Source, flow: ShellFlow, steps: Sequence[Call | OtherLine]) -> 
     starts = [line.start() for line in lines]
 
     def line_of(offset: int) -> int:
-        return bisect_right(starts, origin(flow.source.span(offset, offset + 1)).start) - 1
+        return bisect_right(starts, original_span(flow.source.span(offset, offset + 1)).start) - 1
 
     # Both have the pcs and crm calls by the index of a logical line: `on_line` those that are on the line,
     # and `after_input` those whose here-document should end at it.
@@ -520,7 +520,7 @@ def faults(file: Source, flow: ShellFlow, steps: Sequence[Call | OtherLine]) -> 
     if on_line and (unclosed := _unclosed_block(file)):
         found.append(unclosed)
     for error_kind, start, end in dict.fromkeys(flow.tolerated_errors):
-        at = origin(flow.source.span(start, end))
+        at = original_span(flow.source.span(start, end))
         calls = (
             after_input if error_kind is ToleratedErrorKind.BLANKS_AT_HEREDOC_END else on_line
         ).get(line_of(start))
@@ -552,7 +552,7 @@ def _early_ends(
     }
     for call in calls:
         words = [word.written for word in call.program.arguments]
-        places = [origin(flow.source.span(word[0].start, word[-1].end)) for word in words]
+        places = [original_span(flow.source.span(word[0].start, word[-1].end)) for word in words]
         places = [place for place in places if line.start() <= place.start < line.end()]
         for place in places:
             if match := re.compile(r"\\[ \t]+#").match(file.text, place.start):
@@ -661,17 +661,17 @@ def _finding(same_cause: Sequence[Fault]) -> Finding:
     )
 
 
-Step = tuple[Sequence[Piece], bool]
+ScriptStep = tuple[Sequence[Piece], bool]
 """Some commands, and whether they may be left out."""
 
 
-def parts_of_steps(source: Source, steps: Iterable[Step]) -> list[EmbeddedPart]:
+def parts_of_steps(source: Source, steps: Iterable[ScriptStep]) -> list[EmbeddedPart]:
     """Returns the configurations that the commands of these steps build."""
     text, ranges = join_steps(source, steps)
     return parts(text, ranges) if ranges else []
 
 
-def join_steps(source: Source, steps: Iterable[Step]) -> tuple[Source, list[tuple[int, int]]]:
+def join_steps(source: Source, steps: Iterable[ScriptStep]) -> tuple[Source, list[tuple[int, int]]]:
     """Returns the steps joined into one script, and the range of each step in it."""
     # The script begins with an empty line. Otherwise a `#!` in the first step would make `is_script` true
     # for all steps.

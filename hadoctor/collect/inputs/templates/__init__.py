@@ -5,7 +5,7 @@ values, branches and numbers of loop iterations; `engine/templates.py` keeps wha
 agree on. Everything else that asks for the configuration is told that it is unknown.
 
 * `readings` is the entry point, and `template_text` fills in a text for one reading.
-* `tags` and `placeholders` find what is not literal, and `salt` finds templates without such a name.
+* `find_tags` and `placeholders` find what is not literal, and `salt` finds templates without such a name.
 * `branches` follows conditions and loops, and `stand_ins` chooses the values."""
 
 from __future__ import annotations
@@ -34,12 +34,12 @@ from hadoctor.collect.inputs.templates.placeholders import (
     cover_control_tags,
     cover_placeholders,
     find_placeholders,
+    find_tags,
     flatten,
     parse_blocks,
     placeholder_words,
     sample_values,
     selected_blocks,
-    tags,
 )
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import AlteredConf
@@ -123,7 +123,7 @@ class TemplateText:
         self, source: Source, kind: str, unknown: Sequence[tuple[int, int]], *, pasted: bool
     ) -> None:
         self.source, self.kind, self.pasted, self.unknown = source, kind, pasted, unknown
-        self.tags = [] if kind == PCS_CONFIG else list(tags(source.text))
+        self.tags = [] if kind == PCS_CONFIG else list(find_tags(source.text))
         bare = cover_control_tags(source.text, self.tags)
         self.control_tags = [tag for tag in self.tags if tag.kind != "value"]
         """The tags that print no value: conditions, loops, comments and the like."""
@@ -393,16 +393,16 @@ def _template_subject(
         tuple(readings),
         raw if isinstance(raw, Subject) else None,
         branches=[(block.start, block.conditions) for block in flatten(blocks)],
-        unknown=[
+        placeholder_ranges=[
             (word.start, word.end) for word in text.placeholder_words if not text.is_name(word)
         ],
         dependent_ranges=[
             word.enclosing_range for word in text.placeholder_words if not text.is_name(word)
         ],
         incomplete=incomplete,
-        rendered=not text.is_ready_to_load
+        is_only_loaded_rendered=not text.is_ready_to_load
         and (bool(text.control_tags) or text.is_declared_template),
-        names=[
+        name_ranges=[
             *((word.start, word.end) for word in text.placeholder_words if text.is_name(word)),
             *undefined,
         ],
@@ -429,8 +429,11 @@ def _template_subject(
         Facts(known),
         scope=COROSYNC if kind == CONF else PACEMAKER,
         source=source,
-        remarks=tuple(
-            remark for part in parts if isinstance(part, Subject) for remark in part.remarks
+        suppression_comments=tuple(
+            remark
+            for part in parts
+            if isinstance(part, Subject)
+            for remark in part.suppression_comments
         ),
         targets=readings[0].subject.targets if readings else None,
         allows_edit=changes_only_words,

@@ -343,7 +343,7 @@ class Tag(NamedTuple):
     condition: str = ""
 
 
-def tags(text: str) -> Iterator[Tag]:
+def find_tags(text: str) -> Iterator[Tag]:
     at, last_erb_end = 0, text.rfind("%>")
     while opening := _TAG_START.search(text, at):
         start, at = opening.span()
@@ -622,7 +622,7 @@ def _corosync_values(key: str) -> Sequence[str]:
 def _pacemaker_values(key: str) -> Sequence[str]:
     from hadoctor.model.pacemaker.options import OPTIONS
 
-    option = next((option for option in OPTIONS if key in (option.name, *option.legacy)), None)
+    option = next((option for option in OPTIONS if key in (option.name, *option.old_names)), None)
     return (option.words or _VALUES_BY_TYPE.get(option.type.name, ())) if option else ()
 
 

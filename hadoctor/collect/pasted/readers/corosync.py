@@ -19,7 +19,7 @@ from hadoctor.facts.node.links import KnetLinks, LinkState, RingAddress, RingAdd
 from hadoctor.facts.node.membership import Members, Quorate
 from hadoctor.facts.node.running import QdeviceState, QuorumState, Voters
 from hadoctor.facts.node.services import Daemons, Unreachable
-from hadoctor.model.address import Name, parse
+from hadoctor.model.address import HostName, parse
 
 # Rows of the systemd unit that is down, the tool, and its message. Other errors of corosync's libraries are
 # not listed: they mean that corosync is busy, or that the user may not ask.
@@ -90,8 +90,8 @@ def _read_cmap(part: Part) -> Iterator[PartData]:
         if loopbacks := tuple(ring for ring in addresses if ring.address.startswith("127.")):
             yield PartData(facts={RingAddresses: RingAddresses(loopbacks)})
     # The addresses of the rings of corosync 2 are not known here.
-    elif running.rings:
-        rings = (RingAddress(ring, "", faulty) for ring, faulty in running.rings.items())
+    elif running.faulty_by_ring:
+        rings = (RingAddress(ring, "", faulty) for ring, faulty in running.faulty_by_ring.items())
         yield PartData(facts={RingAddresses: RingAddresses(tuple(rings))})
     links = read_links(text) or KnetLinks(())
     keys = {line.partition(" ")[0] for line in lines}
@@ -213,7 +213,7 @@ def _read_quorumtool(part: Part) -> Iterator[PartData]:
     # The outputs of several nodes may follow each other.
     for output in re.split(r"(?m)^(?=Quorum information)", text):
         local = _LOCAL_MEMBER.search(output)
-        name = local[1] if local and not part.node and isinstance(parse(local[1]), Name) else ""
+        name = local[1] if local and not part.node and isinstance(parse(local[1]), HostName) else ""
         if state := read_quorum(_implied_lines(output) + output):
             yield PartData(name, facts={QuorumState: state})
         elif voters := read_voters(output):

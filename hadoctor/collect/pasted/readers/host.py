@@ -10,7 +10,7 @@ from hadoctor.collect.pasted.crm_mon import NO_LOG_LINE
 from hadoctor.collect.pasted.part import Part, PartData, Reader
 from hadoctor.collect.pasted.readers.corosync import has_omissions, read_tool_errors
 from hadoctor.collect.probe.applications import read_proc_drbd
-from hadoctor.collect.probe.fencing import BLANK, UNREADABLE, read_sbd_dump, read_sbd_slots
+from hadoctor.collect.probe.fencing import WHY_BLANK, WHY_UNREADABLE, read_sbd_dump, read_sbd_slots
 from hadoctor.collect.probe.files import read_ha_status
 from hadoctor.collect.probe.systemd import UNMET_SETTING, lines_to_quote, read_service
 from hadoctor.command import sh
@@ -123,7 +123,7 @@ def _read_hana_attributes(part: Part) -> Iterator[PartData]:
     if attributes:
         unshown = ("configuration", "dc", "nodes", "resources")
         yield PartData(
-            facts={ClusterState: ClusterState("", attributes=attributes, unshown=unshown)}
+            facts={ClusterState: ClusterState("", attributes=attributes, missing_parts=unshown)}
         )
 
 
@@ -220,12 +220,12 @@ def _read_sbd_dump(part: Part) -> Iterator[PartData]:
         (_sbd_device(part), *sections[::2]), (before, *sections[1::2]), strict=True
     ):
         disk = read_sbd_dump(path, header)
-        if all(disk.times.values()):
+        if all(disk.timeouts.values()):
             disks[path] = disk
     for path in re.findall(r"(?m)^==Header on disk (\S+) NOT dumped", text):
-        disks[path] = SbdDisk(path, BLANK, blank=True)
+        disks[path] = SbdDisk(path, WHY_BLANK, blank=True)
     for path in re.findall(r"(?m)^== disk (\S+) unreadable", text):
-        disks[path] = SbdDisk(path, UNREADABLE)
+        disks[path] = SbdDisk(path, WHY_UNREADABLE)
     if disks:
         yield PartData(facts={SbdDisks: SbdDisks(tuple(disks.values()))})
 
@@ -285,7 +285,7 @@ def _read_systemctl_status(part: Part) -> Iterator[PartData]:
         for match in logged:
             yield PartData(match[1], log=f"{match.string.strip()}\n")
         unit = _parse_service(name, text, [match.string.strip() for match in logged])
-        if name and unit.active:
+        if name and unit.active_state:
             node = logged[0][1] if logged and not part.node else ""
             yield PartData(node, facts={Daemons: Daemons(units=(unit,))})
 
@@ -302,7 +302,7 @@ def _parse_service(name: str, text: str, logged: list[str]) -> Service:
         unmet_setting=unmet[1] if (unmet := UNMET_SETTING.search(text)) else "",
         signal=killed[1] if unit.result and (killed := re.search(_KILLED, text)) else "",
         # Pacemaker exits with 100 after a fatal error, which systemd takes for a success.
-        last_lines=lines_to_quote(service_lines) if unit.result or unit.gave_up else (),
+        last_lines=lines_to_quote(service_lines) if unit.result or unit.exited_fatally else (),
     )
 
 

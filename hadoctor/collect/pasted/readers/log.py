@@ -162,7 +162,7 @@ def pasted_log(text: str, now: float, node: str = "") -> Log:
     other_programs = [record for record in all_records if not _is_relevant(record)]
     log_events = tuple(read_events(ORIGIN, records, 0))
     end = max((record.time for record in records), default=0) or now
-    log = Log(read=(ORIGIN,), now=end, events=log_events, running=False, pasted=True)
+    log = Log(origins=(ORIGIN,), now=end, events=log_events, corosync_running=False, pasted=True)
     node_complaints = (
         complaint._replace(
             values={**complaint.values, NODE_PLACEHOLDER: _affected_node(complaint.line) or node}

@@ -69,10 +69,11 @@ def _read_xml_status(text: str) -> Iterator[PartData]:
     quoted = tuple(shorten_and_mask(line.strip()) for line in rest if re.search(_XML_TROUBLE, line))
     if state := read_cluster(root):
         yield _status_data(
-            state._replace(unshown=("configuration",), quoted=quoted), read_history(root)
+            state._replace(missing_parts=("configuration",), unparsed_failures=quoted),
+            read_history(root),
         )
     elif quoted:
-        yield _status_data(parse_status([])._replace(quoted=quoted), read_history(root))
+        yield _status_data(parse_status([])._replace(unparsed_failures=quoted), read_history(root))
 
 
 def _status_data(state: ClusterState, history: FenceHistory) -> PartData:
@@ -190,7 +191,7 @@ CONFIGURATION_READERS = (
         CRM,
         is_command=True,
     ),
-    Reader("pcs commands", _PCS, r"(?!)", _read_nothing, notation=PCS, is_command=True),
+    Reader("pcs commands", _PCS, r"(?!)", _read_nothing, config_notation=PCS, is_command=True),
     Reader(
         "SBD settings",
         r"SBD_[A-Z_]+=",

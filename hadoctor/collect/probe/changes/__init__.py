@@ -17,7 +17,7 @@ from hadoctor.collect.inputs.snapshot import (
     NodeSnapshot,
     NodeText,
     installed_targets,
-    subjects,
+    node_subjects,
 )
 from hadoctor.collect.probe.changes.cib import (
     CibVersion,
@@ -152,7 +152,7 @@ def _cib_facts(node: NodeSnapshot) -> Facts:
     cib_only = node._replace(texts={name: text for name, text in node.texts.items() if name == CIB})
     cib_subjects = (
         subject
-        for subject in subjects(cib_only, installed_targets(node))
+        for subject in node_subjects(cib_only, installed_targets(node))
         if isinstance(subject, Subject)
     )
     return next(cib_subjects).facts
@@ -198,7 +198,7 @@ def _collapse_boot(
     kept = [
         change
         for change in all_changes
-        if change.sort not in made_by_every_boot or not shutdown <= change.time <= end
+        if change.kind not in made_by_every_boot or not shutdown <= change.time <= end
     ]
     if shutdown < boot - BOOT_SECONDS_MIN:
         kept.append(
@@ -207,7 +207,11 @@ def _collapse_boot(
     return [
         *kept,
         Change(
-            NodeChangeKind.BOOT, boot, "the host was booted", topic=ChangeTopic.HOST, applies=True
+            NodeChangeKind.BOOT,
+            boot,
+            "the host was booted",
+            topic=ChangeTopic.HOST,
+            applies_edits=True,
         ),
     ]
 
@@ -335,7 +339,8 @@ def _resource_onsets(
 ) -> Iterator[Onset]:
     """Yields when each failed or stopped resource failed or stopped."""
     failed = {
-        without_instance_number(failure.resource) for failure in (*cluster.failures, *cluster.unfit)
+        without_instance_number(failure.resource)
+        for failure in (*cluster.failures, *cluster.failed_probes)
     }
     stopped = {
         without_instance_number(resource.id)

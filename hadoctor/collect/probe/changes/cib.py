@@ -301,7 +301,7 @@ def stop_origins(node: NodeSnapshot, events: Sequence[Event], boot: float) -> It
     units = services.services if isinstance(services, Services) else ()
     # No stop counts as orderly while the unit of either daemon is in trouble.
     if not isinstance(stack, Stack) or any(
-        unit.active in ("failed", "activating") or unit.gave_up or unit.unmet_condition
+        unit.active_state in ("failed", "activating") or unit.exited_fatally or unit.unmet_condition
         for unit in units
         if unit.name in STOP_INTENTS and not unit.masked
     ):
@@ -317,7 +317,9 @@ def stop_origins(node: NodeSnapshot, events: Sequence[Event], boot: float) -> It
                 and time - STOP_SECONDS_MAX < event.time < time + 1
                 and _STOP_COMMAND.match(event.values["command"])
             ]
-            yield Origin(STOP_INTENTS[name].key, time, exact=True, user=users[-1] if users else "")
+            yield Origin(
+                STOP_INTENTS[name].key, time, is_exact=True, user=users[-1] if users else ""
+            )
 
 
 def _orderly_stop_time(name: str, events: Sequence[Event], *, masked: bool) -> float | None:

@@ -96,7 +96,7 @@ def file_changes(
         return mounts._replace(why=f"the mounts are not known: {mounts.why}")
     shared_mounts = map(re.escape, mounts.shared_mount_points)
     skipped = "|".join((_IRRELEVANT, *(f"^{mount}(?:/|$)" for mount in shared_mounts)))
-    named = {path for paths in dependencies.named.values() for path in paths}
+    named = {path for paths in dependencies.named_paths.values() for path in paths}
     checked_paths = sorted(
         path for path in (*named, *DAEMON_FOLDERS) if not re.search(skipped, path)
     )
@@ -231,7 +231,7 @@ def _classify_changes(
     for entry in entries:
         path, state, time = entry.path, entry.state, _change_time(entry)
         # Creating or renaming a file sets its ctime and its folder's mtime to the same time.
-        moved = abs(time - entry.folder) < SAME_MOMENT
+        moved = abs(time - entry.folder_modified) < SAME_MOMENT
         # The content was written if the mtime is close to the ctime. Many programs write a new file and
         # then move it into place, so a moved file is allowed more time.
         written = time - state.modified < (SAVE_SECONDS if moved else 1)
@@ -281,7 +281,7 @@ def _find_removals(
         # The folder's time only dates the removal if no other file in it changed in that second.
         if not isinstance(state, Unknown) and (folder, round(state.modified)) not in times:
             change = _file_change(path, state.modified, "is missing, and its folder changed")
-            yield change._replace(sort=NodeChangeKind.FOLDER), True
+            yield change._replace(kind=NodeChangeKind.FOLDER), True
     for path, state, parent_modified in entries:
         # An editor changes the folder when it ends and removes its temporary files, which may be long after
         # it has saved. So the folder must be much newer than all files in it.
@@ -297,7 +297,7 @@ def _find_removals(
         ):
             change = _file_change(path, state.modified, "")
             yield (
-                change._replace(sort=NodeChangeKind.FOLDER, text=f"a file in {path} was removed"),
+                change._replace(kind=NodeChangeKind.FOLDER, text=f"a file in {path} was removed"),
                 True,
             )
 
@@ -374,7 +374,7 @@ class ResourceDependencies:
                 line for line in decode_lines(data) if line.startswith(_UNIT_PATH_SETTINGS)
             )
             in_units.setdefault(os.path.basename(path), []).extend(ABSOLUTE_PATH.findall(settings))
-        self.named = {
+        self.named_paths = {
             resource.id: {
                 os.path.normpath(path)
                 for path in (
@@ -391,7 +391,7 @@ class ResourceDependencies:
         }
         """The paths that each resource or its unit names, by the resource's ID."""
         self._places = {
-            resource.id: (*self.named[resource.id], *_usual_config_paths(resource))
+            resource.id: (*self.named_paths[resource.id], *_usual_config_paths(resource))
             for resource in resources
         }
 

@@ -56,7 +56,7 @@ def change_clues() -> dict[str, int]:
 def read_change_events(world: World, node: NodeSnapshot) -> list[Event]:
     """Reads the events about changes from the node's journal or log files."""
     log, since = node.facts.get(Log), int(node.collected_at - LOOKBACK_SECONDS)
-    sources = log.read if isinstance(log, Log) else ()
+    sources = log.origins if isinstance(log, Log) else ()
     paths = [*PACKAGE_LOGS, *(() if "journalctl" in sources else (*sources, *AUTH_LOGS))]
     calls: list[tuple[Any, ...]] = [(read_log_file, path, since) for path in paths]
     calls += [
@@ -193,7 +193,13 @@ def _unit_changes(
             if not automatic and (topic is not ChangeTopic.OTHER or users):
                 text = f"{name} was {action}"
                 yield Change(
-                    NodeChangeKind.UNIT, time, text, name, topic, about, applies=action != "stopped"
+                    NodeChangeKind.UNIT,
+                    time,
+                    text,
+                    name,
+                    topic,
+                    about,
+                    applies_edits=action != "stopped",
                 )
 
 

@@ -129,9 +129,9 @@ def explain_absence(index: EventIndex, absence: Absence) -> ExplainedAbsence:
     ]
     steps.sort(key=lambda step: (step.time, step.kind != "command"))
     # If no step shows the cause, the first three serve as the evidence.
-    if steps and not any(step.decisive for step in steps):
+    if steps and not any(step.shows_cause for step in steps):
         steps = [
-            step._replace(decisive=True) if step.lines else step for step in steps[:3]
+            step._replace(shows_cause=True) if step.lines else step for step in steps[:3]
         ] + steps[3:]
     sentence = f"{opening} {cause.conjunction} {cause.text}" if opening else cause.text
     incident = Incident(
@@ -141,7 +141,7 @@ def explain_absence(index: EventIndex, absence: Absence) -> ExplainedAbsence:
         cause.start,
         max([absence.end, *(step.time for step in steps)]),
         tuple(steps),
-        unknown=cause.open_questions,
+        open_questions=cause.open_questions,
         logs_wanted_from=cause.logs_wanted_from,
         advice=(
             *failure_advice(record),
@@ -448,7 +448,9 @@ def _joint_incident(group: Sequence[ExplainedAbsence]) -> Incident:
     names = format_nodes(sorted(item.case.node for item in group))
     trigger, first = incidents[0].trigger, group[0]
     fenced = tuple(node for incident in incidents for node in incident.fenced)
-    unknown = tuple(dict.fromkeys(text for incident in incidents for text in incident.unknown))
+    unknown = tuple(
+        dict.fromkeys(text for incident in incidents for text in incident.open_questions)
+    )
     advice = tuple(dict.fromkeys(text for incident in incidents for text in incident.advice))
     steps = sorted(
         dict.fromkeys(step for incident in incidents for step in incident.steps),

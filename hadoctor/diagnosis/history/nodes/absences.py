@@ -435,15 +435,15 @@ def with_guests(
             if event.kind == "guest-stranded" and guest not in outages:
                 steps.append(event.step(f"found no node for '{guest}'"))
             outage = outages.get(guest, Outage(guest, incident.start, down_by, None, node))
-            outages[guest] = outage._replace(after=event.get("to"))
+            outages[guest] = outage._replace(node_after=event.get("to"))
             if event.get("to"):
                 steps.append(event.step(f"moved '{guest}' to {event.get('to')}"))
     for guest, outage in outages.items():
-        if started := _find_guest_start(index, guest, outage.latest, until):
-            outages[guest] = outage._replace(end=started.time, after=started.node)
+        if started := _find_guest_start(index, guest, outage.latest_start, until):
+            outages[guest] = outage._replace(end=started.time, node_after=started.node)
             steps.append(started.step(f"started '{guest}'"))
     # The log of the node that took a guest over may be missing.
-    missing = {outage.after for outage in outages.values() if outage.end is None} - {
+    missing = {outage.node_after for outage in outages.values() if outage.end is None} - {
         "",
         *index.logs,
     }

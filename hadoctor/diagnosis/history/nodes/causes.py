@@ -118,7 +118,7 @@ def explain_network_failure(case: AbsenceCase) -> AbsenceCause | None:
         text = text if steps else f"lost contact with {format_nodes(peers)}"
         steps.append(view.event.step(text + (", and lost quorum" if view.quorum_loss else "")))
     steps = steps or [signs[0].step("waited for the token")]
-    steps[-1] = steps[-1]._replace(decisive=True)
+    steps[-1] = steps[-1]._replace(shows_cause=True)
     text = f"{case.name_or_it} was alive but cut off from {format_nodes(peers)} on the network"
     unknown = ["whether a cable, a switch or a filter dropped the packets, and in which direction"]
     advice, blamed = [_SECOND_LINK_ADVICE], ""
@@ -337,7 +337,7 @@ def explain_silence(case: AbsenceCase) -> AbsenceCause | None:
     )
     step = Step(start, node, "silence", "stopped responding; its log shows no reason", ())
     if restart:
-        step = step._replace(lines=(restart.line,), decisive=True)
+        step = step._replace(lines=(restart.line,), shows_cause=True)
     # If the peers logged the loss, the end of this node's log may just be missing, and it may have been
     # running until it was fenced. So no time is given from which it was certainly down.
     down_at = None if case.split else min(case.noticed_at, case.log_end)
@@ -541,7 +541,7 @@ def _describe_stop(case: AbsenceCase, first: NodeEvent) -> AbsenceCause:
         text += ", at the request of its hypervisor"
     else:
         unknown = ("who or what requested it",)
-    steps[0] = steps[0]._replace(decisive=True)
+    steps[0] = steps[0]._replace(shows_cause=True)
     advised = () if absence.first("ha-shutdown") else (advice,)
     start = min(step.time for step in steps)
     logs_wanted_from = case.missing_logs if unknown and beginning.node != node else ()

@@ -163,7 +163,7 @@ def fencing_steps(record: FencingRecord) -> Iterator[Step]:
         results = sum(failure.kind == "fence-device-result" for failure in record.failures)
         text = f"could not fence {target}{_device_clause(failure)}{_failure_reason(record)}"
         step = failure.step(text + (f"; {results} attempts failed" if results > 1 else ""))
-        yield step._replace(lines=((agent_message or failure).line,), decisive=True)
+        yield step._replace(lines=((agent_message or failure).line,), shows_cause=True)
     if given_up := record.detail("fence-abandoned"):
         yield given_up.step(f"gave up fencing {target}")
     if waiting := record.detail("self-fence-awaited"):

@@ -257,6 +257,6 @@ def _near_miss_incident(index: EventIndex, signs: Sequence[NodeEvent]) -> Incide
         min(start, steps[0].time),
         max(end, steps[-1].time),
         tuple(steps),
-        unknown=(unknown,),
+        open_questions=(unknown,),
         advice=(advice,),
     )

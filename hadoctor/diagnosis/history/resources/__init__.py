@@ -91,7 +91,7 @@ class IncidentFormatter:
         if not isinstance(root, NodeLoss | LoggedOperation):
             incident = _with_later_failures(incident, chain)
         losses = [loss.incident for loss in chain.losses]
-        unknown = [*incident.unknown, *self.adviser.open_questions(chain)]
+        unknown = [*incident.open_questions, *self.adviser.open_questions(chain)]
         if unknown_outages:
             unknown.append(f"the outage of {quoted(unknown_outages)}: the log of the DC is missing")
         unfinished = any(plan.dc_announcement and not plan.finished_at for plan in chain.plans[-1:])
@@ -104,8 +104,8 @@ class IncidentFormatter:
                 incident.end, *(step.time for step in timeline), *(loss.end for loss in losses)
             ),
             steps=tuple(timeline),
-            outages=(*incident.outages, *sorted(outages, key=lambda outage: outage.earliest)),
-            unknown=tuple(dict.fromkeys(unknown)),
+            outages=(*incident.outages, *sorted(outages, key=lambda outage: outage.earliest_start)),
+            open_questions=tuple(dict.fromkeys(unknown)),
             advice=tuple(
                 dict.fromkeys(
                     node_advice + advice if isinstance(root, NodeLoss) else advice + node_advice
@@ -157,7 +157,14 @@ class IncidentFormatter:
         wanted = () if node in self.nodes_with_logs else (node,)
         time, suspect = first.end_time, clues[0].cause_text if clues else ""
         return Incident(
-            Trigger.FAILURE, cause, node, time, time, (), logs_wanted_from=wanted, suspect=suspect
+            Trigger.FAILURE,
+            cause,
+            node,
+            time,
+            time,
+            (),
+            logs_wanted_from=wanted,
+            probable_reason=suspect,
         )
 
     def _affected_resources(self, chain: CausalChain, outages: list[Outage]) -> Iterator[str]:
@@ -180,7 +187,7 @@ def _downtime_clause(chain: CausalChain, outages: list[Outage]) -> str:
     for long. Otherwise the effect would read like an ordinary move."""
     failed_starts = {failure.resource for failure in chain.failures if failure.task == "start"}
     lengths = (
-        outage.end - outage.latest
+        outage.end - outage.latest_start
         for outage in outages
         if outage.end and outage.resource in failed_starts
     )
@@ -284,7 +291,7 @@ def _unexplained_incident(chain: CausalChain, effect: str, logs_are_complete: bo
         if action.due_to == "resource definition change":
             cause = f"{effect} because someone changed the definition of '{action.resource}'"
             unknown = ("who changed what; pacemaker.log has the changes to the CIB",)
-            return incident._replace(trigger=Trigger.COMMAND, cause=cause, unknown=unknown)
+            return incident._replace(trigger=Trigger.COMMAND, cause=cause, open_questions=unknown)
         if action.due_to == "no quorum":
             return incident._replace(cause=f"{effect} because the cluster had no quorum")
     if plan.dc_announcement:
@@ -293,11 +300,11 @@ def _unexplained_incident(chain: CausalChain, effect: str, logs_are_complete: bo
         no_failure = "nothing failed, and " if logs_are_complete and not chain.failures else ""
         return incident._replace(
             cause=f"{effect}; {no_failure}these logs do not show who or what requested it",
-            unknown=(f"why Pacemaker did this: {where}",),
+            open_questions=(f"why Pacemaker did this: {where}",),
         )
     return incident._replace(
         cause=f"{effect}; these logs do not show why",
-        unknown=("why Pacemaker did this: the reason is in the log of the DC",),
+        open_questions=("why Pacemaker did this: the reason is in the log of the DC",),
     )
 
 

@@ -197,9 +197,9 @@ class ServiceTimeline:
                 recovery.node if recovery else "",
             )
             # `key[1]` is the time of the recovery, if there was one.
-            latest = min(outage.latest, sign.latest, key[1] or sign.latest)
+            latest = min(outage.latest_start, sign.latest, key[1] or sign.latest)
             outages[key] = outage._replace(
-                earliest=min(outage.earliest, earliest, latest), latest=latest
+                earliest_start=min(outage.earliest_start, earliest, latest), latest_start=latest
             )
         known = {outage.resource for outage in outages.values()}
         return list(outages.values()), [

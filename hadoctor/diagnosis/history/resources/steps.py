@@ -129,7 +129,7 @@ def _change_steps(change: LoggedChange, *, began_chain: bool) -> Iterator[Step]:
     # Quote the first three lines of the change, and the last one, which names the tool.
     lines = tuple(event.line for event in (*change.events[:-1][:3], change.events[-1]))
     yield Step(
-        change.time, change.node or change.events[0].node, "change", text, lines, decisive=True
+        change.time, change.node or change.events[0].node, "change", text, lines, shows_cause=True
     )
 
 

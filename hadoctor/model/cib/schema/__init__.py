@@ -22,7 +22,7 @@ from typing import NamedTuple
 from hadoctor.finding import Note
 from hadoctor.model.cib.schema import shape
 from hadoctor.model.cib.schema.grammar import ElementForm, forms_of
-from hadoctor.model.cib.schema.shape import XML_WHITESPACE, NameSuggester, check_eithers, is_ncname
+from hadoctor.model.cib.schema.shape import XML_WHITESPACE, NameSuggester, check_choices, is_ncname
 from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.phrase import must_be
 from hadoctor.source import Span, suggest
@@ -90,7 +90,7 @@ def validate(configuration: Element, schema: str = "3.9") -> Iterator[ConfigRefu
             spec = form.children.get(child.tag)
             if spec is None:
                 misplaced_ids.update(part.id for part in child.walk())
-            elif not forms[spec.shape].open:
+            elif not forms[spec.shape].accepts_anything:
                 todo.append((child, spec.shape))
     yield from check_duplicate_ids(repeated, first_by_id)
     yield from check_references(references, first_by_id, misplaced_ids)
@@ -108,7 +108,7 @@ def check_element(
     if form.choices:
         present = check.suggested_names.union(element.attributes)
         present.update(f"<{child.tag}>" for child in element.children)
-        yield from check_eithers(element, present, form.choices, lenient=check.uses_other_schema)
+        yield from check_choices(element, present, form.choices, lenient=check.uses_other_schema)
     if form.check is not None:
         yield from form.check(element, schema)
 

@@ -19,8 +19,8 @@ from hadoctor.model.cib.schema.shape import (
     SCORE,
     AttributeSpec,
     ChildSpec,
-    Either,
     ElementCheck,
+    SchemaChoice,
     SchemaGroup,
     Shape,
     attribute,
@@ -58,7 +58,7 @@ _CIB = (
         order=("configuration", "status"),
     ),
     # The state of the cluster, written by the daemons. The schema accepts anything.
-    Shape("status", open=True),
+    Shape("status", accepts_anything=True),
     Shape(
         "configuration",
         (),
@@ -276,13 +276,13 @@ class ElementForm(NamedTuple):
     children: Mapping[str, ChildSpec]
     required_children: tuple[ChildSpec, ...]
     """The children that must occur at least once."""
-    choices: tuple[Either, ...]
+    choices: tuple[SchemaChoice, ...]
     """The choices between attributes and children that exclude each other."""
     ranks: Mapping[str, int]
     """The position of each tag if the order of the children is fixed; otherwise empty."""
     check: ElementCheck | None
     """A further check for what the other fields cannot express."""
-    open: bool
+    accepts_anything: bool
     """Whether the schema accepts any attributes and children."""
     other_attributes: Mapping[str, AttributeSpec]
     """The attributes that only other versions of the schema allow here."""
@@ -326,7 +326,7 @@ def _build_form(shape: Shape, schema: Release) -> ElementForm:
         choices,
         ranks,
         shape.check,
-        shape.open,
+        shape.accepts_anything,
         {
             attribute.name: attribute
             for attribute in shape.attributes

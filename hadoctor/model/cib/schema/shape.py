@@ -160,7 +160,7 @@ class SchemaGroup(NamedTuple):
     at_least_one_of: tuple[str, ...]
 
     @property
-    def key(self) -> tuple[str, ...]:
+    def identifying_members(self) -> tuple[str, ...]:
         """Returns the members whose presence shows that the author chose this group."""
         return self.needs + self.at_least_one_of
 
@@ -169,7 +169,7 @@ class SchemaGroup(NamedTuple):
         return self.needs + self.at_least_one_of + self.allows
 
 
-class Either(NamedTuple):
+class SchemaChoice(NamedTuple):
     """A choice between groups, like `<choice>` in RELAX NG.
 
     An element must match exactly one of the groups, and have no members of the others. If `required` is
@@ -194,12 +194,12 @@ class Shape(NamedTuple):
     name: str
     attributes: tuple[AttributeSpec, ...] = ()
     children: tuple[ChildSpec, ...] = ()
-    choices: tuple[Either, ...] = ()
+    choices: tuple[SchemaChoice, ...] = ()
     order: tuple[str, ...] = ()
     check: ElementCheck | None = None
     since: Release = BEFORE_ALL_SCHEMAS
     until: Release = AFTER_ALL_SCHEMAS
-    open: bool = False
+    accepts_anything: bool = False
     """True if the schema accepts any attributes and children."""
 
 
@@ -238,9 +238,9 @@ def group(needs: str = "", *, allows: str = "", at_least_one_of: str = "") -> Sc
 
 def either_of(
     *groups: SchemaGroup, required: bool = True, since: str = "0", until: str = "99"
-) -> Either:
+) -> SchemaChoice:
     """Returns a choice between these groups."""
-    return Either(groups, required, release(since), release(until))
+    return SchemaChoice(groups, required, release(since), release(until))
 
 
 XML_WHITESPACE = " \t\r\n"
@@ -315,8 +315,8 @@ def _character_class(table: str) -> str:
     )
 
 
-def check_eithers(
-    element: Element, present: set[str], choices: tuple[Either, ...], *, lenient: bool
+def check_choices(
+    element: Element, present: set[str], choices: tuple[SchemaChoice, ...], *, lenient: bool
 ) -> Iterator[ConfigRefusal]:
     """Yields the errors of an element that does not satisfy all `choices`.
 
@@ -332,7 +332,7 @@ def check_eithers(
 
 
 def _check_choice(
-    element: Element, present: set[str], choice: Either, lenient: bool
+    element: Element, present: set[str], choice: SchemaChoice, lenient: bool
 ) -> Iterator[tuple[ConfigRefusal, str]]:
     """Yields the errors for one choice, each with the name that it is about, so that two choices do not
     report the same error."""
@@ -344,14 +344,14 @@ def _check_choice(
         return
     # No group matches, so report how the element differs from the closest group.
     closest = max(choice.groups, key=lambda candidate: _match_score(candidate, used))
-    if not used.intersection(closest.key):
+    if not used.intersection(closest.identifying_members):
         about = " ".join(sorted(closest.needs))
         alternatives = phrase.either([_format_group(group) for group in choice.groups])
         message = f"<{element.tag}> without {alternatives}"
         yield ConfigRefusal(RefusalStage.SCHEMA, message, element.span), about
         return
     # The messages name this member as the one that shows which group the author chose.
-    anchor = next(name for name in closest.key if name in used)
+    anchor = next(name for name in closest.identifying_members if name in used)
     extra = used.difference(closest.members)
     for name in (member for group in choice.groups for member in group.members if member in extra):
         extra.discard(name)

@@ -106,9 +106,11 @@ def _convert_comments(element: Element, depth: int) -> list[TreeComment]:
     child_count = len(element.children)
     comments = element.comments
     for number, comment in enumerate(comments):
-        is_last = comment.before >= child_count and number == len(comments) - 1
+        is_last = comment.next_child_index >= child_count and number == len(comments) - 1
         tail = "\n" + INDENT * (depth if is_last else depth + 1)
-        converted.append(TreeComment(comment.text, min(comment.before, child_count), tail))
+        converted.append(
+            TreeComment(comment.text, min(comment.next_child_index, child_count), tail)
+        )
     return converted
 
 
@@ -152,7 +154,8 @@ def from_element(element: Element) -> TreeNode:
         source, node = todo.pop()
         if source.comments:
             node.comments = [
-                TreeComment(comment.text, comment.before, "") for comment in source.comments
+                TreeComment(comment.text, comment.next_child_index, "")
+                for comment in source.comments
             ]
         for child in source.children:
             attributes = {key: value.text for key, value in child.attributes.items()}

@@ -24,7 +24,7 @@ from hadoctor.model.pacemaker.options.resource import (
     RESOURCE_OPTIONS,
 )
 from hadoctor.source import suggest
-from hadoctor.target import DEFAULTS, Target
+from hadoctor.target import DEFAULT_TARGETS, Target
 
 OPTIONS: tuple[PacemakerOption, ...] = (
     *cluster.OPTIONS,
@@ -57,14 +57,14 @@ def _options_by_name(place: Place, pacemaker: Target) -> Mapping[str, PacemakerO
         if row.place is source
     ]
     known = [row for row in rows if row.applies_to(pacemaker)]
-    by_name = {legacy: row for row in known for legacy in row.legacy}
+    by_name = {legacy: row for row in known for legacy in row.old_names}
     for row in reversed(known):
         by_name[row.name] = row
     return MappingProxyType(by_name)
 
 
 def option(
-    place: Place, name: str, pacemaker: Target = DEFAULTS.pacemaker
+    place: Place, name: str, pacemaker: Target = DEFAULT_TARGETS.pacemaker
 ) -> PacemakerOption | None:
     """Returns the option with this name, or with this older name if that still works.
 
@@ -76,7 +76,7 @@ def option(
     return row
 
 
-def names(place: Place, pacemaker: Target = DEFAULTS.pacemaker) -> tuple[str, ...]:
+def names(place: Place, pacemaker: Target = DEFAULT_TARGETS.pacemaker) -> tuple[str, ...]:
     """Returns the current names of the options that a release reads at a place."""
     return tuple(
         name for name, row in _options_by_name(place, pacemaker).items() if name == row.name
@@ -84,8 +84,8 @@ def names(place: Place, pacemaker: Target = DEFAULTS.pacemaker) -> tuple[str, ..
 
 
 @cache
-def spellings(
-    name: str, pacemaker: Target = DEFAULTS.pacemaker, *, translated: bool = False
+def property_names(
+    name: str, pacemaker: Target = DEFAULT_TARGETS.pacemaker, *, translated: bool = False
 ) -> tuple[str, ...]:
     """Returns all names under which a release reads a cluster property, in order of precedence.
 
@@ -96,13 +96,13 @@ def spellings(
         *(
             alias
             for row in rows_of_all_releases(Place.PROPERTY, name)
-            for alias in (row.name, *row.legacy)
+            for alias in (row.name, *row.old_names)
         ),
     )
     current = next(
         filter(None, (option(Place.PROPERTY, alias, pacemaker) for alias in all_names)), None
     )
-    accepted = (current.name, *current.legacy) if current else (name,)
+    accepted = (current.name, *current.old_names) if current else (name,)
     # The oldest names, such as `stonith_enabled`, work only in a translated CIB.
     older = (
         old
@@ -112,7 +112,9 @@ def spellings(
     return (*accepted, *older) if translated else accepted
 
 
-def suggest_option(place: Place, name: str, pacemaker: Target = DEFAULTS.pacemaker) -> str | None:
+def suggest_option(
+    place: Place, name: str, pacemaker: Target = DEFAULT_TARGETS.pacemaker
+) -> str | None:
     """Returns the name that was probably meant. It first tries other case and `-` for `_`, then a typo."""
     table = _options_by_name(place, pacemaker)
     normalized = name.lower().replace("_", "-")
@@ -123,11 +125,13 @@ def suggest_option(place: Place, name: str, pacemaker: Target = DEFAULTS.pacemak
     return None if suggestion is None else table[suggestion].name
 
 
-def places_with_option(name: str, pacemaker: Target = DEFAULTS.pacemaker) -> tuple[Place, ...]:
+def places_with_option(
+    name: str, pacemaker: Target = DEFAULT_TARGETS.pacemaker
+) -> tuple[Place, ...]:
     """Returns the places that have an option of this name, e.g. operations for a `timeout` that was set on
     a resource."""
     known = (
-        row for row in OPTIONS if name in (row.name, *row.legacy) and row.applies_to(pacemaker)
+        row for row in OPTIONS if name in (row.name, *row.old_names) and row.applies_to(pacemaker)
     )
     return tuple(dict.fromkeys(row.place for row in known))
 
@@ -143,7 +147,7 @@ def _rows_by_name(place: Place) -> Mapping[str, tuple[PacemakerOption, ...]]:
     by_name: dict[str, tuple[PacemakerOption, ...]] = {}
     for row in OPTIONS:
         if row.place is place:
-            for name in dict.fromkeys((row.name, *row.legacy)):
+            for name in dict.fromkeys((row.name, *row.old_names)):
                 by_name[name] = (*by_name.get(name, ()), row)
     return MappingProxyType(by_name)
 

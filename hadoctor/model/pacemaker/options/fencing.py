@@ -14,8 +14,10 @@ def _renamed_option(
     fields except the name.
 
     That release warns about the old name, and earlier releases ignore the new name."""
-    current = row._replace(name=new, since=release, until="", legacy=(old,), legacy_warns=True)
-    return row._replace(name=old, until=row.until or release), current._replace(renamed=release)
+    current = row._replace(
+        name=new, since=release, until="", old_names=(old,), warns_of_old_names=True
+    )
+    return row._replace(name=old, until=row.until or release), current._replace(renamed_in=release)
 
 
 # Here and below, a row with an empty name is a template: each use of it fills in the name.
@@ -106,7 +108,7 @@ PROPERTIES: tuple[PacemakerOption, ...] = (
         OptionType.BOOLEAN,
         "whether SBD was running when Pacemaker started",
         "false",
-        generated=True,
+        is_set_by_cluster=True,
         note="set by Pacemaker; set by hand, it hides missing fencing",
     ),
     PacemakerOption(
@@ -124,7 +126,7 @@ PROPERTIES: tuple[PacemakerOption, ...] = (
         "fence several nodes at once",
         "true",
         since="3.0",
-        deprecated="3.0",
+        deprecated_since="3.0",
         note="3.0.2 warns if it is false",
     ),
     PacemakerOption(

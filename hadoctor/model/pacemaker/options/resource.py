@@ -172,7 +172,7 @@ RESOURCE_OPTIONS: tuple[PacemakerOption, ...] = (
         "ignore",
         words=("ignore", "restart"),
         until="3.0",
-        deprecated="2.1",
+        deprecated_since="2.1",
         note="the kind of the order constraint has the same effect",
     ),
     PacemakerOption(
@@ -191,7 +191,7 @@ GROUP_OPTIONS: tuple[PacemakerOption, ...] = (
         OptionType.BOOLEAN,
         "members start one after the other",
         "true",
-        deprecated="2.1",
+        deprecated_since="2.1",
         note="a resource set in a constraint does the same",
     ),
     PacemakerOption(
@@ -200,7 +200,7 @@ GROUP_OPTIONS: tuple[PacemakerOption, ...] = (
         OptionType.BOOLEAN,
         "members run on one node",
         "true",
-        deprecated="2.1",
+        deprecated_since="2.1",
         note="a resource set in a constraint does the same",
     ),
     PacemakerOption(
@@ -356,10 +356,12 @@ CLONE_OPTIONS: tuple[PacemakerOption, ...] = (
         "instances can be promoted; the agent needs promote and demote",
         "false; true for ms",
     ),
-    _CLONE_PROMOTED_MAX._replace(legacy=("master-max",), until="2.1.8"),
-    _CLONE_PROMOTED_MAX._replace(legacy=("master-max",), legacy_warns=True, since="2.1.8"),
-    _PROMOTED_NODE_MAX._replace(legacy=("master-node-max",), until="2.1.8"),
-    _PROMOTED_NODE_MAX._replace(legacy=("master-node-max",), legacy_warns=True, since="2.1.8"),
+    _CLONE_PROMOTED_MAX._replace(old_names=("master-max",), until="2.1.8"),
+    _CLONE_PROMOTED_MAX._replace(old_names=("master-max",), warns_of_old_names=True, since="2.1.8"),
+    _PROMOTED_NODE_MAX._replace(old_names=("master-node-max",), until="2.1.8"),
+    _PROMOTED_NODE_MAX._replace(
+        old_names=("master-node-max",), warns_of_old_names=True, since="2.1.8"
+    ),
 )
 
 BUNDLE_OPTIONS: tuple[PacemakerOption, ...] = (
@@ -381,9 +383,9 @@ BUNDLE_OPTIONS: tuple[PacemakerOption, ...] = (
         "1",
         note="with control-port but without ip-range-start, only 1 works",
     ),
-    _BUNDLE_PROMOTED_MAX._replace(legacy=("masters",), until="2.1.8"),
+    _BUNDLE_PROMOTED_MAX._replace(old_names=("masters",), until="2.1.8"),
     _BUNDLE_PROMOTED_MAX._replace(
-        legacy=("masters",), legacy_warns=True, since="2.1.8", until="3.0"
+        old_names=("masters",), warns_of_old_names=True, since="2.1.8", until="3.0"
     ),
     _BUNDLE_PROMOTED_MAX._replace(since="3.0"),
     PacemakerOption(
@@ -520,7 +522,7 @@ OPERATION_OPTIONS: tuple[PacemakerOption, ...] = (
         note="not together with start-delay",
     ),
     _RECORD_PENDING._replace(until="3.0"),
-    _RECORD_PENDING._replace(since="3.0", deprecated="3.0"),
+    _RECORD_PENDING._replace(since="3.0", deprecated_since="3.0"),
     PacemakerOption(Place.OPERATION, "name", OptionType.TEXT, "the action of the agent; needed"),
     PacemakerOption(Place.OPERATION, "description", OptionType.TEXT, "a comment"),
     PacemakerOption(
@@ -565,7 +567,7 @@ NODE_OPTIONS: tuple[PacemakerOption, ...] = (
         OptionType.BOOLEAN,
         "check what already runs on a remote node",
         "true",
-        deprecated="2.1.8",
+        deprecated_since="2.1.8",
         note="false works only for remote and guest nodes; resource-discovery in a location constraint"
         " does the same",
     ),

@@ -361,7 +361,7 @@ class _AlertSettings(NamedTuple):
     def store(self, cib: Cib, element: Element) -> None:
         cib.update(element, self.own)
         for tag, settings in self.lists.items():
-            cib.set_list(element, tag, sorted_by_name(settings), first=True)
+            cib.set_list(element, tag, sorted_by_name(settings), as_first_child=True)
 
 
 def _parse_alert_settings(words: Sequence[Word]) -> _AlertSettings:

@@ -11,7 +11,7 @@ from hadoctor.finding import Unchecked
 from hadoctor.model.corosync import DEFAULT_QDEVICE_ALGORITHM
 from hadoctor.model.pcs.arguments import (
     LINK_NUMBERS,
-    UNKNOWN,
+    UNKNOWN_VALUE,
     ConfSection,
     CorosyncConf,
     InvalidCommandError,
@@ -64,12 +64,12 @@ def record_addresses(cib: Cib, invocation: Invocation) -> None:
             # dropped.
             host = address.text.lstrip("[").partition("]")[0]
             host = host.partition(":")[0] if address.text.count(":") == 1 else host
-            cib.confs.addresses[name.text] = address.with_text(host)
+            cib.corosync_confs.addresses[name.text] = address.with_text(host)
 
 
 @command("cluster setup")
 def setup(cib: Cib, invocation: Invocation) -> None:
-    if len(cib.confs.written) >= MAX_CLUSTERS:
+    if len(cib.corosync_confs.files) >= MAX_CLUSTERS:
         raise NotUnderstoodError(f"only {MAX_CLUSTERS} clusters are checked", invocation.at)
     conf = (
         _setup_0_9(cib, invocation)
@@ -79,7 +79,7 @@ def setup(cib: Cib, invocation: Invocation) -> None:
     if not conf.nodelist.sections:
         raise InvalidCommandError("the nodes are missing", invocation.at, expected=_SETUP_FORM)
     conf.update_two_node()
-    cib.confs.written.append(conf)
+    cib.corosync_confs.files.append(conf)
 
 
 def _setup_0_10(cib: Cib, invocation: Invocation) -> CorosyncConf:
@@ -157,7 +157,9 @@ def _add_node(cib: Cib, conf: CorosyncConf, name: Word, options: Sequence[PcsPai
     elif "," in name.text:
         raise InvalidCommandError("only pcs 0.9 takes NODE,ADDRESS, and it needs --name", name.at)
     else:
-        conf.add_node(name, _addresses(options) or [cib.confs.addresses.get(name.text, name)])
+        conf.add_node(
+            name, _addresses(options) or [cib.corosync_confs.addresses.get(name.text, name)]
+        )
 
 
 def _split_addresses(word: Word) -> Iterator[Word]:
@@ -243,14 +245,14 @@ def _setup_0_9(cib: Cib, invocation: Invocation) -> CorosyncConf:
 @command("cluster config update")
 def update_config(cib: Cib, invocation: Invocation) -> None:
     parts = words_by_keyword(invocation.words, *_TOTEM_PREFIXES)
-    conf = cib.confs.last_or_excerpt(invocation)
+    conf = cib.corosync_confs.last_or_excerpt(invocation)
     for keyword, prefix in _TOTEM_PREFIXES.items():
         conf.totem.update(parse_pairs(parts[keyword]), prefix)
 
 
 @command("cluster node add")
 def add_node(cib: Cib, invocation: Invocation) -> None:
-    for conf in cib.confs.latest_file(invocation):
+    for conf in cib.corosync_confs.latest_file(invocation):
         for name, options in _parse_hosts(invocation.words):
             if not conf.node(name.text.partition(",")[0]):
                 _add_node(cib, conf, name, options)
@@ -259,7 +261,7 @@ def add_node(cib: Cib, invocation: Invocation) -> None:
 
 @command("cluster node remove", "cluster node delete")
 def remove_nodes(cib: Cib, invocation: Invocation) -> None:
-    for conf in cib.confs.latest_file(invocation):
+    for conf in cib.corosync_confs.latest_file(invocation):
         removed = {conf.node(word.text) for word in invocation.words}
         # pcs does not remove the last node.
         if remaining := [section for section in conf.nodelist.sections if section not in removed]:
@@ -269,7 +271,7 @@ def remove_nodes(cib: Cib, invocation: Invocation) -> None:
 
 @command("cluster link add")
 def add_link(cib: Cib, invocation: Invocation) -> None:
-    conf = cib.confs.last_or_excerpt(invocation)
+    conf = cib.corosync_confs.last_or_excerpt(invocation)
     free = next((number for number in LINK_NUMBERS if number not in conf.links), len(LINK_NUMBERS))
     number = _link_number(parse_pairs(words_by_keyword(invocation.words, "options")["options"]))
     _change_link(
@@ -283,15 +285,15 @@ def add_link(cib: Cib, invocation: Invocation) -> None:
 @command("cluster link update")
 def update_link(cib: Cib, invocation: Invocation) -> None:
     number = invocation.words[0]
-    conf = cib.confs.last_or_excerpt(invocation)
-    if conf is cib.confs.excerpt or number.text in map(str, conf.links):
+    conf = cib.corosync_confs.last_or_excerpt(invocation)
+    if conf is cib.corosync_confs.excerpt or number.text in map(str, conf.links):
         _change_link(conf, number, invocation.words[1:], command_name_span(invocation))
 
 
 @command("cluster link remove", "cluster link delete")
 def remove_links(cib: Cib, invocation: Invocation) -> None:
     removed = {word.text for word in invocation.words}
-    for conf in cib.confs.latest_file(invocation):
+    for conf in cib.corosync_confs.latest_file(invocation):
         # pcs does not remove the last link.
         if not removed.issuperset(map(str, conf.links)):
             totem = conf.totem
@@ -341,7 +343,7 @@ def _set_link(conf: CorosyncConf, number: Word, options: Iterable[PcsPair], at: 
 @command("quorum update")
 def update_quorum(cib: Cib, invocation: Invocation) -> None:
     settings = parse_pairs(invocation.words)
-    conf = cib.confs.last_or_excerpt(invocation)
+    conf = cib.corosync_confs.last_or_excerpt(invocation)
     conf.quorum.update(settings)
     conf.update_two_node()
 
@@ -356,7 +358,7 @@ def add_device(cib: Cib, invocation: Invocation) -> None:
         raise InvalidCommandError("the model of the device is missing", invocation.at)
     device = ConfSection("device", at, [setting_from_word("model", parts["model"].pop(0))])
     _change_device(device, parts, at)
-    conf = cib.confs.last_or_excerpt(invocation)
+    conf = cib.corosync_confs.last_or_excerpt(invocation)
     # pcs rejects a second device, so the text must be showing an alternative to the first.
     conf.quorum.sections = [device]
     conf.quorum.remove("auto_tie_breaker", "last_man_standing", "last_man_standing_window")
@@ -365,12 +367,12 @@ def add_device(cib: Cib, invocation: Invocation) -> None:
 
 @command("quorum device update")
 def update_device(cib: Cib, invocation: Invocation) -> None:
-    conf, at = cib.confs.last_or_excerpt(invocation), command_name_span(invocation)
-    if conf is cib.confs.excerpt and not conf.has_device:
+    conf, at = cib.corosync_confs.last_or_excerpt(invocation), command_name_span(invocation)
+    if conf is cib.corosync_confs.excerpt and not conf.has_device:
         # `net` is the only model of quorum device.
         device = conf.quorum.section("device", at)
         device.set(generated_setting("model", "net", at))
-        device.section("net", at).set(generated_setting("host", UNKNOWN, at))
+        device.section("net", at).set(generated_setting("host", UNKNOWN_VALUE, at))
     for device in conf.quorum.sections:
         _change_device(device, words_by_keyword(invocation.words, "model", "heuristics"), at)
 
@@ -389,14 +391,14 @@ def _change_device(device: ConfSection, parts: Mapping[str, Sequence[Word]], at:
 
 @command("quorum device remove", "quorum device delete")
 def remove_device(cib: Cib, invocation: Invocation) -> None:
-    for conf in cib.confs.latest_file(invocation):
+    for conf in cib.corosync_confs.latest_file(invocation):
         conf.quorum.sections.clear()
         conf.update_votes(command_name_span(invocation))
 
 
 @command("quorum device heuristics remove", "quorum device heuristics delete")
 def remove_heuristics(cib: Cib, invocation: Invocation) -> None:
-    for conf in cib.confs.latest_file(invocation):
+    for conf in cib.corosync_confs.latest_file(invocation):
         for device in conf.quorum.sections:
             device.section("heuristics", invocation.at).settings.clear()
 
@@ -408,12 +410,12 @@ def enable_sbd(cib: Cib, invocation: Invocation) -> None:
     )
     if any(word.text.startswith("SBD_") for word in invocation.words):
         cib.notices.unchecked.append(Unchecked("the settings of SBD in a command", invocation.at))
-    for conf in cib.confs.latest_file(invocation):
+    for conf in cib.corosync_confs.latest_file(invocation):
         conf.diskless_sbd = not has_disks
         conf.update_votes(command_name_span(invocation))
 
 
 @command("stonith sbd disable")
 def disable_sbd(cib: Cib, invocation: Invocation) -> None:
-    for conf in cib.confs.latest_file(invocation):
+    for conf in cib.corosync_confs.latest_file(invocation):
         conf.diskless_sbd = False

@@ -268,7 +268,7 @@ def _change_bundle(
                 id_ = cib.new_id("-".join((bundle.id, keyword, *ports[:1])))
                 cib.add(child(parent_tag, at), tag, at, {"id": id_, **attributes})
     meta = sorted_by_name(pair for part in parts if part.keyword == "meta" for pair in part.values)
-    cib.set_list(bundle, META, meta, first=not new)
+    cib.set_list(bundle, META, meta, as_first_child=not new)
     if "--disabled" in invocation.options:
         resources.set_meta(
             cib, bundle, "target-role", "Stopped", invocation.options["--disabled"].at
@@ -301,7 +301,7 @@ def add_guest(cib: Cib, invocation: Invocation) -> None:
         node = invocation.words[0]
         address = implied_setting("remote-addr", node.text, node.at)
         defaults = [address] if cib.targets.pcs.since("0.10") else []
-        cib.set_list(resource, META, sorted_by_name([*defaults, *meta]), first=True)
+        cib.set_list(resource, META, sorted_by_name([*defaults, *meta]), as_first_child=True)
 
 
 @command("cluster remote-node add")

@@ -305,7 +305,9 @@ def update_scsi_devices(cib: Cib, invocation: Invocation) -> None:
         devices = paths if kind == "set" else devices | paths if kind == "add" else devices - paths
     value = ",".join(sorted(devices - {""}))
     at = span_of_words(first, invocation.words)
-    cib.set_list(primitive, PARAMETERS, [implied_setting("devices", value, at)], first=True)
+    cib.set_list(
+        primitive, PARAMETERS, [implied_setting("devices", value, at)], as_first_child=True
+    )
 
 
 @command("resource delete", "resource remove", "stonith delete", "stonith remove")

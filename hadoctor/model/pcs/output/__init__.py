@@ -29,7 +29,7 @@ from hadoctor.model.pcs.output.outline import (
 from hadoctor.model.pcs.output.sections import add_resource
 from hadoctor.model.refusal import MAX_REFUSALS
 from hadoctor.source import Source, Span
-from hadoctor.syntax.derived import REMARK_PREFIX, Remark
+from hadoctor.syntax.derived import SUPPRESSION_PREFIX, SuppressionComment
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import PcsOutputLine, UserInputLine, parse_config_output
 from hadoctor.target import Targets
@@ -83,7 +83,7 @@ class LoadedOutput(NamedTuple):
     """The parts of the configuration that the paste does not show."""
     not_understood: tuple[Unchecked, ...]
     """The lines that were not understood, and the constraints that pcs prints only in part."""
-    remarks: tuple[Remark, ...]
+    remarks: tuple[SuppressionComment, ...]
     """The comments that the user added to the paste, each with the lines that it applies to."""
 
 
@@ -116,14 +116,17 @@ def load(source: Source, targets: Targets) -> LoadedOutput:
     all_entries = [nested for entries in outputs for top in entries for nested in top.walk()]
     return LoadedOutput(
         cib.configuration,
-        not cib.skipped,
-        _hidden_parts(is_complete and not cib.left_out, all_entries),
+        not cib.not_understood,
+        _hidden_parts(is_complete and not cib.incomplete_constraints, all_entries),
         tuple(
-            sorted((*cib.skipped, *cib.left_out), key=lambda unchecked: unchecked.at.start)[
-                :MAX_REFUSALS
-            ]
+            sorted(
+                (*cib.not_understood, *cib.incomplete_constraints),
+                key=lambda unchecked: unchecked.at.start,
+            )[:MAX_REFUSALS]
         ),
-        tuple(_locate_comments(all_lines, all_entries)) if REMARK_PREFIX in source.data else (),
+        tuple(_locate_comments(all_lines, all_entries))
+        if SUPPRESSION_PREFIX in source.data
+        else (),
     )
 
 
@@ -297,7 +300,7 @@ def _hidden_parts(is_complete: bool, entries: Sequence[OutlineEntry]) -> HiddenP
 
 def _locate_comments(
     all_lines: Sequence[PcsOutputLine | UserInputLine], entries: Iterable[OutlineEntry]
-) -> Iterator[Remark]:
+) -> Iterator[SuppressionComment]:
     """Yields the user's comments with their line ranges. A comment applies to the next line and everything
     nested under it."""
     spans = {entry.at.start: entry.at for entry in entries}
@@ -319,5 +322,7 @@ def _locate_comments(
             continue
         covered = spans.get(line.at.start, line.at)
         for at in comments:
-            yield Remark(at.text.lstrip("#").strip(), at, covered.line, covered.last.line)
+            yield SuppressionComment(
+                at.text.lstrip("#").strip(), at, covered.line, covered.last.line
+            )
         comments.clear()

@@ -101,7 +101,7 @@ class OutlineEntry:
         self.children: list[OutlineEntry] = []
         self.end = line.at.end
         """The offset at which the entry ends, including its rows and children."""
-        self.is_doubtful = False
+        self.has_unclear_parent = False
         """Whether lost indentation leaves it unclear where this entry belongs."""
 
     @property
@@ -167,14 +167,14 @@ def parse_outline(lines: Sequence[PcsOutputLine]) -> list[OutlineEntry]:
             and _last_child_is(path[-1], "primitive")
             and path[-1].kind == "Group"
         ):
-            entry.is_doubtful = True
+            entry.has_unclear_parent = True
             path.clear()
         for ancestor in path:
             ancestor.end = line.at.end
         if path and _continues(path[-1], line, is_unindented):
             path[-1].rows.append(line)
             continue
-        entry.is_doubtful |= (
+        entry.has_unclear_parent |= (
             is_unindented and entry.kind == "Rule" and bool(path) and path[-1].kind == "Rule"
         )
         (path[-1].children if path else top).append(entry)
@@ -237,16 +237,16 @@ class CibBuilder(Cib):
 
     def __init__(self, source: Source, targets: Targets) -> None:
         super().__init__(source, targets)
-        self.skipped: list[Unchecked] = []
+        self.not_understood: list[Unchecked] = []
         """The lines that were not understood, each with the reason."""
-        self.left_out: list[Unchecked] = []
+        self.incomplete_constraints: list[Unchecked] = []
         """The constraints that were understood but are left out, because the output does not show enough of
         them."""
         self.nodes: dict[str, Element] = {}
         """The `<node>` elements, by name."""
 
     def skip(self, why: str, at: Span) -> None:
-        self.skipped.append(Unchecked(why, at))
+        self.not_understood.append(Unchecked(why, at))
 
     @contextmanager
     def attempt(self, parent: Element) -> Iterator[None]:
@@ -415,7 +415,7 @@ def add_setting(cib: CibBuilder, owner: Element, entry: OutlineEntry) -> None:
 
 
 def add_rule(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
-    if entry.is_doubtful:
+    if entry.has_unclear_parent:
         raise NotUnderstoodError("without indentation, it is not clear how rules nest", entry.at)
     if entry.kind == "Rule" and entry.children:
         rule = cib.add_for_entry(parent, "rule", entry, parse_options(entry.items))

@@ -194,7 +194,7 @@ def add_resource(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
         cib.skip("a line was not understood: its label is missing", entry.rows[1].at)
     if entry.kind == "primitive" and not ({"class", "type"} <= attributes.keys()):
         raise NotUnderstoodError("the output does not show the agent", entry.line.at)
-    if entry.is_doubtful:  # the paste has lost its indentation
+    if entry.has_unclear_parent:  # the paste has lost its indentation
         why = "without indentation, it is not clear whether this is in the group above"
         cib.skip(why, entry.line.at)
     element = cib.add_for_entry(parent, entry.kind.lower(), entry, attributes)
@@ -330,7 +330,7 @@ def add_constraint(cib: CibBuilder, parent: Element, entry: OutlineEntry, tag: s
     """Adds the constraints of an entry. `tag` comes from the heading, which an excerpt may lack. Only
     constraints with resource sets need it."""
     if entry.kind == "Resource" and not entry.items:
-        cib.left_out.append(
+        cib.incomplete_constraints.append(
             Unchecked("pcs prints a location without its set of resources", entry.at)
         )
     elif entry.kind == "Resource":
@@ -475,7 +475,7 @@ def _add_set_constraint(cib: CibBuilder, parent: Element, entry: OutlineEntry, t
     else:
         return
     cib.remove(constraint)
-    cib.left_out.append(Unchecked(why, entry.line.at))
+    cib.incomplete_constraints.append(Unchecked(why, entry.line.at))
 
 
 def _has_lost_order(resource_set: Element) -> bool:

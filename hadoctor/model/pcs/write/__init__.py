@@ -34,7 +34,7 @@ from hadoctor.model.pcs.write.step import (
     with_keyword,
 )
 from hadoctor.source import TooLargeError
-from hadoctor.syntax.element import Budget, Element
+from hadoctor.syntax.element import Element, SizeBudget
 from hadoctor.target import Target, Targets
 
 SET_BY_THE_CLUSTER = (
@@ -182,7 +182,7 @@ def node_steps(element: Element) -> Steps:
         yield Unwritable(element.span, "a node with such a name")
         return
     for verb, tag in (("attribute", "instance_attributes"), ("utilization", "utilization")):
-        if settings := unwritten.take(tag):
+        if settings := unwritten.take_pairs(tag):
             yield pcs_call("node", verb, name, *settings)
     yield from (Unwritable(child.span, unwritten.what) for child in unwritten.children)
     yield from (
@@ -243,8 +243,8 @@ def _alert_or_recipient_steps(
     unwritten = UnwrittenParts(element, *names, "recipient")
     yield pcs_call(
         *("alert", *head, *format_options(element, names)),
-        *with_keyword("options", unwritten.take("instance_attributes")),
-        *with_keyword("meta", unwritten.take("meta_attributes")),
+        *with_keyword("options", unwritten.take_pairs("instance_attributes")),
+        *with_keyword("meta", unwritten.take_pairs("meta_attributes")),
         force=force,
     )
     yield from unwritten.steps("alerts")
@@ -290,7 +290,7 @@ class _Expansion:
 
     def __init__(self, configuration: Element, pcs: Target) -> None:
         self.configuration, self.pcs = configuration, pcs
-        self.budget = Budget(configuration.source)
+        self.budget = SizeBudget(configuration.source)
         elements = list(configuration.walk())
         self.by_id = {(element.tag, element.id): element for element in elements}
         self.ids = {element.id for element in elements}

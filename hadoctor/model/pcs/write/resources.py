@@ -65,7 +65,10 @@ def _primitive_steps(
         _agent_name(primitive),
         primitive.get("class") == "stonith",
     )
-    parameters, meta = unwritten.take("instance_attributes"), unwritten.take("meta_attributes")
+    parameters, meta = (
+        unwritten.take_pairs("instance_attributes"),
+        unwritten.take_pairs("meta_attributes"),
+    )
     operations = _all_operation_words(primitive, unwritten)
     # For remote and guest nodes, pcs demands `cluster node add-remote` and `add-guest`. Those also change
     # the hosts, so `resource create` is used with --force.
@@ -80,7 +83,7 @@ def _primitive_steps(
     if all(operation[0] != "monitor" for operation in operations):
         # pcs adds a monitor to every resource that has none.
         yield pcs_call(topic, "op", "remove", name, "monitor")
-    if topic == "resource" and (utilization := unwritten.take("utilization")):
+    if topic == "resource" and (utilization := unwritten.take_pairs("utilization")):
         yield pcs_call("resource", "utilization", name, *utilization)
     yield from unwritten.steps("resources")
 
@@ -144,7 +147,7 @@ def _group_steps(group: Element, pcs: Target) -> Steps:
     yield pcs_call(
         "resource", "group", "add", require_word(group.id), *(member.id for member in members)
     )
-    if meta := unwritten.take("meta_attributes"):
+    if meta := unwritten.take_pairs("meta_attributes"):
         yield pcs_call("resource", "meta", group.id, *meta)
     yield from unwritten.steps("resources")
 
@@ -156,7 +159,7 @@ def _clone_steps(clone: Element, pcs: Target) -> Steps:
     )
     if len(members) != 1:
         raise NoCommandError(f"a {clone.tag} of {len(members)} resources")
-    (child,), meta = members, unwritten.take("meta_attributes")
+    (child,), meta = members, unwritten.take_pairs("meta_attributes")
     needs_ocf = any(pair.startswith(("promotable=", "globally-unique=")) for pair in meta)
     if needs_ocf and any(part.get("class") not in (None, "ocf") for part in child.walk()):
         raise NoCommandError("a promotable or unique clone of an agent that is not OCF")
@@ -184,7 +187,7 @@ def _bundle_steps(bundle: Element, pcs: Target) -> Steps:
     # The container must be the first part after the four words `resource bundle create ID`.
     if "container" not in words[4:5]:
         raise NoCommandError("this kind of container")
-    yield pcs_call(*words, *with_keyword("meta", unwritten.take("meta_attributes")))
+    yield pcs_call(*words, *with_keyword("meta", unwritten.take_pairs("meta_attributes")))
     # pcs needs --force for a primitive in a bundle whose Pacemaker Remote the cluster cannot reach.
     reachable = any(part.get("control-port") or part.get("ip-range-start") for part in parts)
     for primitive in bundle.all("primitive"):

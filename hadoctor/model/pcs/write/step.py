@@ -137,7 +137,7 @@ class UnwrittenParts:
         self.children = [child for child in element.children if child.tag not in self._written]
         self._reasons: list[str] = []
 
-    def take(self, tag: str) -> list[str]:
+    def take_pairs(self, tag: str) -> list[str]:
         """Returns the pairs of the list with this tag, and marks the list as written.
 
         If there are several such lists, or one that pcs cannot write, it returns nothing. All of them then

@@ -22,7 +22,7 @@ from hadoctor.phrase import did_you_mean
 from hadoctor.scheduler.plan.pacemaker import ConfigurationEdit, PredictionNote
 from hadoctor.scheduler.plan.pacemaker.trial import SimulatedCluster
 from hadoctor.source import Span, suggest
-from hadoctor.syntax.derived import origin
+from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Word
 from hadoctor.target import Targets
@@ -46,7 +46,7 @@ class UnpredictableError(Exception):
 def refusal_note(refusal: ConfigRefusal) -> PredictionNote:
     """Returns the note for a refusal, with secrets redacted."""
     return PredictionNote(
-        redact_finding(Finding(refusal.text, refusal.at)).message, origin(refusal.at)
+        redact_finding(Finding(refusal.text, refusal.at)).message, original_span(refusal.at)
     )
 
 
@@ -95,7 +95,7 @@ class ConfigurationDraft:
         # If the old configuration is not valid either, the problem is not blamed on the change.
         if refusal and not any(validate(old, schema)):
             self.reload()
-            self.simulation.rejected.append(PredictionNote(refusal.text, origin(at)))
+            self.simulation.rejected.append(PredictionNote(refusal.text, original_span(at)))
         else:
             self.simulation.commit(new, spans)
 
@@ -398,7 +398,9 @@ def set_node_attribute(
     for node in transient_nodes:
         draft.simulation.status.set_attribute(node, name, None)
     if transient_nodes:
-        edit = ConfigurationEdit(f"{', '.join(transient_nodes)}: {name} is removed", origin(at))
+        edit = ConfigurationEdit(
+            f"{', '.join(transient_nodes)}: {name} is removed", original_span(at)
+        )
         draft.simulation.commit(draft.cib.configuration, draft.edit_spans, edit)
     draft.commit(at)
 
@@ -425,6 +427,6 @@ def clean_up(draft: ConfigurationDraft, name: str, node: str, at: Span) -> None:
         "after a cleanup, the probes find each resource in its recorded state"
     )
     what = f"cleanup of '{name}'" if name else "cleanup of all resources"
-    simulation.commit(draft.cib.configuration, {}, ConfigurationEdit(what, origin(at)))
+    simulation.commit(draft.cib.configuration, {}, ConfigurationEdit(what, original_span(at)))
     if not state_known:
         raise UnpredictableError("the last action failed, so only a probe can tell what runs")

@@ -30,7 +30,7 @@ from hadoctor.scheduler.plan.pacemaker.draft import (
     set_node_attribute,
 )
 from hadoctor.source import Span
-from hadoctor.syntax.derived import origin
+from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.pcs import Invocation
 from hadoctor.syntax.xml import canonical
 
@@ -241,7 +241,7 @@ class PcsInterpreter:
         actions = (action for last in simulation.commits[-1:] for action in last.actions)
         if {resource.id for resource in moved}.intersection(action.resource for action in actions):
             text = f"'{name}' would move back, so pcs refuses this; use move-with-constraint"
-            simulation.warnings.append(PredictionNote(text, origin(at)))
+            simulation.warnings.append(PredictionNote(text, original_span(at)))
 
     def _set_target_role(self, names: list[str], role: str, at: Span) -> None:
         with self.draft.command(at) as cib:

@@ -54,7 +54,7 @@ from hadoctor.scheduler.start import FEATURE_SET, without_monitors
 from hadoctor.scheduler.verdict import Verdict
 from hadoctor.scheduler.verdict.survive import Configuration, simulate_losses
 from hadoctor.source import Source
-from hadoctor.syntax.derived import origin
+from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.element import Element
 from hadoctor.target import leading_release
 
@@ -181,7 +181,7 @@ def _baseline_problems(old: OldCluster) -> Iterator[PredictionNote]:
         )
     elif is_template or not pacemaker.is_fully_parsed or file.undefined_names:
         yield PredictionNote(
-            "the current configuration is incomplete", origin(file.source.span(0, 0))
+            "the current configuration is incomplete", original_span(file.source.span(0, 0))
         )
     elif not has_status(file):
         for text, at in (
@@ -277,7 +277,7 @@ def _add_nodes_and_fencing(
         for name in names:
             cib.add(cib.section("nodes"), "node", at, {"id": name, "uname": name})
         assumed.append(f"the nodes are {', '.join(names)}")
-    unfenced = pacemaker.fencing is not False and not pacemaker.fence_devices
+    unfenced = pacemaker.is_fencing_enabled is not False and not pacemaker.fence_devices
     if unfenced and not pacemaker.property("have-watchdog"):
         nvset = cib.add(cib.section("crm_config"), "cluster_property_set", at, {"id": "assumed"})
         cib.set_pairs(nvset, [implied_setting("have-watchdog", "true", at)])
@@ -357,7 +357,7 @@ def _note_masked_values(simulation: SimulatedCluster, old: OldCluster) -> None:
             text = f"'{pair.get('name')}' is masked: the stars would be stored as its value"
             unknown = old.live and (pair.get("name"), pair.get("value")) in masked
             (simulation.unknown if unknown else simulation.warnings).append(
-                PredictionNote(text, origin(pair.span))
+                PredictionNote(text, original_span(pair.span))
             )
 
 
@@ -369,7 +369,7 @@ def _simulate_losses(
     # The schema `none` turns off validation, which takes half of the time of a run.
     schemas = ("none", schema) if simulation.status.schema_is_current else (schema,)
     configuration = Configuration("", pacemaker, old.corosync, old.text.file.cib, schemas)
-    return simulate_losses(configuration, on=old.route)
+    return simulate_losses(configuration, route=old.route)
 
 
 AUTOMATIC_PROPERTIES = frozenset(
@@ -401,17 +401,21 @@ class ProposedChange(NamedTuple):
 
 
 def read_change(
-    source: Source, texts: Sequence[ConfigurationText], *, corosync: bool
+    source: Source, texts: Sequence[ConfigurationText], *, corosync_predicted_separately: bool
 ) -> ProposedChange | None:
     """Returns the change in a source, or None if it has nothing for Pacemaker.
 
     `texts` are the configurations in the source."""
     text = texts[0] if texts else None
-    script: Commands | Source | None = read_commands(source, any_script=not (text or corosync))
+    script: Commands | Source | None = read_commands(
+        source, any_script=not (text or corosync_predicted_separately)
+    )
     if script is None and (text is None or text.file.notation == CRM):
-        is_batch = re.search(_CRM_BATCH_COMMAND, source.text) or (text and text.file.session)
-        script = source if is_batch and (text or not corosync) else None
-    return ProposedChange(text, script, corosync) if text or script else None
+        is_batch = re.search(_CRM_BATCH_COMMAND, source.text) or (
+            text and text.file.first_session_sign
+        )
+        script = source if is_batch and (text or not corosync_predicted_separately) else None
+    return ProposedChange(text, script, corosync_predicted_separately) if text or script else None
 
 
 def configuration_text(subject: Subject) -> ConfigurationText | None:
@@ -463,11 +467,11 @@ def load_text(draft: ConfigurationDraft, text: ConfigurationText, mode: LoadMode
     at = file.source.span(0, 0)
     if is_template:
         simulation.unknown.append(
-            PredictionNote("it has placeholders: pass the rendered file", origin(at))
+            PredictionNote("it has placeholders: pass the rendered file", original_span(at))
         )
     elif mode is LoadMode.UPDATE and not re.search(r"(?m)^[ \t]*[^#\s]", file.source.text):
         why = "it has no statements; to predict an empty configuration, add --load replace"
-        simulation.unknown.append(PredictionNote(why, origin(at)))
+        simulation.unknown.append(PredictionNote(why, original_span(at)))
     elif mode is LoadMode.UPDATE and file.notation == CRM:
         ScriptInterpreter(draft).load(file.source, update=True)
     elif refused := [refusal for refusal in file.refusals if refusal.rejects_configuration]:
@@ -481,14 +485,16 @@ def load_text(draft: ConfigurationDraft, text: ConfigurationText, mode: LoadMode
         draft.commit(at)
     unread = (*file.not_understood, *file.unchecked)
     simulation.unknown += (
-        PredictionNote(skipped.why, skipped.at and origin(skipped.at)) for skipped in unread
+        PredictionNote(skipped.why, skipped.at and original_span(skipped.at)) for skipped in unread
     )
     simulation.unknown += (
-        PredictionNote("the value of a variable is not known", origin(at)) for at in file.variables
+        PredictionNote("the value of a variable is not known", original_span(at))
+        for at in file.statements_with_variables
     )
     if mode is LoadMode.REPLACE:
         simulation.rejected += (
-            PredictionNote(f"'{at.text}' is not defined", origin(at)) for at in file.undefined_names
+            PredictionNote(f"'{at.text}' is not defined", original_span(at))
+            for at in file.undefined_names
         )
 
 

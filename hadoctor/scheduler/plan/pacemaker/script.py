@@ -10,7 +10,7 @@ from itertools import takewhile
 from posixpath import normpath
 from typing import NamedTuple
 
-from hadoctor.collect.inputs.embedded import container, document, is_script, playbook, script
+from hadoctor.collect.inputs.embedded import container_kind, document, is_script, playbook, script
 from hadoctor.collect.inputs.embedded.flow import SHELL, Call, OtherLine
 from hadoctor.collect.inputs.embedded.script import join_steps
 from hadoctor.model.crm.objects import KINDS
@@ -35,7 +35,7 @@ from hadoctor.scheduler.plan.pacemaker.draft import (
 from hadoctor.scheduler.plan.pacemaker.pcs import PcsInterpreter, is_for_corosync, is_read_only_pcs
 from hadoctor.source import Source, Span
 from hadoctor.syntax import crm, pcs
-from hadoctor.syntax.derived import DerivedSource, Piece, added_piece, origin
+from hadoctor.syntax.derived import DerivedSource, Piece, added_piece, original_span
 
 _INLINE_COMMAND = re.compile(r"`(?:sudo )?(pcs|crm|crm_resource|crm_attribute) ([^`\n]{1,300})`")
 """A cluster command in backticks. The groups are the program and its arguments."""
@@ -143,7 +143,7 @@ class ScriptInterpreter:
                     not _CONFIGURING_COMMAND.match(words)
                     and step.text_with_prompt.text not in old.file.text
                 ):
-                    at = origin(
+                    at = original_span(
                         commands.source.span(step.text_with_prompt.start, step.text_with_prompt.end)
                     )
                     yield PredictionNote("a new command that is not part of the configuration", at)
@@ -154,7 +154,7 @@ class ScriptInterpreter:
         try:
             yield
         except UnpredictableError as error:
-            self.simulation.unknown.append(PredictionNote(str(error), origin(at)))
+            self.simulation.unknown.append(PredictionNote(str(error), original_span(at)))
         except RejectedError as error:
             if self._may_be_new_version and isinstance(error, ExistsError):
                 raise
@@ -162,7 +162,7 @@ class ScriptInterpreter:
             # apply. Its refusal is therefore only a warning.
             notes = self.simulation.rejected if certain else self.simulation.warnings
             text = str(error) if certain else f"left out, as it would fail: {error}"
-            notes.append(PredictionNote(text, origin(at)))
+            notes.append(PredictionNote(text, original_span(at)))
 
     def _run_crm_line(self, line: OtherLine, source: Source) -> None:
         """Applies a line at a prompt of the crm shell, or a statement between commands."""
@@ -260,7 +260,7 @@ def non_corosync_notes(commands: Commands | Source | None) -> Iterator[Predictio
         if isinstance(step, Call) and not _changes_nothing(step):
             name, arguments, _ = step.program
             if name != "pcs" or not is_for_corosync([word.text for word in arguments]):
-                at = origin(
+                at = original_span(
                     commands.source.span(step.text_with_prompt.start, step.text_with_prompt.end)
                 )
                 yield PredictionNote("a corosync.conf does not tell what this command does", at)
@@ -302,7 +302,7 @@ def _inline_command_notes(source: Source) -> Iterator[PredictionNote]:
     """Yields a note for each changing command inside a sentence of a document.
 
     Such a command may be a step, an alternative or a warning."""
-    if container(source) != "document":
+    if container_kind(source) != "document":
         return
     for match in _INLINE_COMMAND.finditer(source.text):
         if not _is_read_only(match[1], words := match[2].split()) and (
@@ -475,7 +475,7 @@ def _apply_crm_attribute(draft: ConfigurationDraft, options: Options, at: Span) 
 _CLUSTER_PROGRAMS = {"crm", "pcs", "crm_resource", "crm_attribute"}
 _OTHER_CLUSTER_COMMAND = rb"(?m)crm\(|^[^#\n<]{0,80}\bcrm_(?:resource|attribute) +-"
 """A prompt of the crm shell, or a call of crm_resource or crm_attribute. These are searched for in a text
-that `container` does not recognise."""
+that `container_kind` does not recognise."""
 
 
 class Commands(NamedTuple):
@@ -493,7 +493,7 @@ def read_commands(source: Source, *, any_script: bool = False) -> Commands | Non
     """Returns the commands of a text; None if it runs none of the cluster's programs. With `any_script`,
     the commands of a shell script are returned in any case."""
     is_wanted_script = any_script and is_script(source)
-    kind, blocks = container(source), None
+    kind, blocks = container_kind(source), None
     unread: list[Span] = []
     if kind == "document":
         source, blocks = join_steps(*document.commands(source))

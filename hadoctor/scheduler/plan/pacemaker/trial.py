@@ -31,7 +31,7 @@ from hadoctor.scheduler.preview import MAX_TRANSITIONS, minimal_subset
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError, TooSlowError
 from hadoctor.scheduler.start import full_ping_score
 from hadoctor.source import Span
-from hadoctor.syntax.derived import origin
+from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.element import Element
 
 RESERVED_SECONDS = 20.0
@@ -233,7 +233,7 @@ def _rename_warnings(
                 instance_parameters(after, new),
             ):
                 text = f"'{after.id}' may start before '{before.id}' has stopped: stop that first"
-                yield PredictionNote(text, origin(after.span))
+                yield PredictionNote(text, original_span(after.span))
 
 
 def _maintenance_pairs(
@@ -350,7 +350,9 @@ def instance_parameters(
 ) -> set[tuple[str | None, str | None]]:
     """Returns the names and values of the parameters of a resource, including those of its template and its
     parents."""
-    owners = filter(None, (resource.template, *(ancestor.element for ancestor in resource.lineage)))
+    owners = filter(
+        None, (resource.template, *(ancestor.element for ancestor in resource.self_and_ancestors))
+    )
     sets = (nvset for owner in owners for nvset in owner.all("instance_attributes"))
     resolved = (pacemaker.find(nvset.get("id-ref") or "") or nvset for nvset in sets)
     pairs = (
@@ -503,7 +505,7 @@ def describe_dependencies(
 
 def _lineage(name: str, pacemaker: Pacemaker) -> tuple[Resource, ...]:
     resource = pacemaker.resources.get(without_instance_number(name))
-    return resource.lineage if resource else ()
+    return resource.self_and_ancestors if resource else ()
 
 
 def _dependencies(

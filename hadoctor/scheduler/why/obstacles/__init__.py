@@ -66,7 +66,7 @@ class ClusterView:
     def hosts(self) -> dict[str, NodeState]:
         """Returns the nodes by name, without the guest nodes of bundles."""
         state = self.outcome.state
-        inside = {resource.id for resource in state.resources if resource.around == "bundle"}
+        inside = {resource.id for resource in state.resources if resource.parent_kind == "bundle"}
         return {node.name: node for node in state.nodes if node.name not in inside}
 
     @cached_property
@@ -145,7 +145,7 @@ class Obstacle:
         """Edits the draft so that the obstacle no longer applies."""
         raise NotImplementedError
 
-    def fact(self) -> Factor:
+    def as_factor(self) -> Factor:
         """Returns the obstacle as a factor of a reason, with its description."""
         raise NotImplementedError
 

@@ -144,7 +144,7 @@ class ResourceFailure(Obstacle):
                     parent[:] = [child for child in parent if child is not entry]
         draft.remove_attributes(self.node, self._is_failure_attribute)
 
-    def fact(self) -> Factor:
+    def as_factor(self) -> Factor:
         failures = [
             op
             for entry in self._resource_entries(self.cluster.cib)
@@ -178,7 +178,7 @@ class ResourceFailure(Obstacle):
                     details.append(f"the operation has on-fail={policy}")
                     at = operation.element.span
                     break
-            if task == "stop" and self.cluster.pacemaker.fencing is False:
+            if task == "stop" and self.cluster.pacemaker.is_fencing_enabled is False:
                 details.append("without fencing, a failed stop blocks the resource")
         if pause := self.resource.param("reconnect_interval"):
             details.append(f"the cluster tries again after reconnect_interval={pause.value}")
@@ -221,7 +221,7 @@ class ShutdownLock(Obstacle):
             if without_instance_number(entry.get("id", "")) in self.resources:
                 entry.attrib.pop("shutdown-lock", None)
 
-    def fact(self) -> Factor:
+    def as_factor(self) -> Factor:
         setting = self.cluster.pacemaker.property("shutdown-lock")
         text = (
             f"'{self.resources[0]}' is locked to {self.node}, which was shut down (shutdown-lock)"
@@ -244,7 +244,9 @@ def _active_nodes(resource: Resource, outcome: TransitionOutcome) -> list[str]:
 
 def _host_node(outcome: TransitionOutcome, node: str) -> str:
     """Returns the node that runs the replica of a bundle; for any other node, the node itself."""
-    replicas = (resource for resource in outcome.state.resources if resource.around == "bundle")
+    replicas = (
+        resource for resource in outcome.state.resources if resource.parent_kind == "bundle"
+    )
     return next(
         (replica.nodes[0] for replica in replicas if replica.id == node and replica.nodes), node
     )
@@ -331,7 +333,7 @@ class LowPromotionScore(Obstacle):
         for node in {self.node, self.instance_node}:
             _set_score(draft, self.cluster.outcome, self.resource, node, score)
 
-    def fact(self) -> Factor:
+    def as_factor(self) -> Factor:
         id_, score = (
             self.resource.id,
             _promotion_score(self.cluster, self.resource, self.instance_node),

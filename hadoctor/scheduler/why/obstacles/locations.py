@@ -103,7 +103,7 @@ class LocationObstacle(Obstacle):
     def lift(self, draft: CibDraft) -> None:
         draft.remove_constraint(self.location.id)
 
-    def fact(self) -> Factor:
+    def as_factor(self) -> Factor:
         location = self.location
         names = [member.name for member in location.members()]
         subject = quoted(names) if names else f"resources that match '{location.pattern}'"
@@ -181,7 +181,7 @@ class OptIn(Obstacle):
         for node in nodes:
             draft.add_location(self.resource.id, node, "0")
 
-    def fact(self) -> Factor:
+    def as_factor(self) -> Factor:
         cluster, id_ = self.cluster, self.resource.id
         ids = {member.id for member in self.resource.walk()}
         allowing = [
@@ -239,7 +239,7 @@ class NoPreference(Obstacle):
             top.id, self.node, "1", PROMOTED if self.goal.aim is Aim.PROMOTED else ""
         )
 
-    def fact(self) -> Factor:
+    def as_factor(self) -> Factor:
         return self._factor(
             f"'{self.goal.resource}' does not prefer {self.node} to the other nodes",
             details=["among equal nodes, the scheduler spreads the load"],

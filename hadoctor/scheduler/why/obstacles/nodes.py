@@ -100,7 +100,7 @@ class StandbyOrMaintenance(_UnavailableNode):
         draft.remove_attributes(self.node, self.name.__eq__)
         self._set_ping_attributes(draft)
 
-    def fact(self) -> Factor:
+    def as_factor(self) -> Factor:
         at = self.cluster.permanent_span(self.node, self.name)
         until = (
             " until its Pacemaker restarts"
@@ -143,7 +143,7 @@ class AbsentNode(_UnavailableNode):
             draft.remove_attributes(self.node, lambda name: name.startswith("fail-count-"))
         self._set_ping_attributes(draft)
 
-    def fact(self) -> Factor:
+    def as_factor(self) -> Factor:
         state, element = self.state, self.cluster.cib.state(self.node)
         member = element.get("in_ccm", "false") not in ("false", "0")
         details = []
@@ -190,7 +190,7 @@ class UnhealthyNode(Obstacle):
     def lift(self, draft: CibDraft) -> None:
         draft.remove_attributes(self.node, self.symptoms.__contains__)
 
-    def fact(self) -> Factor:
+    def as_factor(self) -> Factor:
         symptoms = listed(f"{name} is {value}" for name, value in self.symptoms.items())
         strategy = _non_default_property(self.cluster, "node-health-strategy", "none")
         first_name = next(iter(self.symptoms))
@@ -217,7 +217,7 @@ class NoQuorum(Obstacle):
     def lift(self, draft: CibDraft) -> None:
         draft.root.set("have-quorum", "1")
 
-    def fact(self) -> Factor:
+    def as_factor(self) -> Factor:
         policy = self.cluster.pacemaker.property("no-quorum-policy")
         hosts = self.cluster.hosts.values()
         offline = [host.name for host in hosts if host.type == "member" and not host.online]
@@ -297,7 +297,7 @@ class LowCapacity(Obstacle):
         )
         return capacity, using, closest
 
-    def fact(self) -> Factor:
+    def as_factor(self) -> Factor:
         capacity, using, waiting = self._usage()
         offered, used = (
             _amounts(capacity) if capacity else Counter[str](),

@@ -84,7 +84,7 @@ def setting_obstacles(cluster: ClusterView, goal: Goal) -> Iterator[Obstacle]:
     ):
         if setting := _find_restrictive(pacemaker.properties, name, restricts):
             yield PropertyObstacle(cluster, setting, value)
-    if pacemaker.fencing is not False and not pacemaker.fence_devices:
+    if pacemaker.is_fencing_enabled is not False and not pacemaker.fence_devices:
         yield NoFenceDevice(cluster)
 
 
@@ -135,7 +135,7 @@ class MetaObstacle(Obstacle):
     def lift(self, draft: CibDraft) -> None:
         draft.set_meta(self.resource.id, self.setting.name, self.value)
 
-    def fact(self) -> Factor:
+    def as_factor(self) -> Factor:
         resource, setting = self.resource, self.setting
         text = f"'{resource.id}' has {_format_setting(setting)}"
         if setting.set in self.cluster.pacemaker.rsc_defaults.sets:
@@ -182,7 +182,7 @@ class Stickiness(Obstacle):
         for member in self.resource.walk():
             draft.set_meta(member.id, STICKINESS, "0")
 
-    def fact(self) -> Factor:
+    def as_factor(self) -> Factor:
         resource = self.resource
         setting = next(filter(None, (member.meta(STICKINESS) for member in resource.walk())), None)
         nodes = nodes_of(resource, self.cluster.outcome.now)
@@ -207,7 +207,7 @@ class PropertyObstacle(Obstacle):
     def lift(self, draft: CibDraft) -> None:
         draft.set_property(self.setting.name, self.value)
 
-    def fact(self) -> Factor:
+    def as_factor(self) -> Factor:
         setting = self.setting
         return self._factor(
             f"the cluster has {_format_setting(setting)}", setting.span, setting.name
@@ -236,7 +236,7 @@ class NoFenceDevice(Obstacle):
         device = {"class": "stonith", "type": "fence_dummy"}
         draft.add(draft.section("configuration/resources"), "primitive", device)
 
-    def fact(self) -> Factor:
+    def as_factor(self) -> Factor:
         switch = self.cluster.pacemaker.fencing_enabled_setting
         how = f"{switch.name}={switch.value}" if switch else "stonith-enabled is true by default"
         text = f"fencing is enabled ({how}), but there is no fence device"
@@ -307,7 +307,7 @@ class Dependency(Obstacle):
     def lift(self, draft: CibDraft) -> None:
         draft.remove_constraint(self.constraint.id)
 
-    def fact(self) -> Factor:
+    def as_factor(self) -> Factor:
         constraint = self.constraint
         name = f"{self.noun} '{constraint.id}'"
         if self.kind is FactorKind.COLOCATION and abs(constraint.score or 0) < INFINITY:
@@ -358,7 +358,7 @@ class UnavailableTicket(Obstacle):
     def lift(self, draft: CibDraft) -> None:
         _ticket_state(draft, self.ticket).attrib.update(granted="true", standby="false")
 
-    def fact(self) -> Factor:
+    def as_factor(self) -> Factor:
         state = "is in standby" if self.granted else "is not granted to this site"
         return self._factor(f"ticket '{self.ticket}' {state}", id_=self.ticket)
 
