@@ -7,22 +7,17 @@ import json
 from pathlib import Path
 
 from bench.measure import beside, cpu, in_turn
-from hadoctor.collect.inputs.snapshot import (
-    ADDRESSES,
-    CIB,
-    CONF,
-    HOSTS,
-    NodeSnapshot,
-    NodeText,
-    dump_facts,
-)
-from hadoctor.facts.node.applications import InstalledAgents
+from hadoctor.collect.inputs.saved_facts import dump_facts
+from hadoctor.collect.inputs.snapshot import ADDRESSES, CIB, CONF, HOSTS, NodeSnapshot, NodeText
+from hadoctor.facts.node.capacity import Memory
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
-from hadoctor.facts.node.host import Clock, Memory, Synchronization, Sysctls, TimeDaemon
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.network import NetworkRoute, NetworkRoutes
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.services import UnitFiles
+from hadoctor.facts.node.installed_agents import InstalledAgents
+from hadoctor.facts.node.kernel_settings import Sysctls
+from hadoctor.facts.node.resource_units import UnitFiles
+from hadoctor.facts.node.routing import NetworkRoute, NetworkRoutes
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.time_sync import Clock, Synchronization, TimeDaemon
 
 NODES = 50
 RESOURCES = 1000

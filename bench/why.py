@@ -9,7 +9,7 @@ from pathlib import Path
 from bench.measure import beside, cpu
 from bench.verdict import cluster
 from hadoctor.cli.cluster_input import ClusterInput, read_cluster
-from hadoctor.scheduler.preview import build_situation
+from hadoctor.scheduler.situation import build_situation
 
 STOPPED = "location nowhere app1 rule -inf: not_defined storage\n"
 """It stops 'app1-web' through an order."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hadoctor.finding import Edit
 from hadoctor.source import Source, Span
-from hadoctor.syntax.tree import Comment, Junk, Pair, Section
+from hadoctor.syntax.corosync_tree import Comment, Junk, Pair, Section
 
 
 def apply(data: bytes, edits: list[Edit]) -> bytes:

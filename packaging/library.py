@@ -9,7 +9,7 @@ import sys
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-from hadoctor.util.compat import tomllib
+from hadoctor.util.toml import tomllib
 
 ROOT = Path(__file__).resolve().parent.parent
 OLDEST = "3.10"

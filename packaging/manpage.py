@@ -12,7 +12,8 @@ from string import Template
 from commands import Command
 
 from hadoctor import __version__
-from hadoctor.cli.help import EXIT_MEANINGS, UNGROUPED, HelpPage
+from hadoctor.cli.help import UNGROUPED, HelpPage
+from hadoctor.cli.help_guides import EXIT_MEANINGS
 
 HERE = Path(__file__).resolve().parent
 

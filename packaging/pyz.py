@@ -11,7 +11,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from zipfile import ZIP_DEFLATED, ZipFile
 
-from hadoctor.util.compat import INDEX, list_folder
+from hadoctor.util.package_files import INDEX, list_folder
 
 
 def write(library: Path, find_python: str, target: Path) -> None:

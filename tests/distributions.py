@@ -9,7 +9,7 @@ from pathlib import Path
 
 from hadoctor.collect.probe.world import COMMAND_TIMEOUT, CommandResult
 from hadoctor.facts import Missing, Unknown
-from hadoctor.util.compat import tomllib
+from hadoctor.util.toml import tomllib
 from tests.collect.probe.frozen import Frozen
 
 FIXTURES = Path(__file__).parents[1] / "fixtures"

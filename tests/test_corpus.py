@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from hadoctor.generate.convert import cmap
+from hadoctor.generate.conversion.corosync import cmap
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
 from hadoctor.target import COROSYNC_TARGETS

@@ -13,7 +13,7 @@ import pytest
 from hadoctor.model.crm.dump import dump
 from hadoctor.model.crm.load import LoadedCrm, load
 from hadoctor.source import Source
-from hadoctor.syntax.xml import canonical
+from hadoctor.syntax.xml_output import canonical
 from hadoctor.target import DEFAULT_TARGETS, Targets
 from tests.shell.fixtures import CORPUS
 

@@ -7,16 +7,16 @@ import re
 
 import pytest
 
-from hadoctor.collect.inputs.corosync import SETTINGS_FOLDERS
-from hadoctor.collect.probe.host import ZYPPER_LOCKS, upgrades
-from hadoctor.collect.probe.identity import identity
-from hadoctor.facts.node.files import LOCAL_CONF
-from hadoctor.facts.node.files import PROXMOX_CONF as SHARED
+from hadoctor.collect.inputs.companions import SETTINGS_FOLDERS
+from hadoctor.collect.probe.host.package_upgrades import ZYPPER_LOCKS, upgrades
+from hadoctor.collect.probe.identity.host import identity
 from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.proxmox_ve import LOCAL_CONF
+from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF as SHARED
 from hadoctor.model import distributions
 from hadoctor.model.firewall import iptables
-from hadoctor.model.firewall.managers import blocking_chains
-from hadoctor.repair.planners.site import distribution_lines
+from hadoctor.model.firewall.accept_rules import blocking_chains
+from hadoctor.repair.planners.cluster_context import distribution_lines
 
 from .distributions import Constructed
 from .model.firewall.recorded import KNET

@@ -23,7 +23,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 from hadoctor.cli.exit import Exit, Failed
 from hadoctor.report.terminal import print_text
-from hadoctor.util.compat import is_out_of_memory
+from hadoctor.util.memory import is_out_of_memory
 
 if TYPE_CHECKING:
     import typer
@@ -64,12 +64,12 @@ def main(argv: list[str] | None = None) -> None:
         if reconfigure is not None:
             reconfigure(errors="backslashreplace")
     if not _STOP_AT_CLOSED_PIPE.intersection(arguments):
-        from hadoctor.cli.output import ignore_broken_pipes
+        from hadoctor.cli.pipes import ignore_broken_pipes
 
         ignore_broken_pipes()
     try:
         if _is_plugin(arguments):
-            from hadoctor.cli.exit import run_as_plugin
+            from hadoctor.cli.plugin import run_as_plugin
 
             run_as_plugin(lambda: _run_guarded(arguments))
         else:
@@ -163,7 +163,7 @@ def _complete_for_bash() -> NoReturn:
     from contextlib import redirect_stdout
     from io import StringIO
 
-    from hadoctor.cli.options import join_bash_words
+    from hadoctor.cli.completion import join_bash_words
 
     prefix = join_bash_words(os.environ)
     with redirect_stdout(StringIO()) as captured, suppress(SystemExit):

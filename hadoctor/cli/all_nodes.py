@@ -8,10 +8,10 @@ from collections.abc import Callable, Sequence
 from functools import cache
 
 from hadoctor.cli.exit import Exit, fail, say
-from hadoctor.cli.terminal import counting_progress, progress_paused, showing_progress
+from hadoctor.cli.progress import counting_progress, progress_paused, showing_progress
 from hadoctor.collect.remote.route import is_destination
 from hadoctor.collect.remote.survey import NodeCollector, NodeResult, Survey, survey
-from hadoctor.facts.kinds import Unreachable
+from hadoctor.facts.unreachable import Unreachable
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 

@@ -12,8 +12,8 @@ from typing import NoReturn
 
 from hadoctor.cli.exit import say
 from hadoctor.cli.options import Options
-from hadoctor.cli.terminal import is_yes, read_answer
-from hadoctor.collect.inputs.language import CONF
+from hadoctor.cli.prompts import is_yes, read_answer
+from hadoctor.collect.inputs.notations import CONF
 from hadoctor.engine.fix_files import Fixer, FixOptions, Preview
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
@@ -21,7 +21,7 @@ from hadoctor.finding import Reported
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import difference, plural, printable
 from hadoctor.target import Targets
-from hadoctor.util.files import STOP_SIGNALS
+from hadoctor.util.signals import STOP_SIGNALS
 
 
 class _StoppedError(BaseException):

@@ -30,18 +30,18 @@ from hadoctor.cli.options import (
     Target,
     Verbose,
     codes_option,
-    targets_for_files,
 )
 from hadoctor.cli.output import (
     Destination,
-    ignore_broken_pipes,
     print_side_notes,
     streaming_writer,
     write_outputs,
     write_report,
 )
+from hadoctor.cli.pipes import ignore_broken_pipes
 from hadoctor.cli.report_options import parse_outputs
 from hadoctor.cli.settings import describe_origin, load_config_and_rules
+from hadoctor.cli.targets import targets_for_files
 from hadoctor.diagnosis.check import OptionalSteps, can_stream, check_inputs
 from hadoctor.engine.baseline import BaselineError
 from hadoctor.engine.baseline_file import BaselineFile
@@ -278,7 +278,7 @@ def _progress(options: Options) -> AbstractContextManager[None]:
     busy = options.ask or "-" in options.paths or options.format == "json-lines"
     if busy or not sys.stderr.isatty():
         return nullcontext()
-    from hadoctor.cli.terminal import showing_progress
+    from hadoctor.cli.progress import showing_progress
 
     if options.verdict:
         return showing_progress("checking, and simulating the loss of each node")

@@ -11,21 +11,23 @@ from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.cli.exit import Exit, fail, say
-from hadoctor.cli.options import parse_targets, targets_for_files
-from hadoctor.cli.terminal import showing_progress
-from hadoctor.collect.inputs import language, pacemaker
-from hadoctor.collect.inputs.language import NOTATIONS, PCS, PCS_CONFIG
-from hadoctor.collect.inputs.restore import count_log_lines
+from hadoctor.cli.progress import showing_progress
+from hadoctor.cli.targets import parse_targets, targets_for_files
+from hadoctor.collect.inputs import pacemaker
+from hadoctor.collect.inputs.file_content import read_stdin
+from hadoctor.collect.inputs.files import read_for_conversion
+from hadoctor.collect.inputs.notations import NOTATIONS, PCS, PCS_CONFIG
+from hadoctor.collect.inputs.restore_lines import count_log_lines
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.firewall import RunningService, RunningServices
 from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.running_services import RunningService, RunningServices
 from hadoctor.facts.node.shell import Shell, shell_of
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import PACEMAKER, Input, Subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.scheduler.preview import Situation, build_situation, has_status
 from hadoctor.scheduler.simulate import Scheduler
+from hadoctor.scheduler.situation import Situation, build_situation, has_status
 
 if TYPE_CHECKING:
     from hadoctor.collect.inputs.snapshot import NodeSnapshot
@@ -76,8 +78,8 @@ class ClusterInput(NamedTuple):
             return state if state.nodes and state.resources else None
         if not has_status(self.file):
             return None
-        from hadoctor.collect.bundle.status import CibStatus
-        from hadoctor.collect.probe.query import parse_xml_output
+        from hadoctor.collect.bundle.cib_status import CibStatus
+        from hadoctor.collect.probe.xml_output import parse_xml_output
 
         cib = parse_xml_output("", self.file.source.data.decode("utf-8", "replace"))
         return CibStatus(cib, self.pacemaker).cluster(self.collected_at) if cib else None
@@ -131,7 +133,8 @@ def cluster_of(facts: Facts, collected_at: float = 0.0) -> ClusterInput | Unknow
 def _from_nodes(
     on: Sequence[str] | None, target: Sequence[str]
 ) -> Iterator[ClusterInput | Unknown]:
-    from hadoctor.collect.inputs.snapshot import installed_targets, node_subjects
+    from hadoctor.collect.inputs.node_subjects import node_subjects
+    from hadoctor.collect.inputs.snapshot import installed_targets
     from hadoctor.collect.probe.node import probe_configurations
     from hadoctor.collect.probe.outage import PROBES as SERVICE_PROBES
     from hadoctor.collect.probe.replicas import PROBES as REPLICA_PROBES
@@ -182,11 +185,12 @@ def _from_files(paths: Sequence[str], target: Sequence[str]) -> Iterator[Cluster
     import time
 
     from hadoctor.diagnosis.bundles import UnrelatedError, snapshots_of_captures
-    from hadoctor.diagnosis.pasted_nodes import pasted_members, read_inputs
+    from hadoctor.diagnosis.input_files import read_inputs
+    from hadoctor.diagnosis.pasted_nodes import pasted_members
 
     if "-" in paths and sys.stdin.isatty():
         say("paste, then Ctrl-D")
-    stdin = language.read_stdin() if "-" in paths else b""
+    stdin = read_stdin() if "-" in paths else b""
     targets = partial(parse_targets, target)
     with showing_progress("reading the input"):
         inputs = read_inputs(list(dict.fromkeys(paths)), stdin)
@@ -222,7 +226,7 @@ def _has_log_lines(path: str) -> bool:
 def _read_plain_configuration(path: str, target: Sequence[str]) -> Subject | None:
     """Returns the subject of a file that has nothing but a Pacemaker configuration, or else None. Such a
     file needs none of the readers for pasted text."""
-    content = language.read_for_conversion(path)
+    content = read_for_conversion(path)
     # `content` is an error message, or a tuple that begins with the source and its notation.
     if (
         isinstance(content, str)

@@ -8,8 +8,9 @@ from typing import Annotated
 
 import typer
 
-from hadoctor.cli.options import DEFAULT_OPTIONS, StdinName, Target, complete_from
-from hadoctor.cli.terminal import showing_progress
+from hadoctor.cli.completion import complete_from
+from hadoctor.cli.options import DEFAULT_OPTIONS, StdinName, Target
+from hadoctor.cli.progress import showing_progress
 from hadoctor.report.terminal import print_text
 
 ALL_FORMS = ("cmap", "cib", "crm", "pcs", "json", "tree")
@@ -32,9 +33,9 @@ def convert(
     stdin_name: StdinName = DEFAULT_OPTIONS.stdin_name,
 ) -> None:
     from hadoctor.cli.exit import Exit, fail, warn_ineffective
-    from hadoctor.cli.options import targets_for_files
-    from hadoctor.collect.inputs.language import read_for_conversion
-    from hadoctor.generate.convert import configurations, convert
+    from hadoctor.cli.targets import targets_for_files
+    from hadoctor.collect.inputs.files import read_for_conversion
+    from hadoctor.generate.conversion.convert import configurations, convert
     from hadoctor.report.text import printable
     from hadoctor.source import TooLargeError
     from hadoctor.syntax.derived import original_span

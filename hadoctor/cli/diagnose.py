@@ -2,20 +2,14 @@
 
 from __future__ import annotations
 
-import gc
-import sys
-import time
-from collections import deque
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import suppress
-from typing import Annotated, NoReturn
+from typing import Annotated
 
 import typer
 
-from hadoctor import __version__
-from hadoctor.cli.exit import Exit, fail, say, warn_ineffective
-from hadoctor.cli.exit_code import exit_code
-from hadoctor.cli.observe import Collector
+from hadoctor.cli.completion import complete_from
+from hadoctor.cli.diagnose_wait import WAIT_INTERVAL, run_wait
+from hadoctor.cli.diagnose_watch import WATCH_INTERVAL, run_watch
+from hadoctor.cli.exit import Exit, fail, warn_ineffective
 from hadoctor.cli.options import (
     DEFAULT_OPTIONS,
     AllNodes,
@@ -34,21 +28,9 @@ from hadoctor.cli.options import (
     Select,
     Target,
     Verbose,
-    complete_from,
     with_diagnosis_paths,
 )
-from hadoctor.cli.output import write_outputs, write_report
-from hadoctor.cli.report_options import parse_outputs
-from hadoctor.diagnosis.run import Diagnosis
-from hadoctor.engine import Report, Wait
-from hadoctor.facts.subject import Input
-from hadoctor.finding import Severity
 from hadoctor.repair.step import Disruption
-from hadoctor.report.gaps import unchecked_by_node
-from hadoctor.report.monitoring import PluginState, plugin_state, wait_lines
-from hadoctor.report.terminal import print_text
-from hadoctor.report.text import printable
-from hadoctor.target import DEFAULT_TARGETS
 
 ALLOW_CHOICES = {
     disruption.word: disruption
@@ -239,7 +221,7 @@ def diagnose(
         run_watch(options, nodes, interval or WATCH_INTERVAL)
     if wait is not None:
         run_wait(options, nodes, wait, interval or WAIT_INTERVAL)
-    from hadoctor.cli.observe import run_diagnose
+    from hadoctor.cli.diagnose_once import run_diagnose
 
     run_diagnose(options, nodes, bundles or (), compare)
 
@@ -248,148 +230,3 @@ def _parse_disruption(word: str) -> Disruption:
     if word.strip() not in ALLOW_CHOICES:
         fail(f"--allow takes {', '.join(ALLOW_CHOICES)}, not {word!r}", Exit.USAGE)
     return ALLOW_CHOICES[word.strip()]
-
-
-WAIT_INTERVAL = 2.0
-
-
-def run_wait(options: Options, on: Sequence[str] | None, limit: float, interval: float) -> NoReturn:
-    """Diagnoses until nothing is missing or `limit` seconds have passed, and reports the last diagnosis."""
-    destinations = parse_outputs(options)
-    collector = Collector(options, on, account=True, for_planned_work=True)
-    # `main` has turned the garbage collector off, which only suits a short run.
-    gc.enable()
-    result, wait = _wait_until_ready(collector, limit, interval)
-    report = (result if isinstance(result, Report) else result.report)._replace(wait=wait)
-    result = report if isinstance(result, Report) else result._replace(report=report)
-    # For people, the diagnosis only serves to explain what is missing.
-    shows_diagnosis = isinstance(result, Diagnosis) and any(
-        not unmet.awaits_monitor for unmet in wait.missing
-    )
-    if options.format != "human" or options.verbose or shows_diagnosis:
-        write_report(result, options, sys.stdout)
-    if options.format == "human":
-        print_text("\n".join(map(printable, wait_lines(report, wait))), sys.stdout)
-    elif options.format not in ("json", "json-lines", "nagios"):
-        say(list(wait_lines(report, wait)))
-    write_outputs(result, options, destinations)
-    # The plugin's states OK and UNKNOWN have the same numbers as the exit codes CLEAN and INPUT.
-    status = plugin_state(report)
-    is_plugin = options.format == "nagios"
-    sys.exit(Exit.FINDINGS if status is PluginState.CRITICAL and not is_plugin else int(status))
-
-
-def _wait_until_ready(
-    collector: Collector, limit: float, interval: float
-) -> tuple[Diagnosis | Report, Wait]:
-    """Returns the last diagnosis, or a bare report if no node answered. A check that has begun is finished,
-    even after the limit."""
-    from hadoctor.cli.all_nodes import NoNodeAnswers
-    from hadoctor.diagnosis import monitoring
-
-    start, shown = time.monotonic(), ""
-    steady_since: float | None = None
-    primaries: dict[str, list[str]] = {}
-    while True:
-        began = time.monotonic()
-        result: Diagnosis | Report
-        try:
-            result = diagnosis = collector.poll(progress=True)
-        except NoNodeAnswers as error:
-            hosts = tuple(Input(host.name, "node", host.why) for host in error.unreachable)
-            result = Report(__version__, DEFAULT_TARGETS, hosts, (), (), (), 0, 0, ())
-            missing = tuple(map(monitoring.unreachable_node, error.unreachable))
-            unchecked: tuple[str, ...] = ()
-        else:
-            # What an agent has said about the replicas of another primary no longer counts.
-            earlier, primaries = primaries, monitoring.primaries(diagnosis.snapshots)
-            if steady_since is None or primaries != earlier:
-                steady_since = time.monotonic()
-            missing = monitoring.unmet_conditions(diagnosis, max(0, began - steady_since))
-            unchecked = tuple(monitoring.unchecked_parts(diagnosis.snapshots))
-        waited = time.monotonic() - start
-        if not missing or waited >= limit:
-            return result, Wait(waited, missing, unchecked)
-        if not missing[0].awaits_monitor:
-            steady_since = None
-        if sys.stderr.isatty() and shown != missing[0].condition:
-            shown = missing[0].condition
-            say(f"waiting: {missing[0].text}")
-        time.sleep(min(interval, limit - waited))
-
-
-WATCH_INTERVAL = 5.0
-MAX_CHANGES_SHOWN = 8
-"""How many changes stay on the screen."""
-CLEAR_SCREEN = "\033[H\033[2J"
-
-FindingTexts = Mapping[object, str]
-"""The text of each finding, by a key that stays the same from one diagnosis to the next."""
-
-
-def run_watch(options: Options, on: Sequence[str] | None, interval: float) -> NoReturn:
-    """Diagnoses every `interval` seconds until Ctrl-C, and ends with the exit code of the last
-    diagnosis."""
-    collector = Collector(options, on, account=True)
-    destinations = parse_outputs(options)
-    human = options.format == "human"
-    redraw = human and sys.stdout.isatty()
-    history: deque[str] = deque(maxlen=MAX_CHANGES_SHOWN)
-    previous: FindingTexts | None = None
-    code = Exit.INPUT
-    # `main` has turned the garbage collector off. A short run does not need it, but this one can take hours.
-    gc.enable()
-    with suppress(KeyboardInterrupt):
-        while True:
-            try:
-                diagnosis = collector.poll(progress=True)
-            except SystemExit as ended:
-                # No node answers, and `poll_all_nodes` has printed why. If an earlier poll has worked, the
-                # nodes may just be rebooting, so keep watching.
-                if previous is None or ended.code != Exit.INPUT:
-                    raise
-                code = Exit.INPUT
-                time.sleep(interval)
-                continue
-            report = diagnosis.report
-            code, clock = exit_code(report, options), time.strftime("%H:%M:%S")
-            current = _finding_texts(report, infos=options.verbose or not human)
-            changes = (
-                []
-                if previous is None
-                else [f"{clock} {change}" for change in _describe_changes(previous, current)]
-            )
-            history += changes
-            if redraw:
-                print(CLEAR_SCREEN, end="")
-                write_report(diagnosis, options, sys.stdout)
-                print("", *history, f"{clock} next check in {interval:g} s; Ctrl-C ends", sep="\n")
-            elif previous is None or changes:
-                if human and changes:
-                    print("", *changes, sep="\n")
-                write_report(diagnosis, options, sys.stdout)
-            sys.stdout.flush()
-            write_outputs(diagnosis, options, destinations)
-            previous = current
-            time.sleep(interval)
-    sys.exit(code)
-
-
-def _finding_texts(report: Report, *, infos: bool) -> FindingTexts:
-    """Returns the text of each finding. Its key is the rule, the severity, the nodes that have the defect
-    (`on`), and the affected things (`about`). The message is not part of the key, as it contains counters and
-    times."""
-    texts: dict[object, str] = {
-        (reported.code, reported.severity, reported.on, reported.finding.about): str(reported)
-        for reported in report.findings
-        if infos or reported.severity > Severity.INFO
-    }
-    if report.unseen:
-        parts = frozenset((gap.node, gap.part) for gap in report.unseen)
-        texts[parts] = "; ".join(unchecked_by_node(report.unseen))
-    return texts
-
-
-def _describe_changes(previous: FindingTexts, current: FindingTexts) -> Iterator[str]:
-    yield from (f"gone: {printable(text)}" for key, text in previous.items() if key not in current)
-    yield from (f"new:  {printable(text)}" for key, text in current.items() if key not in previous)

@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING, Annotated, Any, NoReturn
 
 import typer
 
+from hadoctor.cli.dialogue import Dialogue, print_json
 from hadoctor.cli.exit import Exit, fail, warn_ineffective
 from hadoctor.cli.options import DEFAULT_OPTIONS, Color, Ignore, Options, Yes, format_option
-from hadoctor.cli.output import Dialogue, print_json
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 
@@ -67,7 +67,7 @@ def drill(
 
 
 def _run(options: Options, request: DrillRequest) -> NoReturn:
-    from hadoctor.cli.observe import Collector
+    from hadoctor.cli.collector import Collector
     from hadoctor.collect.probe.machine import Machine
     from hadoctor.repair.drill_start import NotReadyError, Objections, prepare_drill, start_drill
     from hadoctor.repair.operator import UsageError
@@ -96,7 +96,7 @@ class _DrillDialogue(Dialogue):
         return sys.stdin.isatty() and sys.stdout.isatty() and self.human
 
     def confirm_standby(self, node: str) -> bool:
-        from hadoctor.cli.terminal import ask_yes_or_no
+        from hadoctor.cli.prompts import ask_yes_or_no
 
         return ask_yes_or_no(f"put '{printable(node)}' on standby for this test?")
 
@@ -141,7 +141,7 @@ class _DrillDialogue(Dialogue):
 def _preview_notes(plan: DrillPlan, diagnosis: Diagnosis) -> Iterator[str]:
     """Yields the notes on quorum and risks that the preview shows."""
     from hadoctor.facts.node.cluster import ClusterState
-    from hadoctor.facts.node.running import QuorumState
+    from hadoctor.facts.node.votequorum import QuorumState
 
     quorum = diagnosis.facts.get(QuorumState)
     if isinstance(quorum, QuorumState):

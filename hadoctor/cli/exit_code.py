@@ -25,7 +25,7 @@ _EXIT_CODES = {
 def exit_code(report: Report, options: Options, fixer: Fixer | None = None) -> int:
     """Returns the exit code for a report. With `--format nagios`, that is the state of the plugin."""
     if options.format == "nagios" and fixer is None and not options.exit_zero:
-        from hadoctor.report.monitoring import plugin_state
+        from hadoctor.report.nagios import plugin_state
 
         return plugin_state(report.with_changes())
     outcome = outcome_of(

@@ -7,7 +7,7 @@ from typing import Annotated
 
 import typer
 
-from hadoctor.cli.options import complete_explain_words
+from hadoctor.cli.completion import complete_explain_words
 from hadoctor.report.terminal import write_terminal
 from hadoctor.report.text import HANG, Piece
 

@@ -5,26 +5,24 @@ from __future__ import annotations
 import os
 import sys
 from functools import partial
-from typing import TYPE_CHECKING, Annotated, Any, NamedTuple, NoReturn
+from typing import TYPE_CHECKING, Annotated, NamedTuple, NoReturn
 
 import typer
 
+from hadoctor.cli.completion import complete_codes, complete_from
 from hadoctor.cli.exit import Exit, fail, say, warn_ineffective
-from hadoctor.cli.options import complete_codes, complete_from
-from hadoctor.cli.terminal import showing_progress
+from hadoctor.cli.generate_input import DescriptionText, load_description
+from hadoctor.cli.progress import showing_progress
 from hadoctor.generate.description import FIREWALLS, TRANSPORTS
 from hadoctor.report.terminal import print_text
-from hadoctor.util.compat import decode_text
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator, Mapping
+    from collections.abc import Callable, Iterable, Mapping
 
-    from hadoctor.cli.generate_folder import SavedAnswers
-    from hadoctor.facts.subject import Input, Subject
+    from hadoctor.cli.generate_questions import SavedAnswers
     from hadoctor.generate.description import Description
     from hadoctor.generate.files import Generated
-    from hadoctor.generate.values import DescriptionOptions
-    from hadoctor.target import Targets
+
 
 DESCRIPTION_FILE = "cluster.toml"
 Repeated = list[str] | None
@@ -137,7 +135,7 @@ def generate(
         ),
     ] = None,
 ) -> None:
-    from hadoctor.generate.values import DescriptionOptions
+    from hadoctor.generate.options import DescriptionOptions
 
     cluster_options = DescriptionOptions(
         name,
@@ -189,8 +187,8 @@ class OutputOptions(NamedTuple):
 
 def _generate_interactively(options: OutputOptions) -> None:
     """Asks for the description on the terminal, and generates the files."""
-    from hadoctor.cli.generate_folder import SavedAnswers, answers_path, ask_for_description
-    from hadoctor.generate.values import to_toml
+    from hadoctor.cli.generate_questions import SavedAnswers, answers_path, ask_for_description
+    from hadoctor.generate.toml_text import to_toml
 
     given = {"key": "yes"} if options.authkey else {}
     if options.describe or options.diff is not None:
@@ -238,7 +236,8 @@ def _write_or_list(
 ) -> None:
     """Writes the files to the folder `into`; if that fails, an interactive run asks for another. Without a
     folder, it only lists their names."""
-    from hadoctor.cli.generate_folder import FolderError, ask_for_folder
+    from hadoctor.cli.generate_folder import FolderError
+    from hadoctor.cli.generate_questions import ask_for_folder
 
     if into is None:
         print("\n".join(names))
@@ -256,7 +255,7 @@ def _write_or_list(
 def _describe(description_text: DescriptionText) -> NoReturn:
     """Prints the description without secrets, and exits. The description is not validated here: the user
     can complete it, and `_parse_description` reports what is missing when it is used."""
-    from hadoctor.generate.values import without_secrets
+    from hadoctor.generate.toml_text import without_secrets
     from hadoctor.report.text import printable
 
     if description_text.path is not None:
@@ -268,8 +267,8 @@ def _describe(description_text: DescriptionText) -> NoReturn:
 
 
 def _parse_description(description_text: DescriptionText) -> Description:
-    from hadoctor.generate.read import read_description
-    from hadoctor.generate.values import DescriptionError
+    from hadoctor.generate.reading.cluster import read_description
+    from hadoctor.generate.reading.values import DescriptionError
     from hadoctor.report.text import printable
 
     try:
@@ -307,7 +306,7 @@ def _generate_checked(cluster: Description, allow: Iterable[str], *, ask: bool) 
         print_text(printable(f"{reported.code}: {reported.finding.message}{why}"), sys.stderr)
     codes = sorted({reported.code for reported in generated.blocking_findings})
     if codes and ask:
-        from hadoctor.cli.generate_folder import confirm
+        from hadoctor.cli.generate_questions import confirm
 
         if confirm("Write the files anyway?"):
             return _generate_checked(cluster, [*allowed, *codes], ask=False)
@@ -330,8 +329,8 @@ def _write_files(
     """Writes the files to the folder `into`. If the description was read from the cluster.toml in that
     folder, this file is left alone."""
     from hadoctor.cli.generate_folder import write_folder
-    from hadoctor.generate.configuration import primitives
-    from hadoctor.generate.values import is_secret
+    from hadoctor.generate.pacemaker_config import primitives
+    from hadoctor.generate.reading.values import is_secret
 
     copy_path = os.path.join(into, DESCRIPTION_FILE)
     try:
@@ -354,7 +353,7 @@ def _write_files(
 def _print_differences(files: Mapping[str, bytes], folder: str) -> NoReturn:
     """Prints how the files differ from those in `folder`, and exits. The folder is one that this command
     has written, or the root directory of a node."""
-    from hadoctor.generate.files import install_path, installed_content
+    from hadoctor.generate.installed import install_path, installed_content
     from hadoctor.report.text import difference
 
     if not os.path.isdir(folder):
@@ -381,130 +380,9 @@ def _print_differences(files: Mapping[str, bytes], folder: str) -> NoReturn:
 
 def _read_if_exists(path: str) -> bytes:
     """Returns the content of a file, which is empty if the file does not exist."""
-    from hadoctor.collect.inputs.language import read_bytes
+    from hadoctor.collect.inputs.file_content import read_bytes
 
     content = read_bytes(path) if os.path.lexists(path) else b""
     if not isinstance(content, bytes):
         fail(f"{path}: {content.error}", Exit.INPUT)
     return content
-
-
-MAX_DESCRIPTION_BYTES = 1 << 20
-THIS_NODE = "node"
-"""The value of `--from` that means this node."""
-
-
-class DescriptionText(NamedTuple):
-    """The description of a cluster, before it is parsed."""
-
-    text: str
-    """The description as TOML."""
-    path: str | None = None
-    """The file that the text comes from. Only then do line numbers mean something to the user."""
-    dropped_parts: tuple[str, ...] = ()
-    """Parts of the existing cluster that are not kept."""
-
-
-def load_description(
-    path: str | None, origin: str | None, cluster_options: DescriptionOptions
-) -> DescriptionText:
-    """Returns the description from the file `path`, or from the existing cluster `origin` and the options.
-    Ends the program if there is nothing to generate."""
-    from hadoctor.generate.values import DescriptionOptions, to_toml, with_options
-
-    if path is not None:
-        if origin is not None or cluster_options != DescriptionOptions():
-            fail("pass either a description, or --from and options, not both", Exit.USAGE)
-        return DescriptionText(_read_description(path), "<stdin>" if path == "-" else path)
-    data: dict[str, Any] = {}
-    dropped: tuple[str, ...] = ()
-    if origin is not None:
-        data, dropped = _describe_existing(origin)
-    elif cluster_options == DescriptionOptions():
-        fail(
-            "nothing to generate: pass a description file, --from, or --name and --node", Exit.USAGE
-        )
-    merged = with_options(data, cluster_options)
-    if isinstance(merged, str):
-        fail(merged, Exit.USAGE)
-    return DescriptionText(to_toml(merged), None, dropped)
-
-
-def _read_description(path: str) -> str:
-    try:
-        if path == "-":
-            data = sys.stdin.buffer.read(MAX_DESCRIPTION_BYTES + 1)
-        else:
-            with open(path, "rb") as stream:
-                data = stream.read(MAX_DESCRIPTION_BYTES + 1)
-    except OSError as error:
-        fail(f"{path}: {(error.strerror or str(error)).lower()}", Exit.INPUT)
-    if len(data) > MAX_DESCRIPTION_BYTES:
-        fail(f"{path}: larger than {MAX_DESCRIPTION_BYTES >> 20} MiB", Exit.INPUT)
-    try:
-        return decode_text(data)
-    except UnicodeDecodeError as error:
-        fail(f"{path}: not UTF-8 (byte {error.start})", Exit.USAGE)
-
-
-def _describe_existing(origin: str) -> tuple[dict[str, Any], tuple[str, ...]]:
-    """Returns the description of an existing cluster as data, and the parts of the cluster that it leaves
-    out."""
-    from hadoctor.generate.start_from import describe_existing_cluster
-    from hadoctor.target import DEFAULT_TARGETS
-
-    unreadable: list[str] = []
-    with showing_progress("reading the existing cluster"):
-        subjects, targets = _read_existing(origin)
-        existing = describe_existing_cluster(
-            _noting_unreadable(subjects, unreadable), targets.corosync
-        )
-    if isinstance(existing, str):
-        # A file that could not be read may be the one that is missing.
-        fail(list(dict.fromkeys(unreadable)) or f"{origin}: {existing}", Exit.INPUT)
-    versions = {
-        program: getattr(targets, program).name
-        for program in ("corosync", "pacemaker", "crmsh")
-        if getattr(targets, program).name != getattr(DEFAULT_TARGETS, program).name
-    }
-    return {**existing.data, **({"versions": versions} if versions else {})}, existing.dropped_parts
-
-
-def _noting_unreadable(
-    subjects: Iterator[Subject | Input], unreadable: list[str]
-) -> Iterator[Subject | Input]:
-    """Yields the subjects, and appends a message to `unreadable` for each one that could not be read."""
-    from hadoctor.facts import Missing, Unknown
-    from hadoctor.facts.subject import Input
-    from hadoctor.model.corosync import Corosync
-
-    for subject in subjects:
-        if isinstance(subject, Input):
-            if subject.error:
-                unreadable.append(f"{subject.path}: {subject.error}")
-        else:
-            corosync = subject.facts.get(Corosync)
-            if isinstance(corosync, Unknown) and corosync.kind is Missing.NO_PERMISSION:
-                unreadable.append(corosync.why)
-        yield subject
-
-
-def _read_existing(origin: str) -> tuple[Iterator[Subject | Input], Targets]:
-    """Returns the subjects of the existing configuration, and the installed releases."""
-    if origin == THIS_NODE:
-        from hadoctor.collect.inputs.snapshot import installed_targets
-        from hadoctor.collect.inputs.snapshot import node_subjects as node_subjects
-        from hadoctor.collect.probe.machine import Machine
-        from hadoctor.collect.probe.node import probe_node
-
-        node = probe_node(Machine()).node
-        targets = installed_targets(node)
-        return node_subjects(node, targets), targets
-    from hadoctor.collect.inputs.files import subjects_at_paths
-    from hadoctor.target import DEFAULT_TARGETS
-
-    try:
-        os.stat(origin)
-    except OSError as error:
-        fail(f"{origin}: {(error.strerror or str(error)).lower()}", Exit.INPUT)
-    return subjects_at_paths([origin], DEFAULT_TARGETS), DEFAULT_TARGETS

@@ -6,12 +6,12 @@ import os
 import sys
 import time
 from collections.abc import Sequence
-from functools import partial
 from typing import Annotated, NoReturn
 
 import typer
 
-from hadoctor.cli.exit import Exit, fail, say
+from hadoctor.cli.exit import Exit, fail
+from hadoctor.cli.log_input import parse_period, read_logs
 from hadoctor.cli.options import (
     DEFAULT_OPTIONS,
     AllNodes,
@@ -22,17 +22,11 @@ from hadoctor.cli.options import (
     Output,
     format_option,
 )
-from hadoctor.cli.terminal import showing_progress
-from hadoctor.collect.logs import read_log_files
-from hadoctor.collect.logs.hosts import (
-    DEFAULT_LIVE_PERIOD,
-    TIME_EXAMPLES,
-    Logs,
-    Period,
-    parse_moment,
-)
+from hadoctor.cli.progress import showing_progress
+from hadoctor.collect.logs.by_node import Logs
+from hadoctor.collect.logs.period import Period
 from hadoctor.report.history import FORMATS, render_history
-from hadoctor.report.history.words import HistoryReport
+from hadoctor.report.history.report import HistoryReport
 
 
 def history(
@@ -121,7 +115,7 @@ def run_history(
     )
     sys.stdout.flush()
     if options.open:
-        from hadoctor.cli.output import open_page
+        from hadoctor.cli.browser import open_page
 
         open_page(lambda page: render_history("html", history_report, page))
     read_paths = [*inputs, *logs.files]
@@ -141,7 +135,7 @@ def run_history(
 def _find_incidents(logs: Logs, period: Period) -> HistoryReport:
     """Returns the incidents of the period, with notes on gaps in the logs. Ends the program if there is no
     log for the period."""
-    from hadoctor.diagnosis.history.run import PeriodNotCoveredError, history_of_period
+    from hadoctor.diagnosis.history.period import PeriodNotCoveredError, history_of_period
     from hadoctor.report.history.words import format_time
 
     if not logs.nodes:
@@ -165,63 +159,3 @@ def _find_incidents(logs: Logs, period: Period) -> HistoryReport:
             " choose a shorter period, with full dates for --since and --until"
         )
     return HistoryReport(timeline, logs.nodes, gaps)
-
-
-def parse_period(since: str | None, until: str | None, *, live: bool) -> Period:
-    """Returns the period of --since and --until. Ends the program if they are invalid."""
-    now = time.time()
-    for option, text in (("--since", since), ("--until", until)):
-        try:
-            # This call only checks the form of the text, so the time zone (0) does not matter.
-            parse_moment("now" if text is None else text, now, 0, now)
-        except ValueError:
-            fail(f"{option} takes a time such as {TIME_EXAMPLES}, not {text!r}", Exit.USAGE)
-    period = Period(since or "", until or "", DEFAULT_LIVE_PERIOD if live else 0)
-    # The time zone of the logs is not known yet, so the order is only wrong if it is wrong in UTC and in
-    # the two extreme zones. A limit of 0 is an open end.
-    limits = [period.limits(now, zone * 3600, now) for zone in (-12, 0, 14)]
-    if all(0 < last < first for first, last in limits):
-        fail("--since is later than --until", Exit.USAGE)
-    return period
-
-
-def read_logs(inputs: Sequence[str], on: Sequence[str] | None, period: Period) -> Logs:
-    """Reads the logs from `inputs`, from other nodes, or else from this node. `on` has the values of --on,
-    and is empty for --all."""
-    return _read_log_files(inputs, period) if inputs else _read_node_logs(on, period)
-
-
-def _read_log_files(inputs: Sequence[str], period: Period) -> Logs:
-    if "-" in inputs and sys.stdin.isatty():
-        say("paste, then Ctrl-D")
-        return read_log_files(inputs, period)
-    bytes_read = 0
-
-    def count(size: int) -> None:
-        nonlocal bytes_read
-        bytes_read += size
-
-    with showing_progress(lambda: f"reading the logs: {bytes_read // 10**6:,} MB"):
-        return read_log_files(inputs, period, count)
-
-
-def _read_node_logs(on: Sequence[str] | None, period: Period) -> Logs:
-    from hadoctor.collect.logs import fetch_logs, join_live_logs
-    from hadoctor.engine.site_rules import load_site_services
-
-    load_site_services()
-    if on is None:
-        from hadoctor.collect.probe.machine import Machine
-
-        with showing_progress("reading the logs"):
-            node = fetch_logs(period, Machine())
-            return join_live_logs({node.name: node})
-    from hadoctor.cli.all_nodes import poll_all_nodes
-
-    survey = poll_all_nodes(on, poll=partial(fetch_logs, period))
-    with showing_progress("reading the logs"):
-        logs = join_live_logs({result.name: result.node for result in survey.node_results})
-    missing = [
-        f"{unreachable.name}: not read: {unreachable.why}" for unreachable in survey.unreachable
-    ]
-    return logs._replace(gaps=[*missing, *logs.gaps], incomplete=logs.incomplete or bool(missing))

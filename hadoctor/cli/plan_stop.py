@@ -2,20 +2,18 @@
 
 from __future__ import annotations
 
-import re
-import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from functools import reduce
-from itertools import groupby
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from hadoctor.cli.cluster_input import ClusterInput, cluster_of, most_reliable
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.options import Options
-from hadoctor.cli.terminal import showing_progress
+from hadoctor.cli.progress import showing_progress
+from hadoctor.cli.stop_commands import ALL_NODES, THIS_NODE
 from hadoctor.command import sh
 from hadoctor.defect import DifferingSettings, NeedsNode, ShortStopTimeout
-from hadoctor.diagnosis.takeover import examined_nodes, matching_node, pacemaker_name
+from hadoctor.diagnosis.examined_nodes import examined_nodes, matching_node, pacemaker_name
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts, Unknown
@@ -25,71 +23,13 @@ from hadoctor.facts.subject import PACEMAKER, PEERS, Subject
 from hadoctor.phrase import listed
 from hadoctor.scheduler.plan import ForecastPart
 from hadoctor.scheduler.plan.pacemaker.predict import TIMEOUT
-from hadoctor.scheduler.preview import has_status
 from hadoctor.scheduler.simulate import SchedulerError
+from hadoctor.scheduler.situation import has_status
 
 if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Snapshots
     from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.diagnosis.stop import StopPlan
-
-THIS_NODE, ALL_NODES = "", "--all"
-_NODES = r"(?P<nodes>(?: --all| \w[\w.-]*)*?)"
-_UNITS = r"(?: (?:pacemaker|corosync|corosync-qdevice)(?:\.service)?)"
-_STANDBY_COMMANDS = (
-    rf"pcs (?:node|cluster) standby{_NODES}",
-    rf"crm node standby{_NODES}(?: reboot| forever)?",
-    rf"crm_standby(?: (?:-N|--node){_NODES})? (?:-v|--update) (?:on|true)",
-)
-_STOP_COMMANDS = (
-    rf"(?:pcs|crm) cluster stop{_NODES}",
-    rf"crm cluster restart{_NODES}",
-    rf"systemctl (?:stop|restart)(?=.* (?:pacemaker|corosync(?!-))){_UNITS}+",
-    r"service (?:pacemaker|corosync) (?:stop|restart)",
-    r"(?:systemctl )?(?:reboot|poweroff|halt)|init [06]",
-    r"shutdown(?: -[rhHP]| --reboot| --poweroff| --halt| now| \+\d+)*",
-)
-"""The commands that stop a node in an orderly way. `reboot -f` and `pcs cluster kill` do not."""
-_PREFIX = r"(?:sudo )?(?:ssh (?:\w+@)?(?P<host>\w[\w.-]*) (?:sudo )?)?(?:(?:/usr)?/s?bin/)?"
-_IRRELEVANT_OPTION = r"-w|--wait(?:=\w+)?|--request-timeout=\w+|--no-block"
-MAX_LENGTH = 2000
-
-
-class StopRequest(NamedTuple):
-    nodes: tuple[str, ...]
-    """Names, `THIS_NODE` or `ALL_NODES`."""
-    only_standby: bool = False
-
-
-def read_stop_commands(text: str) -> StopRequest | None:
-    """Returns the nodes that a text stops or puts on standby; None if it does anything else."""
-    nodes: list[str] = []
-    only_standby = True
-    try:
-        commands = list(_split_commands(text)) if len(text) < MAX_LENGTH else []
-    except ValueError:
-        return None
-    for command in commands:
-        for pattern in (*_STANDBY_COMMANDS, *_STOP_COMMANDS):
-            if match := re.fullmatch(f"{_PREFIX}(?:{pattern})", command):
-                named = (match.groupdict().get("nodes") or "").split()
-                nodes += named or [match["host"] or THIS_NODE]
-                only_standby &= pattern in _STANDBY_COMMANDS
-                break
-        else:
-            return None
-    return StopRequest(tuple(nodes), only_standby) if nodes else None
-
-
-def _split_commands(text: str) -> Iterator[str]:
-    for line in text.splitlines():
-        lexer = shlex.shlex(line, posix=True, punctuation_chars=True)
-        lexer.whitespace_split = True
-        for is_separator, group in groupby(lexer, lambda word: word in (";", "&&")):
-            words = [word for word in group if not re.fullmatch(_IRRELEVANT_OPTION, word)]
-            # For pcs, --force only skips its own check of quorum.
-            if not is_separator:
-                yield " ".join(word for word in words if word != "--force" or "pcs" not in words)
 
 
 def answer_stop(
@@ -167,7 +107,7 @@ def is_safe(part: ForecastPart) -> bool:
 
 def _diagnose(options: Options, on: Sequence[str] | None, against: Sequence[str]) -> Diagnosis:
     from hadoctor.cli.all_nodes import NoNodeAnswers, say_unreachable
-    from hadoctor.cli.observe import Collector
+    from hadoctor.cli.collector import Collector
 
     collector = Collector(options, on, against, account=not against, for_planned_work=True)
     selected = {code for scope in (PACEMAKER, PEERS) for code, _ in collector.rules.names(scope)}

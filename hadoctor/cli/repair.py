@@ -7,21 +7,22 @@ import sys
 from collections.abc import Sequence
 from typing import NoReturn
 
+from hadoctor.cli.collector import Collector
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.exit_code import exit_code
-from hadoctor.cli.observe import Collector
-from hadoctor.cli.options import Options, parse_targets
+from hadoctor.cli.options import Options
 from hadoctor.cli.output import write_outputs
 from hadoctor.cli.repair_conclusion import print_conclusion
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.cli.report_options import parse_outputs
+from hadoctor.cli.targets import parse_targets
 from hadoctor.repair.consent import Consent
-from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.jobs import Scope
 from hadoctor.repair.loop import RepairLoop
 from hadoctor.repair.operations import LIVE
 from hadoctor.repair.operator import UsageError
 from hadoctor.repair.planning import PlanRequest, RepairPlanner
+from hadoctor.repair.refusal import RefusedError
 
 
 def run_repairs(options: Options, scope: Scope, on: Sequence[str], consent: Consent) -> NoReturn:

@@ -4,19 +4,21 @@ from __future__ import annotations
 
 from typing import Any
 
-from hadoctor.cli.observe import possible_repairs
-from hadoctor.cli.output import print_json
+from hadoctor.cli.diagnose_once import possible_repairs
+from hadoctor.cli.dialogue import print_json
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.command import sh
 from hadoctor.finding import Severity
+from hadoctor.repair.agent_result import Status
+from hadoctor.repair.cluster_plan import manual_steps
 from hadoctor.repair.jobs import Scope
 from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.status import NodeAccess
-from hadoctor.repair.step import Repair, Status
-from hadoctor.repair.wanted import manual_steps
+from hadoctor.repair.step import Repair
 from hadoctor.report import jobs
 from hadoctor.report import repairs as plan_report
+from hadoctor.report.distribution import distribution_object, remaining_steps
 from hadoctor.report.job_result import result_object
 from hadoctor.report.json import document
 
@@ -99,7 +101,7 @@ def _conclude_files(
     if steps:
         all_installed = {*planner.installed}.issuperset(copies)
         title = "what is left to do" if all_installed else "only after all files are installed"
-        dialogue.show(jobs.remaining_steps(title, steps))
+        dialogue.show(remaining_steps(title, steps))
     node_plans = outcome.last_plan.by_node
     dialogue.show(jobs.node_plan_lines(node_plans))
     suspect_nodes = {name for file in outcome.last_plan.proposals for name in file.suspect_nodes}
@@ -109,7 +111,7 @@ def _conclude_files(
         dialogue.say("there is no file to distribute")
     return {
         "distribution": {
-            "files": [jobs.distribution_object(file) for file in files],
+            "files": [distribution_object(file) for file in files],
             "results": [
                 result_object(result, dialogue.identity(result)) for result in outcome.results
             ],
@@ -139,7 +141,7 @@ def _conclude_cluster(
         dialogue.say(f"not planned, because it can wait: add --select {codes}")
     return {
         "cluster_repair": {
-            "files": [jobs.distribution_object(file) for file in outcome.last_plan.proposals],
+            "files": [distribution_object(file) for file in outcome.last_plan.proposals],
             "steps": [jobs.job_object(job) for job in outcome.shown],
             "results": [
                 result_object(result, dialogue.identity(result)) for result in outcome.results

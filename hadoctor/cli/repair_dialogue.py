@@ -5,27 +5,26 @@ from __future__ import annotations
 import sys
 from collections.abc import Sequence
 
+from hadoctor.cli.dialogue import Dialogue
 from hadoctor.cli.options import Options
-from hadoctor.cli.output import Dialogue, write_report
-from hadoctor.cli.terminal import (
-    ask_cluster_name,
-    ask_to_keep_repair,
-    ask_yes_or_no,
-    progress_paused,
-    showing_progress,
-)
+from hadoctor.cli.output import write_report
+from hadoctor.cli.progress import progress_paused, showing_progress
+from hadoctor.cli.prompts import ask_cluster_name, ask_to_keep_repair, ask_yes_or_no
 from hadoctor.command import sh
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.repair import events
-from hadoctor.repair.distribute import ManualTransfer, Transfer
+from hadoctor.repair.agent_result import Status
+from hadoctor.repair.distribute import ManualTransfer
 from hadoctor.repair.job_result import JobResult
 from hadoctor.repair.jobs import Job, RepairPlan, Scope
 from hadoctor.repair.journal import EntryState, JournalEntry
-from hadoctor.repair.plan import Plan
-from hadoctor.repair.rollout.actions import RolloutRun
-from hadoctor.repair.step import Repair, Status
+from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.rollout.record import RolloutRun
+from hadoctor.repair.step import Repair
+from hadoctor.repair.transfer import Transfer
 from hadoctor.report import jobs
 from hadoctor.report.cluster_board import short_diagnosis_lines
+from hadoctor.report.distribution import distribution_document, manual_lines
 from hadoctor.report.job_result import result_lines
 from hadoctor.report.repairs import plan_document
 from hadoctor.report.text import printable
@@ -137,7 +136,7 @@ class RepairDialogue(Dialogue):
             self.show(jobs.jobs_document(new_jobs, made.first_number))
         elif new_jobs or made.is_first:
             for proposal in plan.proposals:
-                self.show(jobs.distribution_document(proposal))
+                self.show(distribution_document(proposal))
 
     def _show_result(self, result: JobResult) -> None:
         if self._scope is Scope.FILES:
@@ -155,7 +154,7 @@ class RepairDialogue(Dialogue):
         # The node could not fetch the authkey, so the user is told how to copy it.
         elif result.state is Status.NO_ROUTE:
             self.say("")
-            self.show(jobs.manual_lines(ManualTransfer(work, "hadoctor does not carry the key")))
+            self.show(manual_lines(ManualTransfer(work, "hadoctor does not carry the key")))
 
     def _say_recovered(self, node: str, entry: JournalEntry) -> None:
         where = "" if self._scope is Scope.NODE else f" on {node}"

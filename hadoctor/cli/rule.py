@@ -10,8 +10,9 @@ from typing import Annotated, NoReturn
 
 import typer
 
+from hadoctor.cli.completion import complete_codes
 from hadoctor.cli.exit import Exit, fail, say
-from hadoctor.cli.options import DEFAULT_PATHS, ConfigFile, complete_codes
+from hadoctor.cli.options import DEFAULT_PATHS, ConfigFile
 from hadoctor.engine.config import Config, ConfigError, discover, load
 from hadoctor.engine.site_rules import load_rule_folders, load_site_rules
 from hadoctor.engine.site_trust import trust, trust_list_path, why_unsafe
@@ -42,7 +43,7 @@ def rule(
     from hadoctor.cli.exit import warn_ineffective
     from hadoctor.engine.registry import all_rules, find_group, find_rule
     from hadoctor.phrase import did_you_mean
-    from hadoctor.source import suggest
+    from hadoctor.spelling import suggest
 
     warn_ineffective({"CODE with --all": all_ and code is not None})
     if code == "test":

@@ -9,6 +9,7 @@ from typing import Annotated
 
 import typer
 
+from hadoctor.cli.completion import complete_from
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import (
     DEFAULT_OPTIONS,
@@ -21,7 +22,6 @@ from hadoctor.cli.options import (
     Profile,
     Select,
     Target,
-    complete_from,
 )
 from hadoctor.cli.settings import load_config_and_rules
 
@@ -104,8 +104,8 @@ def show(
 
 
 def _print_config(options: Options) -> None:
-    from hadoctor.cli.options import targets_for_files
     from hadoctor.cli.show_config import config_lines
+    from hadoctor.cli.targets import targets_for_files
     from hadoctor.report.text import printable
 
     config, rules = load_config_and_rules(options)
@@ -115,12 +115,12 @@ def _print_config(options: Options) -> None:
 
 
 def _print_local_facts(*, probe: bool) -> None:
-    from hadoctor.cli.terminal import counting_progress
-    from hadoctor.collect.inputs.snapshot import dump_facts
+    from hadoctor.cli.progress import counting_progress
+    from hadoctor.collect.inputs.saved_facts import dump_facts
     from hadoctor.collect.probe.inventory import with_inventory
     from hadoctor.collect.probe.machine import Machine
     from hadoctor.collect.probe.node import probe_node
-    from hadoctor.collect.snapshots import with_recent_log
+    from hadoctor.collect.recent_log import with_recent_log
 
     world = Machine(list_processes_once=True)
     with counting_progress() as advance:
@@ -131,9 +131,9 @@ def _print_local_facts(*, probe: bool) -> None:
 
 def _save_all_facts(on: list[str], folder: str) -> None:
     from hadoctor.cli.all_nodes import poll_all_nodes, say_unreachable
-    from hadoctor.collect.inputs.snapshot import dump_facts
+    from hadoctor.collect.inputs.saved_facts import dump_facts
+    from hadoctor.collect.recent_log import with_recent_log
     from hadoctor.collect.remote.survey import run_all_probes
-    from hadoctor.collect.snapshots import with_recent_log
 
     if os.path.exists(folder) and not os.path.isdir(folder):
         fail(f"-o takes a folder, and {folder} is a file", Exit.USAGE)
@@ -159,7 +159,8 @@ def _save_all_facts(on: list[str], folder: str) -> None:
 
 def _write_atomically(path: str, text: str) -> None:
     """Writes a file under a temporary name, and renames it when it is complete."""
-    from hadoctor.util.files import deferred_signals, write_file
+    from hadoctor.util.safe_write import write_file
+    from hadoctor.util.signals import deferred_signals
 
     temporary = f"{path}.{os.urandom(4).hex()}.part"
     with deferred_signals():

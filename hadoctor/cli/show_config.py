@@ -13,7 +13,7 @@ from hadoctor.engine.registry import RuleSelection
 from hadoctor.facts.subject import SCOPES
 from hadoctor.report.text import plural
 from hadoctor.target import Targets
-from hadoctor.util.compat import read_text
+from hadoctor.util.package_files import read_text
 
 
 def schema_text() -> str:

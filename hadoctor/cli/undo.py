@@ -13,14 +13,10 @@ import typer
 from hadoctor.cli.all_nodes import poll_all_nodes, say_unreachable
 from hadoctor.cli.exit import Exit, fail, say, warn_ineffective
 from hadoctor.cli.options import AllNodes, On, Yes
-from hadoctor.cli.output import ignore_broken_pipes
-from hadoctor.cli.terminal import (
-    ask_cluster_name,
-    ask_yes_or_no,
-    progress_paused,
-    showing_progress,
-)
-from hadoctor.collect.inputs.snapshot import node_subjects
+from hadoctor.cli.pipes import ignore_broken_pipes
+from hadoctor.cli.progress import progress_paused, showing_progress
+from hadoctor.cli.prompts import ask_cluster_name, ask_yes_or_no
+from hadoctor.collect.inputs.node_subjects import node_subjects
 from hadoctor.collect.probe.local_releases import with_installed
 from hadoctor.collect.probe.node import probe_configurations
 from hadoctor.collect.remote.survey import NodeResult
@@ -29,13 +25,13 @@ from hadoctor.facts import Facts
 from hadoctor.facts.subject import Subject
 from hadoctor.phrase import PREDICTION_HEADING
 from hadoctor.repair.consent import StopConsent
-from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.executor import list_entries
 from hadoctor.repair.journal import Journal, JournalEntry
 from hadoctor.repair.operations import LIVE
 from hadoctor.repair.operator import UsageError
 from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.rollout.actions import merge_records
+from hadoctor.repair.refusal import RefusedError
+from hadoctor.repair.rollback import list_entries
+from hadoctor.repair.rollout.record import merge_records
 from hadoctor.repair.rollout.store import Store
 from hadoctor.repair.sessions import local_access, read_history
 from hadoctor.repair.undo import UndoOutcome, UndoRun, UndoState, must_ask

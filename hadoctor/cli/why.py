@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, Annotated, NamedTuple, NoReturn
 
 import typer
 
-from hadoctor.cli import options
 from hadoctor.cli.cluster_input import ClusterInput, read_cluster
+from hadoctor.cli.completion import complete_nodes, complete_resources_and_nodes
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import (
     COLOR_CHOICES,
@@ -22,8 +22,8 @@ from hadoctor.cli.options import (
     format_option,
 )
 from hadoctor.cli.output import use_color
-from hadoctor.cli.terminal import showing_progress
-from hadoctor.diagnosis.account import latest_incident
+from hadoctor.cli.progress import showing_progress
+from hadoctor.diagnosis.recent_incidents import latest_incident
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.host_name import comparable_name
@@ -31,12 +31,13 @@ from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.phrase import did_you_mean, listed
 from hadoctor.report import why as report
 from hadoctor.report.terminal import write_terminal
-from hadoctor.scheduler.preview import has_status
 from hadoctor.scheduler.simulate import SchedulerError
-from hadoctor.scheduler.why import explain_node, explain_resource
+from hadoctor.scheduler.situation import has_status
 from hadoctor.scheduler.why.answer import WhyAnswer
+from hadoctor.scheduler.why.node import explain_node
+from hadoctor.scheduler.why.resource import explain_resource
 from hadoctor.scheduler.why.search import Search
-from hadoctor.source import suggest
+from hadoctor.spelling import suggest
 
 if TYPE_CHECKING:
     from hadoctor.facts.logs.incidents import History
@@ -49,7 +50,7 @@ def why(
         str,
         typer.Argument(
             metavar="NAME",
-            autocompletion=options.complete_resources_and_nodes,
+            autocompletion=complete_resources_and_nodes,
             help="A resource, group, clone, bundle or node.",
         ),
     ],
@@ -67,7 +68,7 @@ def why(
         typer.Option(
             "--not-on",
             metavar="NODE",
-            autocompletion=options.complete_nodes,
+            autocompletion=complete_nodes,
             help="Why the resource does not run, or is not promoted, on this node.",
         ),
     ] = "",
@@ -248,7 +249,7 @@ def _answer(cluster: ClusterInput, query: WhyArguments) -> WhyAnswer | Unknown:
             search = Search(scheduler, cluster.situation(scheduler), cluster.shell)
             return explain_node(search, name) if is_node else explain_resource(search, name, not_on)
     except SchedulerError as error:
-        from hadoctor.scheduler.why import (
+        from hadoctor.scheduler.why.without_scheduler import (
             explain_node_without_scheduler,
             explain_resource_without_scheduler,
         )
@@ -281,8 +282,8 @@ def _give_up(
 
 
 def _read_history(query: WhyArguments) -> History | None:
-    from hadoctor.cli.history import parse_period, read_logs
-    from hadoctor.diagnosis.history.run import PeriodNotCoveredError, history_of_period
+    from hadoctor.cli.log_input import parse_period, read_logs
+    from hadoctor.diagnosis.history.period import PeriodNotCoveredError, history_of_period
 
     if "-" in query.inputs:
         sys.stdin.seek(0)

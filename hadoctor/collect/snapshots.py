@@ -2,27 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterator, Mapping, Sequence
-from functools import partial
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.collect.inputs.snapshot import NodeSnapshot, mask_messages, node_subjects
-from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.kinds import Unreachable
-from hadoctor.facts.logs.events import LOOKBACK_SECONDS, Event
-from hadoctor.facts.node.cluster import ClusterState, FailedOn
-from hadoctor.facts.node.log import TROUBLE_KINDS, Log, RecentLog
+from hadoctor.collect.inputs.node_subjects import node_subjects
+from hadoctor.collect.inputs.snapshot import NodeSnapshot
+from hadoctor.facts import Facts
 from hadoctor.facts.node.replication import ReplicaReports
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.peers import BrokenPaths, group_peers
 from hadoctor.facts.subject import Input, Subject
-from hadoctor.finding import Reported
-from hadoctor.source import Span
+from hadoctor.facts.unreachable import Unreachable
 from hadoctor.target import Targets
-from hadoctor.thing import ThingKind
 
 if TYPE_CHECKING:
-    from hadoctor.collect.probe.world import World
     from hadoctor.collect.remote.route import SshRoute
     from hadoctor.collect.remote.survey import NodeResult
 
@@ -145,145 +136,3 @@ def local_snapshots(node: NodeSnapshot, targets: Targets, seconds: float = 0.0) 
     return Snapshots(
         (Member(node.name, tuple(node_subjects(node, targets)), targets),), seconds=seconds
     )
-
-
-RECENT_LOG_TIMEOUT = 10.0
-RECENT_SECONDS = 3600.0
-"""An incident that is over is still explained for this many seconds. The logs are read starting this many
-seconds before the last sign of the incident."""
-
-
-def with_recent_log(world: World, node: NodeSnapshot) -> NodeSnapshot:
-    """Returns the node with the events that explain its incidents, if a node is down or there has just been
-    trouble."""
-    from hadoctor.collect.probe.gather import Probe, gather
-    from hadoctor.collect.probe.node import is_ring_troubled, shows_trouble
-
-    log, cluster = node.facts.get(Log), node.facts.get(ClusterState)
-    if not isinstance(log, Log):
-        return node
-    is_down = (
-        is_ring_troubled(node.facts) or not all(member.is_steady_member for member in cluster.nodes)
-        if isinstance(cluster, ClusterState)
-        else shows_trouble(node.facts)
-    )
-    # If corosync is not running here, any event counts: the last one shows when the daemons stopped.
-    signs = (
-        event.time
-        for event in log.events
-        if event.kind in TROUBLE_KINDS
-        or (is_down and (event.kind == "lost" or not log.corosync_running))
-    )
-    latest = min(log.now, max(filter(None, signs), default=log.now if is_down else 0.0))
-    if not is_down and latest < log.now - RECENT_SECONDS:
-        # Only the DC and the action's own node log a failure as such. The others log its fail count.
-        if not (isinstance(cluster, ClusterState) and cluster.failures):
-            return node
-        latest = log.now
-    # Later trouble must not hide why a node has been away for hours.
-    departures = _departure_times(cluster, log) if isinstance(cluster, ClusterState) else ()
-    since = min((latest, *departures)) - RECENT_SECONDS
-    probe = Probe(RecentLog, "recent log", partial(_read_recent_log, since))
-    found = gather(world, [probe], timeout=RECENT_LOG_TIMEOUT).facts
-    return node._replace(facts={**node.facts, **mask_messages(node._replace(facts=found)).facts})
-
-
-def _departure_times(cluster: ClusterState, log: Log) -> Iterator[float]:
-    """Yields for each node without Pacemaker the earliest time at which it can have left. A node on which
-    only Pacemaker was stopped is pending, and is not logged as lost."""
-    for node in cluster.nodes:
-        if node.type == "member" and not node.unclean and (node.pending or not node.online):
-            times = (
-                event.time
-                for event in log.events
-                if event.kind in ("joined", "lost") and event.values.get("peer") == node.name
-            )
-            unlogged = log.now - LOOKBACK_SECONDS if node.pending else log.now
-            yield max(filter(None, times), default=unlogged)
-
-
-def _read_recent_log(since: float, world: World) -> RecentLog | Unknown:
-    """Returns the recent events. Facts are passed on to other people, so of the commands that were run with
-    sudo, only the arguments of known programs are kept."""
-    from hadoctor.collect.logs import read_recent_log
-    from hadoctor.collect.probe.changes.logged import quotable_command
-
-    def redacted(event: Event) -> Event:
-        user, command = event.values["user"], event.values["command"]
-        command = quotable_command(command) or command.partition(" ")[0]
-        line = f"sudo: {user} : COMMAND={command}"
-        return event._replace(line=line, values={"user": user, "command": command})
-
-    log = read_recent_log(since, world)
-    if isinstance(log, Unknown):
-        return log
-    events = (redacted(event) if event.kind == "sudo" else event for event in log.events)
-    return log._replace(events=tuple(events))
-
-
-class Roster:
-    """Maps source locations, host names and names in the nodelist to the node names that the diagnosis
-    uses."""
-
-    def __init__(self, members: Sequence[Member], unreachable: Sequence[str] = ()) -> None:
-        self.examined_names = tuple(member.name for member in members)
-        """The names of the members. `names` also has those of the unreachable nodes."""
-        self.names = (*self.examined_names, *unreachable)
-        self._name_by_file = {
-            member.subject.saved_facts_path: member.name
-            for member in members
-            if member.subject.saved_facts_path
-        }
-        """The name of each member, by the name of its saved facts, with which its sources begin."""
-        self.aliases: dict[str, str] = {}
-        """The member's name for each name under which a node is known."""
-        if len(members) > 1:
-            for cluster in group_peers(member.subject for member in members).clusters:
-                for peer in (*cluster.members, *cluster.unconfigured):
-                    self.aliases[peer.name] = self._name_by_file[peer.file]
-        for member in members:
-            running = member.facts.get(RunningMap)
-            if isinstance(running, RunningMap) and running.local_node:
-                self.aliases.setdefault(running.local_node.name, member.name)
-        self.aliases.update({name: name for name in self.names})
-
-    def node_of(self, at: Span) -> str:
-        """Returns the node that a span is on."""
-        return self._name_by_file.get(saved_file_of(at, self._name_by_file), self.examined_names[0])
-
-    def failing_paths(self, reported: Reported) -> BrokenPaths | None:
-        """Returns the failing network paths that a finding is about, with node names instead of files."""
-        data = reported.finding.data
-        if not isinstance(data, BrokenPaths):
-            return None
-        pairs, separated = (
-            frozenset(
-                frozenset(self._name_by_file.get(file, file) for file in pair)
-                for pair in file_pairs
-            )
-            for file_pairs in (data.pairs, data.separated_pairs)
-        )
-        return BrokenPaths(pairs, data.is_observed, separated)
-
-    def nodes_about(self, reported: Reported) -> frozenset[str]:
-        """Returns the nodes that a finding is about. Unknown names stay as they are."""
-        names = [thing.name for thing in reported.finding.about if thing.kind is ThingKind.NODE]
-        if isinstance(reported.finding.data, FailedOn):
-            names += reported.finding.data.nodes
-        return frozenset(self.aliases.get(name, name) for name in names)
-
-    def ordered(self, names: frozenset[str]) -> tuple[str, ...]:
-        """Returns the names in the order of the roster, unknown ones last; empty if only the local node was
-        asked."""
-        if not self._name_by_file:
-            return ()
-        return (*(name for name in self.names if name in names), *sorted(names - set(self.names)))
-
-
-def saved_file_of(at: Span, files: Container[str]) -> str:
-    """Returns the file of saved facts, among `files`, that contains a span; empty if none does."""
-    # A source in saved facts is named FILE:ORIGIN, and both parts may contain colons.
-    name = at.source.name
-    while (name := name.rpartition(":")[0]) and name not in files:
-        pass
-    return name

@@ -2,22 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.command import sh
 from hadoctor.condition import Condition
-from hadoctor.diagnosis.graph import OBSERVED, causal_role, is_measured, layer_of
+from hadoctor.diagnosis.graph import OBSERVED, causal_role
 from hadoctor.engine import Cause
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.kinds import ConnectionFailure, Unreachable
-from hadoctor.facts.node.membership import Alive, WaitsForAll
+from hadoctor.facts.node.absent_nodes import Alive, WaitsForAll
 from hadoctor.facts.node.packet_paths import Trail
 from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import HintKind, Note, Reported, Severity, guided
+from hadoctor.facts.unreachable import ConnectionFailure
+from hadoctor.finding import Note, Reported, guided
+from hadoctor.hint import HintKind
 from hadoctor.phrase import listed
-from hadoctor.thing import ThingKind, node
 
 NEXT_STEPS = {
     Condition.PACKETS_REJECTED: "give all nodes the same authkey and crypto settings",
@@ -258,75 +256,3 @@ def with_likely_cause(cause: Cause, snapshots: Snapshots) -> Cause:
         return cause
     message = f"{root.finding.message}; the evidence suggests that {root.finding.guess}"
     return cause._replace(finding=root._replace(finding=root.finding._replace(message=message)))
-
-
-_SSH_NETWORK_FAILURES = (
-    ConnectionFailure.OFF,
-    ConnectionFailure.HANGS,
-    ConnectionFailure.LOST,
-    ConnectionFailure.OTHER,
-)
-"""How ssh fails if packets to the node are lost."""
-_SSH_WRONG_HOST_FAILURES = (
-    ConnectionFailure.REFUSED,
-    ConnectionFailure.WRONG_HOST,
-    ConnectionFailure.CHANGED_HOST_KEY,
-    ConnectionFailure.LOGIN,
-)
-"""How ssh fails if another host answers at the node's address."""
-
-
-def with_ssh_explained(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapshots:
-    """Returns the snapshots with a hint on each unreachable node whose ssh failure one of `causes`
-    explains."""
-
-    def with_hint(host: Unreachable) -> Unreachable:
-        for cause in causes:
-            stopped = {name for stop in cause.orderly_stops for name in stop.absent}
-            if host.name in stopped and host.kind is ConnectionFailure.OFF:
-                why = "it was stopped in an orderly way, and is probably switched off"
-                return host._replace(why=why, hint="")
-            if any(
-                _explains_ssh_failure(reported, host, snapshots.local_member_name)
-                for reported in cause.findings
-            ):
-                why = (
-                    "ssh does not get through"
-                    if host.kind in (ConnectionFailure.OFF, ConnectionFailure.HANGS)
-                    else host.why
-                )
-                hint = f"fix {cause.finding.code} first: it probably breaks ssh too"
-                return host._replace(why=why, hint=hint)
-        return host
-
-    return snapshots._replace(unreachable=tuple(map(with_hint, snapshots.unreachable)))
-
-
-def _explains_ssh_failure(reported: Reported, target: Unreachable, local_node: str) -> bool:
-    """Returns whether a finding explains why ssh from the node `local_node` did not reach `target`."""
-    about = reported.finding.about
-    kinds = {component.kind for component in about}
-    if isinstance(reported.finding.data, Alive):
-        # The host is known to be up, so the user should not be told to check its power.
-        return target.kind is ConnectionFailure.OFF and target.name in reported.finding.data.names
-    # The finding traced corosync's packets to that node, and found that they get lost.
-    if isinstance(reported.finding.data, Trail):
-        return target.kind is ConnectionFailure.OFF and node(target.name) in about
-    # The finding measured a bad path to the node. If it is about an address, another host may be using that
-    # address.
-    if is_measured(reported):
-        failures = _SSH_NETWORK_FAILURES + (
-            _SSH_WRONG_HOST_FAILURES if ThingKind.ADDRESS in kinds else ()
-        )
-        return target.kind in failures and (
-            target.name in reported.on or node(target.name) in about
-        )
-    # A defect of a whole link on the node that runs ssh.
-    return (
-        target.kind in _SSH_NETWORK_FAILURES
-        and reported.on == (local_node,)
-        and kinds == {ThingKind.LINK}
-        and reported.severity is Severity.ERROR
-        and layer_of(reported) == "network"
-        and bool(causal_role(reported).causes & Condition.CUT_OFF)
-    )

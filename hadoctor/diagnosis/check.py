@@ -12,7 +12,8 @@ from hadoctor.engine.inputs import Inputs
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.engine.uncounted import with_all_errors_counted, with_uncounted
-from hadoctor.facts.subject import Subject, split_uncounted, with_parts
+from hadoctor.facts.subject import Subject
+from hadoctor.facts.subject_streams import split_uncounted, with_parts
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:
@@ -51,13 +52,13 @@ def check_inputs(
         report = with_all_errors_counted(report)
     report = _with_inputs(report, inputs, subjects)
     if steps.simulate_node_losses:
-        from hadoctor.scheduler.verdict.survive import verdicts
+        from hadoctor.scheduler.verdict.configurations import verdicts
 
         report = report._replace(verdicts=verdicts(subjects))
     if steps.baseline:
         report = steps.baseline.apply(report, inputs.given_names)
     if steps.find_causes and any(subject.saved_facts_path for subject in subjects):
-        from hadoctor.diagnosis.run import with_causes
+        from hadoctor.diagnosis.saved_nodes import with_causes
 
         report = with_causes(report)
     if targets.distribution:

@@ -16,7 +16,7 @@ from hadoctor.condition import Condition
 from hadoctor.facts.node.changes import Change, ChangeTopic, NodeChangeKind, topic_of
 
 if TYPE_CHECKING:
-    from hadoctor.diagnosis.history.incident import SudoCommand
+    from hadoctor.diagnosis.history.sudo_commands import SudoCommand
     from hadoctor.model.pacemaker.resources import Resource
 
 COMMAND_DELAY = 15.0

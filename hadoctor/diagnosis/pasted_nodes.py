@@ -2,35 +2,20 @@
 
 from __future__ import annotations
 
-import os
-import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import lru_cache
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, TypeVar
 
-from hadoctor.collect.bundle.tree import (
+from hadoctor.collect.bundle.collected_node import (
     CONF_FILE,
     NOT_COLLECTED,
-    BundleFile,
     CollectedNode,
-    FileTree,
     command_name,
 )
-from hadoctor.collect.inputs import corosync, foreign
-from hadoctor.collect.inputs.archive import UnpackError, decompress
-from hadoctor.collect.inputs.language import CONF as LANGUAGE_CONF
-from hadoctor.collect.inputs.language import (
-    CRM,
-    PCS,
-    PCS_CONFIG,
-    SIZE_MAX,
-    notation_by_name,
-    os_error_text,
-    read_bytes,
-    too_large,
-    too_many_bytes,
-)
-from hadoctor.collect.inputs.restore import Alteration
+from hadoctor.collect.bundle.tree import BundleFile, FileTree
+from hadoctor.collect.inputs import corosync
+from hadoctor.collect.inputs.node_subjects import node_subjects
+from hadoctor.collect.inputs.notations import CRM, PCS, PCS_CONFIG
 from hadoctor.collect.inputs.snapshot import (
     CIB,
     CONF,
@@ -38,47 +23,26 @@ from hadoctor.collect.inputs.snapshot import (
     SBD,
     NodeSnapshot,
     NodeText,
-    configuration_masks,
     installed_targets,
-    node_subjects,
 )
 from hadoctor.collect.pasted.excerpts import PastedConfig, blanked_readers, extract_configs
-from hadoctor.collect.pasted.part import (
-    FENCE,
-    LocatedPart,
-    Part,
-    PartData,
-    Prompt,
-    parse_prompt,
-    plain_lines,
-    restored_lines,
-)
-from hadoctor.collect.pasted.readers import READERS
-from hadoctor.collect.pasted.readers.log import (
-    STRAY_READER,
-    condense_log,
-    pasted_log,
-    pasted_node_log,
-    with_logged_lines,
-)
-from hadoctor.collect.pasted.split import PREFIX_LENGTH, split, typed_command
+from hadoctor.collect.pasted.log_facts import pasted_log, pasted_node_log, with_logged_lines
+from hadoctor.collect.pasted.part import PartData
 from hadoctor.collect.probe.configuration import SBD_PATHS
-from hadoctor.collect.probe.log import node_names
+from hadoctor.collect.probe.log.daemon_events import node_names
 from hadoctor.collect.snapshots import Member
-from hadoctor.diagnosis import bundles
-from hadoctor.diagnosis.bundles import NodeCapture, snapshot_of_bundle, undecided_rules
-from hadoctor.diagnosis.history.clocks import stated_names
+from hadoctor.diagnosis.bundle_facts import snapshot_of_bundle, undecided_rules
+from hadoctor.diagnosis.history.node_names import stated_names
+from hadoctor.diagnosis.pasted_parts import ParsedPart, applies_to_all_nodes, parts_by_node
 from hadoctor.engine.corosync_2 import as_corosync_2
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.events import NodeLog
-from hadoctor.facts.logs.records import known_host
 from hadoctor.facts.node.cluster import ClusterState, NoCluster, without_instance_number
+from hadoctor.facts.node.daemon_status import Daemons
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.services import Daemons
-from hadoctor.facts.subject import Input, Subject
-from hadoctor.host_name import looks_like_address, short_name
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.subject import Subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.scheduler.transition import ClusterAction
@@ -88,86 +52,8 @@ from hadoctor.target import DEFAULT_TARGETS, Targets
 Key = TypeVar("Key")
 NOT_PASTED = Unknown("not in the pasted text")
 UNNAMED = "an unnamed node"
-MAX_NODES = 32
-"""The largest size of a cluster. Further hosts in a log are ignored."""
 _CLUSTER_WIDE_FACTS: tuple[type, ...] = (ClusterState, FenceHistory)
 _CONFIG_PATHS = {CONF: CONF_FILE, HOSTS: "etc/hosts", SBD: SBD_PATHS[0].lstrip("/")}
-_CIB_QUERIES = command_name("cibadmin --query"), command_name("cibadmin -Q")
-
-
-class ParsedPart(NamedTuple):
-    """What one part of a pasted text, such as the output of one command, says about one node."""
-
-    source: LocatedPart
-    """The text of the part, with its file and its reader."""
-    extracted: PartData
-    """The data that the reader has extracted from the text."""
-    is_truncated: bool = False
-    """Whether lines of its file were cut off or left out."""
-
-    @property
-    def node(self) -> str:
-        """Returns the short name or the address of the node, or an empty string if the text has neither."""
-        # The node that the output itself states wins over the host in the shell prompt, unless it is only
-        # an address.
-        stated, prompt = self.extracted.node, known_host(self.source.part.node)
-        name = prompt if prompt and looks_like_address(stated) else stated or prompt
-        return short_name(name)[:64]
-
-    @property
-    def offline(self) -> set[str]:
-        """Returns the nodes that this part lists as offline, if it is a cluster status. The status cannot
-        come from those nodes, and does not apply to them."""
-        state = self.extracted.facts.get(ClusterState)
-        nodes = state.nodes if state else ()
-        return {short_name(node.name) for node in nodes if not node.online}
-
-    @property
-    def has_cib(self) -> bool:
-        return any(command_name(line) in _CIB_QUERIES for line in self.extracted.outputs)
-
-
-def parse_parts(parts: Sequence[LocatedPart]) -> list[ParsedPart]:
-    """Returns what the parts say, with one result for each part and node. Configuration files are parsed
-    later."""
-    return [
-        ParsedPart(part, answers)
-        for part in parts
-        # Only the readers of configuration files have a notation.
-        for answers in (
-            [PartData()] if part.reader.config_notation else part.reader.read(part.part)
-        )
-    ]
-
-
-def parts_by_node(parts: Sequence[ParsedPart]) -> dict[str, list[ParsedPart]]:
-    """Returns the parts by the name of their node.
-
-    Parts that name no node belong to the only named node, if there is exactly one. Otherwise they are
-    listed under the empty name."""
-    groups: dict[str, list[ParsedPart]] = {}
-    for part in parts:
-        if part.node in groups or len(groups) < MAX_NODES:
-            groups.setdefault(part.node, []).append(part)
-    named = [name for name in groups if name]
-    # A status that lists all named nodes as offline must come from another node, which stays unnamed.
-    if named and any(part.offline.issuperset(named) for part in groups.get("", ())):
-        return groups
-    if len(named) == 1:
-        return {named[0]: list(parts)}
-    # Parts that are valid for all nodes do not need a node of their own.
-    if named and all(map(applies_to_all_nodes, groups.get("", ()))):
-        groups.pop("", None)
-    return groups
-
-
-def applies_to_all_nodes(part: ParsedPart) -> bool:
-    """Returns whether a part is valid for all nodes: a configuration, a CIB or a cluster status."""
-    return (
-        bool(part.source.reader.config_notation)
-        or part.has_cib
-        or ClusterState in part.extracted.facts
-    )
 
 
 def pasted_members(
@@ -217,7 +103,7 @@ def _with_covered_periods(log: NodeLog, text: str, now: float) -> NodeLog:
     logged nothing."""
     if not any(event.kind == "boot" for event in log.events):
         return log
-    from hadoctor.collect.logs.hosts import ScannedLog, sort_by_node
+    from hadoctor.collect.logs.by_node import ScannedLog, sort_by_node
     from hadoctor.facts.logs.catalogue import search_keys
     from hadoctor.facts.logs.scan import Scanner
 
@@ -401,179 +287,3 @@ def _run_scheduler(cib: bytes) -> tuple[ClusterState, tuple[ClusterAction, ...]]
             return scheduler.current_state(cib)
     except SchedulerError:
         return None
-
-
-STDIN = "<stdin>"
-NOTHING_RECOGNISED = (
-    "no status output, log lines or configuration of a cluster, and not a support bundle;"
-    " paste the output of 'pcs status --full' or 'crm status',"
-    " and of 'journalctl -u corosync -u pacemaker -n 200'"
-)
-ONLY_COMMANDS = (
-    "commands, but no output to diagnose; 'hadoctor plan FILE' shows what they would do to a cluster,"
-    " and 'hadoctor check FILE' finds mistakes in them"
-)
-MAX_FILES = 200
-_WRAPPED_TAIL = 20_000
-"""How many characters at the end of a part are searched for lines that were joined to it."""
-_MODIFYING_COMMAND = re.compile(
-    r"(?:pcs(?: -f \S+)?|crm) (?:resource|stonith|constraint|property|node|configure)"
-    r" (?!status|show|config|list)\w"
-)
-
-
-class DiagnoseInput(NamedTuple):
-    """The contents of the files given to `diagnose`: either nodes from bundles, or parts of pasted text."""
-
-    captures: Sequence[NodeCapture]
-    parts: Sequence[ParsedPart]
-    unreadable: Sequence[Input]
-
-
-def read_inputs(paths: Sequence[str], stdin: bytes) -> DiagnoseInput:
-    """Reads the files at `paths`, where `-` is standard input. If any of them is a bundle, plain text files
-    are ignored, because they may be from another time."""
-    inputs = [
-        entry
-        for path in paths
-        for entry in (
-            [Input(path, "unknown", bundles.NO_BUNDLE)]
-            if path == "-"
-            else bundles.read_bundle(path)
-        )
-    ]
-    unreadable = [entry for entry in inputs if isinstance(entry, Input)]
-    if captures := [entry for entry in inputs if isinstance(entry, NodeCapture)]:
-        return DiagnoseInput(captures, (), unreadable)
-    results: list[ParsedPart | Input] = []
-    for entry in unreadable:
-        # NO_BUNDLE only says that the file is not a bundle, so it may be text. Any other error stands.
-        if entry.error != bundles.NO_BUNDLE:
-            results.append(entry)
-        elif entry.path == "-":
-            results += _read_file(STDIN, stdin)
-        elif os.path.isdir(entry.path):
-            results += _read_folder(entry.path)
-        else:
-            results += _read_file(entry.path, read_bytes(entry.path))
-    parts = _mask_logs([entry for entry in results if isinstance(entry, ParsedPart)])
-    return DiagnoseInput((), parts, [entry for entry in results if isinstance(entry, Input)])
-
-
-def _mask_logs(parts: list[ParsedPart]) -> list[ParsedPart]:
-    """Returns the parts with the passwords of the pasted configurations masked in the pasted log lines."""
-    masks = configuration_masks(
-        part.source.part.text.encode(errors="replace")
-        for part in parts
-        if part.has_cib or part.source.reader.config_notation in (CRM, PCS, PCS_CONFIG)
-    )
-    if not masks.in_messages:
-        return parts
-    return [
-        part._replace(extracted=part.extracted._replace(log=masks.passwords(part.extracted.log)))
-        for part in parts
-    ]
-
-
-def split_into_parts(path: str, lines: Sequence[str]) -> list[LocatedPart]:
-    """Returns the parts of a pasted text, each with the reader that recognises it."""
-    return [LocatedPart(path, reader, part) for reader, part in split(lines)]
-
-
-def _with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> list[ParsedPart]:
-    """Returns the parsed parts. Each is followed by an extra part with its stray lines: the lines in and
-    after it that its reader does not know. Of these, only the lines that look like trouble are kept."""
-    parsed: list[ParsedPart] = []
-    ends = [located.part.line - 1 for located in parts[1:]] + [len(lines)]
-    for located, end in zip(parts, ends, strict=False):
-        _, reader, part, _ = located
-        own = parse_parts([located])
-        after = lines[part.line - 1 + part.text.count("\n") : end]
-        before = lines[: part.line - 1] if located is parts[0] else ()
-        # Joining wrapped lines has shortened the part, so its last lines come again in `after`.
-        tail = part.text[-_WRAPPED_TAIL:]
-        stray = [
-            line
-            for line in (*before, *after)
-            if line.strip() not in tail and not typed_command(line)
-        ]
-        is_read_whole = reader.config_notation or any(
-            entry.extracted.log or entry.has_cib for entry in own
-        )
-        if not is_read_whole and not part.text.lstrip().startswith("<"):
-            patterns = re.compile(reader.first_line_pattern), re.compile(reader.later_line_pattern)
-            inside = (line[:PREFIX_LENGTH] for line in part.text.split("\n"))
-            stray += (
-                line
-                for line in inside
-                if not any(known.match(line) or known.match(line.lstrip()) for known in patterns)
-            )
-        # The stray lines are assigned to the node of their part, so that they do not add an unnamed node.
-        leftover = Part("\n".join(stray), own[-1].node if own else part.node, line=part.line)
-        parsed += (*own, *parse_parts([LocatedPart(located.path, STRAY_READER, leftover)]))
-    return parsed
-
-
-def _read_folder(folder: str) -> Sequence[ParsedPart | Input]:
-    """Reads the files directly in a folder, and skips those that it does not recognise."""
-    try:
-        paths = [os.path.join(folder, name) for name in sorted(os.listdir(folder))]
-    except OSError as error:
-        return [Input(folder, "unknown", os_error_text(error))]
-    paths = [path for path in paths if os.path.isfile(path) and not os.path.islink(path)]
-    if len(paths) > MAX_FILES or sum(map(os.path.getsize, paths)) > SIZE_MAX:
-        return [Input(folder, "unknown", "not a support bundle, and too large; name the files")]
-    results = (result for path in paths for result in _read_file(path, read_bytes(path)))
-    parts: list[ParsedPart | Input] = [
-        result for result in results if isinstance(result, ParsedPart)
-    ]
-    return parts or [Input(folder, "unknown", NOTHING_RECOGNISED)]
-
-
-def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
-    """Returns the parts of a text file, or one `Input` that says why the file cannot be used."""
-    if isinstance(data, Input):
-        return [data]
-    try:
-        if len(data) > SIZE_MAX:
-            raise UnpackError(too_many_bytes(data))
-        data = decompress(data, SIZE_MAX) if foreign.is_packed(data[:8]) else data
-    except UnpackError as error:
-        return [Input(path, "unknown", str(error))]
-    if foreign.describe_binary(data):
-        return [Input(path, "unknown", NOTHING_RECOGNISED)]
-    # A large log is reduced to its relevant lines.
-    data, lost_relevant_lines = condense_log(data)
-    if why := too_large("", data):
-        return [Input(path, "unknown", why)]
-    notation = notation_by_name(os.path.basename(path))
-    # A corosync.conf or crm file, recognised by its name, is read as a whole and not split into parts.
-    if notation in (LANGUAGE_CONF, CRM):
-        reader = next(reader for reader in READERS if reader.config_notation == notation)
-        return parse_parts(
-            [
-                LocatedPart(
-                    path, reader, Part(data.decode(errors="surrogateescape")), is_whole_file=True
-                )
-            ]
-        )
-    restored = restored_lines(data)
-    cut = lost_relevant_lines or Alteration.CUT in restored.alterations
-    parsed = _with_stray_lines(split_into_parts(path, restored.lines), restored.lines)
-    parts: Sequence[ParsedPart | Input] = [part._replace(is_truncated=cut) for part in parsed]
-    return parts or [
-        Input(path, "unknown", ONLY_COMMANDS if _has_only_commands(data) else NOTHING_RECOGNISED)
-    ]
-
-
-def _has_only_commands(data: bytes) -> bool:
-    """Returns whether a text is just crm or pcs commands, of which one changes something."""
-    lines = "\n".join(plain_lines(data)).replace("\\\n", " ").split("\n")
-    prompts_or_text = [parse_prompt(line, lambda _: False) or line for line in lines]
-    commands = [line.command for line in prompts_or_text if isinstance(line, Prompt)]
-    other_lines = (
-        line for line in prompts_or_text if isinstance(line, str) and line not in ("", FENCE)
-    )
-    return any(map(_MODIFYING_COMMAND.match, commands)) and all(
-        line.startswith("#") for line in other_lines
-    )

@@ -8,24 +8,29 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.collect.probe.isolation import is_below
+from hadoctor.collect.probe.tasks.paths import is_below
 from hadoctor.condition import Condition
+from hadoctor.diagnosis.examined_nodes import ExaminedNode, conditions_of, message_with_code
 from hadoctor.diagnosis.graph import causal_role
-from hadoctor.diagnosis.takeover import ExaminedNode, conditions_of, message_with_code
 from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.node.applications import Readiness, ServiceBinds, start_obstacles
+from hadoctor.facts.node.config_drift import differences
 from hadoctor.facts.node.firewall import BootFirewall, Firewall, FirewallUnits
-from hadoctor.facts.node.host import NextBoot
-from hadoctor.facts.node.network import Sockets
-from hadoctor.facts.node.running import RunningMap, differences, parse_unsigned
-from hadoctor.facts.node.services import Services, Stack, unit_of
+from hadoctor.facts.node.next_boot import NextBoot
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.readiness import Readiness
+from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
+from hadoctor.facts.node.service_files import ServiceBinds
+from hadoctor.facts.node.services import Services, unit_of
+from hadoctor.facts.node.start_obstacles import start_obstacles
+from hadoctor.facts.node.udp_sockets import Sockets
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.agent_info import floating_addresses, setting_text
+from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.services import mount_points
+from hadoctor.model.pacemaker.resource_paths import mount_points
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.model.reload import Requires
 
 _DAEMON_DOWN = Condition.COROSYNC_DOWN | Condition.PACEMAKER_DOWN | Condition.SBD_DOWN

@@ -2,47 +2,40 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.collect.snapshots import Member, Roster, Snapshots, saved_file_of
+from hadoctor.collect.roster import Roster
+from hadoctor.collect.snapshots import Member, Snapshots
 from hadoctor.condition import Condition
 from hadoctor.defect import FailedFencing
-from hadoctor.diagnosis.account import find_history, with_incidents
-from hadoctor.diagnosis.advice import (
-    with_advice,
-    with_likely_cause,
-    with_quorum_wait_first,
-    with_ssh_explained,
-)
-from hadoctor.diagnosis.causes import group_by_cause
-from hadoctor.diagnosis.changes import planned_states, with_changes, with_differences
-from hadoctor.diagnosis.graph import (
-    causal_role,
-    compares_nodes,
-    finding_key,
-    is_current_problem,
-    layer_of_code,
-)
+from hadoctor.diagnosis.advice import with_advice, with_likely_cause, with_quorum_wait_first
+from hadoctor.diagnosis.comparison.healthy_nodes import with_differences
+from hadoctor.diagnosis.graph import causal_role, compares_nodes
+from hadoctor.diagnosis.hints.changes import with_changes
+from hadoctor.diagnosis.incident_causes import with_incidents
+from hadoctor.diagnosis.planned_states import planned_states
+from hadoctor.diagnosis.recent_incidents import find_history
+from hadoctor.diagnosis.root_causes.grouping import group_by_cause
+from hadoctor.diagnosis.root_causes.located import finding_key
+from hadoctor.diagnosis.ssh_failures import with_ssh_explained
+from hadoctor.diagnosis.urgency import is_current_problem, layer_of_code
 from hadoctor.engine import Report, Skipped
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import RuleSelection, rule_of
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts
-from hadoctor.facts.kinds import PacemakerFile
-from hadoctor.facts.node.cluster import ClusterState, FailedOn, ListedInStatus
-from hadoctor.facts.peers import cib_version, group_peers
-from hadoctor.facts.subject import NODE, Input, Subject
+from hadoctor.facts.node.action_failures import FailedOn, ListedInStatus
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.pacemaker_file import PacemakerFile
+from hadoctor.facts.peers import cib_version
+from hadoctor.facts.subject import Input, Subject
 from hadoctor.finding import Reported, Severity
-from hadoctor.host_name import comparable_name, short_name
-from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.node_names import node_lists
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.thing import ThingKind
 
 if TYPE_CHECKING:
     from hadoctor.facts.logs.incidents import History
+
 
 OUTDATED_CIB = "this copy of the CIB is outdated, and will be replaced when the node joins"
 
@@ -216,138 +209,3 @@ def _undecided_checks(report: Report, members: Sequence[Member]) -> Iterator[Ski
             )
             if why and (rule := rule_of(code)):
                 yield Skipped(code, rule.name, why, member.subject.input.path)
-
-
-def with_causes(report: Report) -> Report:
-    """Returns the report with the findings about saved nodes arranged as causes, cluster by cluster. The
-    other findings follow unchanged."""
-    clusters = [
-        _with_unique_names(cluster)
-        for cluster in group_by_cluster(list(_saved_members(report)))
-        if cluster
-    ]
-    # The number of the cluster for each file of saved facts. Findings in other files get None.
-    numbers = {
-        member.subject.saved_facts_path: n
-        for n, cluster in enumerate(clusters)
-        for member in cluster
-    }
-    per_cluster: dict[int | None, list[Reported]] = {}
-    for reported in report.findings:
-        per_cluster.setdefault(numbers.get(saved_file_of(reported.finding.at, numbers)), []).append(
-            reported
-        )
-    parts, skipped = [], report.skipped
-    for number, members in enumerate(clusters):
-        unfiltered = report._replace(findings=tuple(per_cluster.get(number, ())), skipped=())
-        part = without_outdated_cibs(unfiltered, members)
-        # The exit code of `check` must reflect every file that it was given, even an outdated CIB.
-        part = part if _worst_severity(part) == _worst_severity(unfiltered) else unfiltered
-        parts.append(explain_report(part, Snapshots(members)))
-        skipped += part.skipped
-    causes = tuple(cause for part in parts for cause in part.causes)
-    infos = (
-        reported
-        for part in parts
-        for reported in part.findings
-        if reported.severity is Severity.INFO
-    )
-    findings = (
-        *(reported for cause in causes for reported in cause.findings),
-        *infos,
-        *per_cluster.get(None, ()),
-    )
-    account = parts[0].account if len(parts) == 1 else report.account
-    return report._replace(findings=findings, causes=causes, skipped=skipped, account=account)
-
-
-def _saved_members(report: Report) -> Iterator[Member]:
-    """Yields the nodes whose saved facts the report covers."""
-    files: dict[str, list[Subject]] = {}
-    for subject in report.subjects:
-        files.setdefault(subject.saved_facts_path, []).append(subject)
-    # The subjects of a saved file are its configurations, followed by the node itself.
-    for *inputs, node in files.values():
-        if node.saved_facts_path and node.scope == NODE:
-            name = short_name(node.input.path.removeprefix(node.prefix))
-            yield Member(name, (*inputs, node), node.targets or report.targets)
-
-
-def _with_unique_names(members: Sequence[Member]) -> tuple[Member, ...]:
-    """Returns the members with unique names. Nodes with the same host name are named after their files."""
-    counts = Counter(member.name for member in members)
-    return tuple(
-        member
-        if counts[member.name] == 1
-        else member._replace(name=member.subject.saved_facts_path)
-        for member in members
-    )
-
-
-def _worst_severity(report: Report) -> Severity | None:
-    return max((reported.severity for reported in report.findings), default=None)
-
-
-def find_unrelated_pair(members: Sequence[Member]) -> tuple[str, str] | None:
-    """Returns the names of two nodes whose clusters have no node in common, or None."""
-    # Each entry is a node's name with the names of all nodes in its cluster. The empty entry stands in if
-    # no node lists any.
-    first, *others = [
-        (member.name, names) for member in members if (names := _cluster_short_names(member))
-    ] or [("", set())]
-    return next(((first[0], name) for name, names in others if names.isdisjoint(first[1])), None)
-
-
-def group_by_cluster(members: Sequence[Member]) -> list[list[Member]]:
-    """Returns the members grouped by cluster. A node whose corosync.conf differs too much from the others
-    to be compared still joins its cluster, by the node names."""
-    by_file = {member.subject.saved_facts_path: member for member in members}
-    clusters = [
-        [
-            by_file.pop(peer.file)
-            for peer in (*cluster.members, *cluster.unconfigured)
-            if peer.file in by_file
-        ]
-        for cluster in group_peers(member.subject for member in members).clusters
-    ]
-    for member in by_file.values():
-        candidates = (
-            group
-            for group in clusters
-            if member.name not in (existing.name for existing in group)
-            and not find_unrelated_pair([*group, member])
-        )
-        if cluster := next(candidates, None):
-            cluster.append(member)
-        else:
-            clusters.append([member])
-    return clusters
-
-
-def absent_nodes(members: Sequence[Member]) -> tuple[str, ...]:
-    """Returns the nodes that are configured in the cluster but are not among `members`."""
-    configured = {name for member in members for name in _configured_nodes(member)}
-    if len(configured) <= len(members):
-        return ()
-    known = set(map(comparable_name, Roster(members).aliases))
-    return tuple(sorted(name for name in configured if comparable_name(name) not in known))
-
-
-def _cluster_short_names(node: Member) -> set[str]:
-    """Returns the short names of all nodes in a node's cluster, or an empty set if it lists no peers."""
-    configured = _configured_nodes(node)
-    return set(map(comparable_name, {node.name, *configured})) if len(configured) > 1 else set()
-
-
-def _configured_nodes(node: Member) -> set[str]:
-    """Returns the nodes of a node's cluster, according to the CIB or else corosync.conf."""
-    cib, conf = node.facts.get(Pacemaker), node.facts.get(Corosync)
-    if isinstance(cib, Pacemaker) and cib.members:
-        compared = node_lists(conf, cib) if isinstance(conf, Corosync) else None
-        removed = compared.only_in_cib if compared else []  # a rule reports them
-        return {member.name for member in cib.members if member.name and member not in removed}
-    return (
-        {node.name.text for node in conf.nodes if node.name}
-        if isinstance(conf, Corosync)
-        else set()
-    )

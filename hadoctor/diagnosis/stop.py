@@ -12,45 +12,41 @@ from typing import NamedTuple
 from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.defect import DifferingSettings, ShortStopTimeout
+from hadoctor.diagnosis.examined_nodes import ExaminedNode, conditions_of
 from hadoctor.diagnosis.reboot import Reboot, predict_reboot
 from hadoctor.diagnosis.takeover import (
-    ExaminedNode,
     ResourceChange,
     TakeoverJudge,
     added_nodes,
-    conditions_of,
     message_with_ignore_hint,
 )
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.invariants import Health, Invariant
-from hadoctor.facts.node.applications import Drbd, NeedKind, Readiness
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.fencing import SbdDisks
+from hadoctor.facts.node.drbd_status import Drbd
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.readiness import NeedKind, Readiness
 from hadoctor.facts.node.replication import (
     CopyState,
     ReplicaReports,
     why_not_rejoining,
 )
-from hadoctor.facts.node.running import QuorumState
-from hadoctor.facts.node.services import Services, Stack, unit_of
+from hadoctor.facts.node.sbd import SbdDisks
+from hadoctor.facts.node.services import Services, unit_of
 from hadoctor.facts.node.shell import Shell
+from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.agent_info import setting_text
-from hadoctor.model.pacemaker.fencing import FencingPredictor
+from hadoctor.model.pacemaker.fencing_coverage import FencingPredictor
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.model.pacemaker.values import boolean
 from hadoctor.phrase import listed, quoted
 from hadoctor.scheduler.moves import ActiveNodes, Move
 from hadoctor.scheduler.plan import PlanOutcome
-from hadoctor.scheduler.plan.stop import (
-    corosync_members,
-    predict_handover,
-    quorum_after_stop,
-    with_stopped_offline,
-)
-from hadoctor.scheduler.preview import Situation
+from hadoctor.scheduler.plan.stop import corosync_members, predict_handover, with_stopped_offline
+from hadoctor.scheduler.remaining_quorum import RemainingQuorum, quorum_after_stop
 from hadoctor.scheduler.simulate import Scheduler
-from hadoctor.scheduler.verdict.survive import RemainingQuorum
+from hadoctor.scheduler.situation import Situation
 
 WAIT_SECONDS = 600
 """The limit of the waits among the printed commands."""

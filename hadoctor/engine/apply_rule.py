@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 from hadoctor.facts import NODE_FACTS_PREFIX, Facts, Unknown
 from hadoctor.finding import Finding, Unchecked, guided
 from hadoctor.rule import Rule
-from hadoctor.util.compat import is_out_of_memory
+from hadoctor.util.memory import is_out_of_memory
 
 MAX_FINDINGS = 1000
 """The maximum number of findings of one rule on one group: a hostile file could produce a million."""

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cache
 from typing import Any, NamedTuple
 
-from hadoctor.collect.inputs.language import read_bytes
+from hadoctor.collect.inputs.file_content import read_bytes
 from hadoctor.engine import Baselined, Report
 from hadoctor.engine.fingerprint import finding_objects, fingerprint, surroundings
 from hadoctor.finding import Occurrence, Reported

@@ -43,7 +43,7 @@ class BaselineFile:
         return without_known(report, self._entries, self.path, checked_paths)
 
     def _write(self, report: Report) -> None:
-        from hadoctor.util.files import write_file
+        from hadoctor.util.safe_write import write_file
 
         self._entries = entries_of(report, self.path)
         try:

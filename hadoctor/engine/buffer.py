@@ -8,8 +8,9 @@ from __future__ import annotations
 from functools import cache
 from typing import NamedTuple
 
+from hadoctor.collect.inputs.file_content import too_many_bytes
 from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
-from hadoctor.collect.inputs.language import SIZE_MAX, too_many_bytes
+from hadoctor.collect.inputs.size_limits import SIZE_MAX
 from hadoctor.collect.probe.local_releases import with_installed
 from hadoctor.engine.config import Config, discover
 from hadoctor.engine.inputs import Inputs

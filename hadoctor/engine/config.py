@@ -20,7 +20,7 @@ from hadoctor.engine.registry import split_codes
 from hadoctor.engine.settings import Settings
 from hadoctor.finding import Severity
 from hadoctor.phrase import did_you_mean, either
-from hadoctor.source import suggest
+from hadoctor.spelling import suggest
 from hadoctor.target import DEFAULT_TARGETS, PROGRAMS, Targets
 
 FILE_NAMES = ("hadoctor.toml", "pyproject.toml")
@@ -112,7 +112,7 @@ def discover(paths: Sequence[str]) -> Config:
     # The settings files above the inputs, each with the reason why it is not used, once that is known.
     candidates = dict.fromkeys(sorted(filter(None, map(_find_above_input, folders))), "")
     if candidates and not used and (shared := _find_above_input(os.path.commonpath(list(folders)))):
-        from hadoctor.util.files import why_open_to_others
+        from hadoctor.util.permissions import why_open_to_others
 
         # A file that other users can change is not used.
         candidates[shared] = why_open_to_others(shared)
@@ -150,8 +150,8 @@ def find(folder: str) -> str | None:
 
 def load(path: str) -> Config:
     """Loads a settings file. Raises ConfigError for an unreadable file and for invalid settings."""
-    from hadoctor.util.compat import TomlError, decode_text, parse_toml
     from hadoctor.util.formats import SETTINGS
+    from hadoctor.util.toml import TomlError, decode_text, parse_toml
 
     raw = _read(path)
     if len(raw) > SIZE_MAX:
@@ -223,7 +223,7 @@ def parse_count(place: str, value: object) -> tuple[str, ...]:
     """Validates the setting `count`. `place` is its name in error messages."""
     if value in ([], ()):
         return ()
-    from hadoctor.collect.inputs.folders import COUNTABLE_KINDS
+    from hadoctor.collect.inputs.counting import COUNTABLE_KINDS
 
     if not isinstance(value, list | tuple):
         raise ConfigError(f'{place} must be a list, such as ["all"]')
@@ -236,7 +236,7 @@ def parse_count(place: str, value: object) -> tuple[str, ...]:
 
 def parse_platform(place: str, value: object) -> str:
     if value != "auto":
-        from hadoctor.model.distributions import PLATFORMS
+        from hadoctor.model.cloud_platforms import PLATFORMS
 
         known = (*PLATFORMS, "auto", "none")
         if value not in known:

@@ -8,14 +8,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from hadoctor.collect.inputs.language import CONF
+from hadoctor.collect.inputs.notations import CONF
 from hadoctor.engine.apply_rule import applies, apply_rule
 from hadoctor.engine.duplicates import duplicate_key
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.facts import Facts
 from hadoctor.facts.groups import Group
-from hadoctor.facts.kinds import AsCorosync3
+from hadoctor.facts.input_facts import AsCorosync3
 from hadoctor.facts.subject import COROSYNC, NODE, Subject
 from hadoctor.finding import Finding, Reported, guided
 from hadoctor.target import COROSYNC_2, DEFAULT_TARGETS, Targets
@@ -54,7 +54,7 @@ def as_corosync_2(subject: Subject, targets: Targets) -> Subject | None:
     keys = _option_names(conf.source.text)
     if sum(_corosync_2_signs(conf, keys)) < 2 or _uses_corosync_3(conf, keys):
         return None
-    from hadoctor.collect.inputs.folders import is_local_conf
+    from hadoctor.collect.inputs.local_files import is_local_conf
 
     # This machine's own corosync.conf is read by the installed release, whatever it was written for.
     installed = conf.target.origin == "installed" and is_local_conf(subject.input.path)

@@ -6,7 +6,8 @@ from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.facts.logs.incidents import History, Incident
-    from hadoctor.finding import Hint, Reported
+    from hadoctor.finding import Reported
+    from hadoctor.hint import Hint
     from hadoctor.scheduler.transition import ClusterAction
 
 

@@ -33,8 +33,8 @@ def failed_actions(subjects: Sequence[Subject]) -> Iterator[tuple[str, Failure]]
 
 def _failures_in_cib(subject: Subject, text: bytes) -> tuple[Failure, ...]:
     """Returns the failed actions in the status section of a CIB; none if it cannot be parsed."""
-    from hadoctor.collect.bundle.status import CibStatus
-    from hadoctor.collect.probe.query import parse_xml_output
+    from hadoctor.collect.bundle.cib_status import CibStatus
+    from hadoctor.collect.probe.xml_output import parse_xml_output
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
     from hadoctor.source import TooLargeError
 

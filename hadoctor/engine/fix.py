@@ -18,7 +18,7 @@ from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import RuleSelection, is_selected, rule_of
 from hadoctor.engine.results import Report
 from hadoctor.engine.settings import Settings
-from hadoctor.facts.subject import mark_uncounted, split_uncounted
+from hadoctor.facts.subject_streams import mark_uncounted, split_uncounted
 from hadoctor.finding import Applicability, Edit, Fix, Reported, Severity
 from hadoctor.source import decode_for_display
 from hadoctor.target import Targets

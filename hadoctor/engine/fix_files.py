@@ -6,8 +6,8 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.files import from_bytes
-from hadoctor.collect.inputs.folders import is_local_conf
-from hadoctor.collect.inputs.language import is_template
+from hadoctor.collect.inputs.local_files import is_local_conf
+from hadoctor.collect.inputs.notations import is_template
 from hadoctor.collect.probe.local_releases import with_installed
 from hadoctor.engine.fix import (
     Confirm,
@@ -19,10 +19,12 @@ from hadoctor.engine.fix import (
 )
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
-from hadoctor.facts.subject import Input, Subject, allow_no_edit, mark_uncounted, split_uncounted
+from hadoctor.facts.subject import Input, Subject, allow_no_edit
+from hadoctor.facts.subject_streams import mark_uncounted, split_uncounted
 from hadoctor.finding import Applicability
 from hadoctor.target import DEFAULT_TARGETS, Targets
-from hadoctor.util.files import ChangedError, deferred_signals, replace
+from hadoctor.util.safe_write import ChangedError, replace
+from hadoctor.util.signals import deferred_signals
 
 
 class FixOptions(NamedTuple):

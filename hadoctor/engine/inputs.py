@@ -6,15 +6,18 @@ import os
 from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
+from hadoctor.collect.inputs.classify import Unread
+from hadoctor.collect.inputs.file_content import read_stdin, too_many_bytes
 from hadoctor.collect.inputs.files import (
     is_companion,
     maybe_pasted,
     subjects_at_paths,
     subjects_in_text,
 )
-from hadoctor.collect.inputs.folders import SearchOptions, Unread
-from hadoctor.collect.inputs.language import SIZE_MAX, read_stdin, too_many_bytes
-from hadoctor.facts.subject import Input, Subject, unique_files
+from hadoctor.collect.inputs.folder_search import SearchOptions
+from hadoctor.collect.inputs.size_limits import SIZE_MAX
+from hadoctor.facts.subject import Input, Subject
+from hadoctor.facts.subject_streams import unique_files
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:
@@ -63,7 +66,7 @@ def read_arguments(
 
     def without_prose(item: Subject | Input, stdin: bytes | None = None) -> Subject | Input:
         if text := maybe_pasted(item, stdin):
-            from hadoctor.collect.pasted.excerpts import config_to_check
+            from hadoctor.collect.pasted.mixed_input import config_to_check
 
             item, note = config_to_check(
                 item, text.data, text.name if stdin is None else "-", targets

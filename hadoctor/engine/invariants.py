@@ -10,7 +10,8 @@ from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts
 from hadoctor.facts.groups import Group
-from hadoctor.facts.invariants import Breach, Health, with_comparison
+from hadoctor.facts.invariants import Breach, Health
+from hadoctor.facts.invariants_across_nodes import with_comparison
 from hadoctor.facts.peers import Peers
 from hadoctor.facts.subject import NODE, PEERS
 from hadoctor.finding import Finding, Reported, Severity

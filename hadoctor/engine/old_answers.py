@@ -8,8 +8,8 @@ from collections.abc import Mapping
 
 from hadoctor.command import sh
 from hadoctor.condition import Condition
-from hadoctor.facts.logs.catalogue import MessageExplanation, explain_kind
-from hadoctor.facts.logs.events import UNKNOWN_AGENT_ERROR, UNKNOWN_ERROR
+from hadoctor.facts.logs.complaints import UNKNOWN_AGENT_ERROR, UNKNOWN_ERROR
+from hadoctor.facts.logs.explanations import MessageExplanation, explain_kind
 
 
 def explain_known_or_unknown_kind(

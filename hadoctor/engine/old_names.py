@@ -16,7 +16,7 @@ from pkgutil import walk_packages
 from types import ModuleType
 from typing import Any, NamedTuple
 
-from hadoctor.util.compat import read_text
+from hadoctor.util.package_files import read_text
 
 _TABLE_PATH = os.path.join(os.path.dirname(__file__), "old_names.txt")
 

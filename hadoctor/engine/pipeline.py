@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor import __version__
-from hadoctor.collect.inputs.language import CONF, NOTATIONS
+from hadoctor.collect.inputs.notations import CONF, NOTATIONS
 from hadoctor.engine.corosync_2 import read_for_their_releases
 from hadoctor.engine.duplicates import deduplicate
 from hadoctor.engine.readings import run_on_readings
@@ -17,10 +17,12 @@ from hadoctor.engine.settings import Settings
 from hadoctor.engine.suppressions import Suppressions
 from hadoctor.engine.uncertain_inputs import Weigher, release_notices
 from hadoctor.facts import Facts
+from hadoctor.facts.conf_fleet import Fleet
 from hadoctor.facts.groups import Group, group_subjects
-from hadoctor.facts.kinds import Fleet
 from hadoctor.facts.node.gaps import Unseen, unexamined_parts
-from hadoctor.facts.subject import FLEET, NODE, PEERS, Input, Subject, Template, with_parts
+from hadoctor.facts.subject import FLEET, NODE, PEERS, Input, Subject
+from hadoctor.facts.subject_streams import with_parts
+from hadoctor.facts.templates import Template
 from hadoctor.finding import Reported
 from hadoctor.target import DEFAULT_TARGETS, Target, Targets
 

@@ -8,7 +8,7 @@ from hadoctor.engine.ignored import without_ignored
 from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.facts import Unknown
 from hadoctor.facts.groups import Group
-from hadoctor.facts.subject import Template
+from hadoctor.facts.templates import Template
 
 
 def run_on_readings(runner: RuleRunner, group: Group) -> Results:

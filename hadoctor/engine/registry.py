@@ -21,7 +21,7 @@ from hadoctor.condition import Condition
 from hadoctor.facts.subject import COROSYNC, NODE, PACEMAKER, PAIR, PEERS, SCOPES, Input
 from hadoctor.finding import Reported
 from hadoctor.rule import Rule, Selector, group_code
-from hadoctor.util.compat import is_zipped, list_folder, read_text
+from hadoctor.util.package_files import is_zipped, list_folder, read_text
 
 _LOADING = threading.RLock()
 """Held while a rule's module is imported. Plans for several nodes are made in parallel threads, and no
@@ -294,7 +294,7 @@ def split_codes(texts: Iterable[str]) -> tuple[str, ...]:
 
 def _unknown_code_message(prefix: str) -> str:
     from hadoctor.phrase import did_you_mean
-    from hadoctor.source import suggest
+    from hadoctor.spelling import suggest
 
     suggestion = suggest(prefix, [file.code for file in rule_files()], distance=1)
     return f"no rule code starts with {prefix!r}{did_you_mean(suggestion)}"

@@ -11,12 +11,12 @@ from hadoctor.source import Span
 from hadoctor.target import Target, Targets
 
 if TYPE_CHECKING:
-    from hadoctor.collect.inputs.folders import Unread
+    from hadoctor.collect.inputs.classify import Unread
     from hadoctor.facts import Missing
     from hadoctor.facts.invariants import Health
     from hadoctor.facts.node.cluster import Failure
     from hadoctor.facts.node.gaps import Unseen
-    from hadoctor.finding import Comparison
+    from hadoctor.hint import Comparison
     from hadoctor.scheduler.verdict import Verdict
 
 

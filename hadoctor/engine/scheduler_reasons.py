@@ -8,13 +8,10 @@ import time
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from hadoctor.facts.kinds import CollectionTime, PacemakerFile
-from hadoctor.facts.node.cluster import (
-    ClusterState,
-    by_resource,
-    can_start_resources,
-    stopped_resources,
-)
+from hadoctor.facts.input_facts import CollectionTime
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.instances import by_resource, can_start_resources, stopped_resources
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import Subject
 
 if TYPE_CHECKING:
@@ -79,9 +76,9 @@ class _ReasonFinder:
         questions = tuple(dict.fromkeys(_questions(cluster, pacemaker)))
         if not questions:
             return subject
-        from hadoctor.scheduler.preview import Situation, has_status
         from hadoctor.scheduler.simulate import Scheduler
-        from hadoctor.scheduler.why.search import find_reasons
+        from hadoctor.scheduler.situation import Situation, has_status
+        from hadoctor.scheduler.why.down_reasons import find_reasons
 
         if not has_status(file):
             return subject
@@ -109,7 +106,8 @@ def _questions(cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[WhyDownQ
 
     If stopped resources wait for each other, the reason lies with the one at the start of the chain, which
     `WaitFinder.root_blockers` finds. So only that one is asked about."""
-    from hadoctor.facts.reasons import WaitFinder, WhyDownQuestion
+    from hadoctor.facts.reasons import WhyDownQuestion
+    from hadoctor.facts.waits import WaitFinder
 
     stopped = {
         id_: state

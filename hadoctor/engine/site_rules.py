@@ -20,7 +20,8 @@ from hadoctor.engine.old_names import install_old_names
 from hadoctor.engine.registry import SITE_PACKAGE, SiteRule
 from hadoctor.engine.site_trust import why_unsafe, why_untrusted
 from hadoctor.facts import NODE_FACTS_PREFIX
-from hadoctor.facts.kinds import Fleet, PacemakerFile
+from hadoctor.facts.conf_fleet import Fleet
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.peers import Peers
 from hadoctor.facts.subject import COROSYNC, FLEET, NODE, PACEMAKER, PAIR, PEERS, SCOPES, Input
 from hadoctor.finding import Finding, Fix, Severity, Unchecked
@@ -34,8 +35,8 @@ from hadoctor.model.pacemaker.services import (
 )
 from hadoctor.rule import FAMILIES, LAYERS, Check, Findings, Rule
 from hadoctor.source import Span
-from hadoctor.util.compat import decode_text
 from hadoctor.util.formats import RULE
+from hadoctor.util.toml import decode_text
 
 _DEFAULT_LAYER_BY_SCOPE = {
     COROSYNC: "corosync",

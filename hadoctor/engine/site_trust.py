@@ -9,8 +9,8 @@ import os
 
 from hadoctor.command import sh
 from hadoctor.engine.config import NAMED_BY_OPTION, Config
-from hadoctor.util.files import why_open_to_others
 from hadoctor.util.formats import TRUSTED
+from hadoctor.util.permissions import why_open_to_others
 
 
 def trust_list_path() -> str:

@@ -17,8 +17,9 @@ from typing import TYPE_CHECKING, NamedTuple
 from hadoctor.engine.results import Unused
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Finding, Reported
-from hadoctor.source import Span, suggest
-from hadoctor.syntax.derived import SuppressionComment
+from hadoctor.source import Span
+from hadoctor.spelling import suggest
+from hadoctor.syntax.suppression_comments import SuppressionComment
 
 if TYPE_CHECKING:
     from hadoctor.engine.answer_cache import AnswerCache

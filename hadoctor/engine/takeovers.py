@@ -6,8 +6,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.facts import Facts, Missing, Unknown
-from hadoctor.facts.node.applications import Readiness, Takeovers
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.failover import Takeovers
+from hadoctor.facts.node.readiness import Readiness
 from hadoctor.facts.node.replication import ReplicaReports
 from hadoctor.facts.subject import NODE, Subject
 
@@ -66,7 +67,7 @@ def _combined_facts(nodes: list[Facts], route: SshRoute | None) -> Iterator[Fact
     takeovers: Takeovers | Unknown = Takeovers()
     if readiness:
         from hadoctor.scheduler.simulate import Scheduler
-        from hadoctor.scheduler.verdict.survive import check_takeovers
+        from hadoctor.scheduler.verdict.takeovers import check_takeovers
 
         with Scheduler(TAKEOVER_TIMEOUT, route) as scheduler:
             takeovers = check_takeovers(scheduler, nodes[0], readiness)

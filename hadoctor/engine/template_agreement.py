@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import accumulate
 
 from hadoctor.engine.results import Skipped
-from hadoctor.facts.subject import Reading, Template
+from hadoctor.facts.templates import Reading, Template
 from hadoctor.finding import Blocks, Finding, Fix, Reach, Reported, guided
 from hadoctor.source import Span
 from hadoctor.syntax.derived import original_span

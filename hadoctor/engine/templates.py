@@ -12,7 +12,8 @@ from hadoctor.engine.ignored import without_ignored
 from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.engine.template_agreement import Agreement
 from hadoctor.facts.groups import Group, group_subjects
-from hadoctor.facts.subject import Input, Subject, Template
+from hadoctor.facts.subject import Input, Subject
+from hadoctor.facts.templates import Template
 
 
 def run_on_template(runner: RuleRunner, group: Group, template: Template) -> Results:

@@ -8,8 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from hadoctor.collect.inputs.cib_names import with_cib_names
 from hadoctor.collect.inputs.files import from_bytes
-from hadoctor.collect.inputs.pacemaker import as_partial, with_cib_names
+from hadoctor.collect.inputs.partial_configs import as_partial
 from hadoctor.defect import ForOlderRelease
 from hadoctor.edit import apply
 from hadoctor.engine.corosync_2 import read_for_its_release
@@ -20,7 +21,7 @@ from hadoctor.engine.settings import Settings
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.subject import COROSYNC, NODE, PACEMAKER, Subject
 from hadoctor.finding import Reported, Severity
-from hadoctor.model.pacemaker.agent_history import dropped_features
+from hadoctor.model.pacemaker.dropped_features import dropped_features
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.target import DEFAULT_TARGETS, DISTRIBUTIONS, Targets
 

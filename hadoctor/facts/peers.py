@@ -9,21 +9,22 @@ from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.interfaces import Interface, Interfaces
-from hadoctor.facts.node.host import ClockOffset
-from hadoctor.facts.node.identity import Identity, LocalNodeFinder
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.local_node import LocalNodeFinder
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.network import Names
-from hadoctor.facts.node.running import parse_unsigned
+from hadoctor.facts.node.name_resolution import Names
+from hadoctor.facts.node.running_corosync import parse_unsigned
+from hadoctor.facts.node.time_sync import ClockOffset
 from hadoctor.facts.node.wording import evidence
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Unchecked
 from hadoctor.model.clusters import group_by_cluster
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import NodelistNode
+from hadoctor.model.nodelist import NodelistNode
 from hadoctor.source import Source, Span
 
 if TYPE_CHECKING:
-    from hadoctor.facts.kinds import PacemakerFile
+    from hadoctor.facts.pacemaker_file import PacemakerFile
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 T = TypeVar("T")
@@ -138,7 +139,7 @@ class Peers:
     @cached_property
     def newest_cib(self) -> tuple[Peer, Pacemaker] | None:
         """Returns a node that has the newest CIB, and that CIB. Nodes that were stopped have older ones."""
-        from hadoctor.facts.kinds import PacemakerFile
+        from hadoctor.facts.pacemaker_file import PacemakerFile
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
         files = dict(self.with_fact(PacemakerFile))

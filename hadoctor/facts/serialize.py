@@ -15,7 +15,7 @@ from typing import Any
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.stored_names import fields_by_stored_name, stored_fields
-from hadoctor.facts.wire import dump_unknown, load_unknown
+from hadoctor.facts.stored_unknown import dump_unknown, load_unknown
 
 NUMBER_LIMIT = 1 << 63
 """The bound for numbers, larger than any count, size or time. NaN (not a number) fails the comparison with

@@ -3,19 +3,15 @@ folder of rules has one scope."""
 
 from __future__ import annotations
 
-import os
-from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Hashable, Mapping
 from enum import IntEnum
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from hadoctor.facts import Facts
-from hadoctor.finding import Edit, Finding, Unchecked
+from hadoctor.finding import Edit
 from hadoctor.source import Source, Span
-from hadoctor.syntax.derived import SuppressionComment
+from hadoctor.syntax.suppression_comments import SuppressionComment
 from hadoctor.target import Targets
-
-if TYPE_CHECKING:
-    from hadoctor.syntax.derived import DerivedSource
 
 # Scopes: what a rule checks. Each folder of rules has one of them.
 COROSYNC = "corosync"
@@ -120,96 +116,3 @@ class Subject(NamedTuple):
         """Returns whether it is a program's configuration (not a part of corosync's)."""
         is_part_of_conf = self.input.kind == "uidgid.d" or (self.excerpt and self.scope == COROSYNC)
         return self.scope != NODE and not is_part_of_conf
-
-
-def with_parts(subjects: Iterable[Subject | Input]) -> Iterator[Subject | Input]:
-    """Yields each subject, followed by the other configurations in its file."""
-    for subject in subjects:
-        yield subject
-        if isinstance(subject, Subject):
-            yield from subject.parts
-
-
-def mark_uncounted(subject: Subject | Input, kinds: frozenset[str]) -> Subject | Input:
-    """Returns the subject, marked so that findings in these notations do not affect the exit code."""
-    return subject._replace(uncounted_notations=kinds) if isinstance(subject, Subject) else subject
-
-
-def split_uncounted(
-    subjects: Iterable[Subject | Input], aside: list[Subject]
-) -> Iterator[Subject | Input]:
-    """Yields the configurations whose findings affect the exit code, and appends the others to `aside`."""
-    for subject in subjects:
-        if isinstance(subject, Input) or not subject.uncounted_notations:
-            yield subject
-            continue
-        parts = (subject, *subject.parts)
-        remarks = tuple(remark for part in parts for remark in part.suppression_comments)
-        counted = [part for part in parts if part.input.kind not in subject.uncounted_notations]
-        uncounted = [part for part in parts if part.input.kind in subject.uncounted_notations]
-        if any(part.scope == COROSYNC for part in counted):
-            # The file's corosync.conf stays with the counted parts. The uncounted ones become an example of
-            # their own, so that they are not paired with the corosync.conf of another file.
-            uncounted = [part._replace(example_key=subject.input.path) for part in uncounted]
-        aside += _join_parts(uncounted, remarks)
-        yield from _join_parts(counted, remarks)
-
-
-def _join_parts(parts: list[Subject], remarks: tuple[SuppressionComment, ...]) -> list[Subject]:
-    """Returns a list with the parts of a file joined into one subject; empty if there are no parts."""
-    others = tuple(part._replace(suppression_comments=()) for part in parts[1:])
-    return [first._replace(parts=others, suppression_comments=remarks) for first in parts[:1]]
-
-
-def unique_files(subjects: Iterable[Subject | Input], seen: set[str]) -> Iterator[Subject | Input]:
-    """Yields each file only once, even if it was given both by name and through its folder."""
-    for subject in subjects:
-        file = subject.input if isinstance(subject, Subject) else subject
-        real = os.path.realpath(file.path)
-        if real not in seen:
-            seen.add(real)
-            yield subject
-
-
-Ranges = list[tuple[int, int]]
-"""Offsets in the text with the placeholders."""
-
-
-class Reading(NamedTuple):
-    """A sample rendering of a template: with made-up values for the placeholders, and with one branch of
-    each condition. `included` has the ranges of the chosen branches."""
-
-    subject: Subject
-    text: DerivedSource
-    included: Ranges
-    placeholder_by_name: dict[str, str]
-    """The placeholder behind each made-up name."""
-
-    def place(self, at: Span) -> Span | None:
-        """Returns the same place in the template; None if the place is in another file."""
-        return self.text.place_in_base(at)
-
-
-class Template(NamedTuple):
-    """A text with placeholders, and its sample renderings."""
-
-    placeholder_finding: Finding | Unchecked | None
-    """What to report about the placeholders; None if `AlteredConf` or `PacemakerFile` already
-    reports it."""
-    readings: tuple[Reading, ...]
-    literal_subject: Subject | None
-    """If the text may be a finished configuration: the text as its program would read it, with the
-    placeholders taken literally."""
-    branches: list[tuple[int, dict[str, bool]]]
-    """The offset of each piece of text, with the conditions that it depends on."""
-    placeholder_ranges: Ranges
-    """The words and values with placeholders, except for those in `name_ranges`."""
-    dependent_ranges: Ranges
-    """The options and statements whose meaning depends on the placeholders."""
-    incomplete: bool
-    """Whether it may have more statements or references than the readings show."""
-    is_only_loaded_rendered: bool
-    """Whether only the text that is rendered from it is ever loaded."""
-    name_ranges: Ranges = []  # noqa: RUF012 never changed
-    """The names of resources that have placeholders, or that a placeholder may define. Only their spelling is
-    unknown."""

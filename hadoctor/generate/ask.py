@@ -9,67 +9,39 @@ from __future__ import annotations
 import os
 import re
 import shlex
-from collections.abc import Callable, Iterator, Mapping, MutableMapping
+from collections.abc import Iterator, Mapping
 from itertools import count, takewhile
 from typing import Any, NamedTuple
 
-from hadoctor.collect.probe.firewall import firewall_units
-from hadoctor.collect.probe.outage import configured_ports
 from hadoctor.collect.probe.world import World
-from hadoctor.facts import Unknown, interfaces
+from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import HostAddress
 from hadoctor.generate.description import FIREWALLS, NONE, NodeSpec, transports
-from hadoctor.generate.files import hosts_entries
-from hadoctor.generate.read import CLUSTER_NAME, OPEN_PORT
-from hadoctor.generate.read_nodes import (
-    FENCE_AGENT,
-    HOST,
-    IDENTIFIER,
-    NODE_NAME,
-    SERVICE_AGENT,
-    read_fencing,
-    read_nodes,
+from hadoctor.generate.host_defaults import (
+    MAX_FILE_BYTES,
+    HostDefaults,
+    hosts_file_addresses,
+    read_host_defaults,
+    service_name,
+    service_ports,
+    ssh_ports,
 )
-from hadoctor.generate.values import TextFormat, TomlPositions, Validator, is_address
+from hadoctor.generate.questions import Answers, Ask, Assumption, Check, Questions, check_choice
+from hadoctor.generate.reading.addresses import SERVICE_AGENT
+from hadoctor.generate.reading.cluster import CLUSTER_NAME, OPEN_PORT
+from hadoctor.generate.reading.fencing import FENCE_AGENT, read_fencing
+from hadoctor.generate.reading.nodes import HOST, NODE_NAME, read_nodes
+from hadoctor.generate.reading.toml_positions import TomlPositions
+from hadoctor.generate.reading.values import IDENTIFIER, TextFormat, Validator, is_address
 from hadoctor.host_name import short_name
-from hadoctor.model.address import IpLiteral, parse
-from hadoctor.model.distributions import BOOT_FILES
-from hadoctor.model.pacemaker.services import catalogue_entry, fill_in
+from hadoctor.model.address import parse
 from hadoctor.phrase import either
-from hadoctor.source import Source
-from hadoctor.target import COROSYNC_2, DEFAULT_COROSYNC, Target
+from hadoctor.target import DEFAULT_COROSYNC
 
-Ask = Callable[[str, str], str]
-"""Asks a question with its default and returns the answer. The question may have several lines."""
-Answers = MutableMapping[str, str]
-"""The answers by the key of the question."""
-Check = Callable[[str], str]
-"""Validates an answer: returns why it is invalid, or an empty string."""
 TomlTable = dict[str, Any]
 SECRET_KEY_PREFIX = "device "
 """The prefix of the keys in `Answers` that hold the parameters of a fence device, which may contain
 passwords."""
-NONE_ANSWER = "-"
-"""The answer that means "none" when an empty answer would select the default."""
-MAX_FILE_BYTES = 1 << 20
-
-
-class HostDefaults(NamedTuple):
-    """Facts about this host, used as defaults for the questions."""
-
-    name: str = ""
-    addresses: tuple[HostAddress, ...] = ()
-    """One address of each interface, with its prefix length."""
-    firewall: str = "none"
-    corosync: Target = DEFAULT_COROSYNC
-
-
-class Assumption(NamedTuple):
-    """A setting that has no question of its own."""
-
-    value: str
-    reason: str
-    check: Check
 
 
 class Request(NamedTuple):
@@ -78,71 +50,6 @@ class Request(NamedTuple):
     description: TomlTable
     folder: str
     authkey: bool
-
-
-class Questions:
-    """Asks questions and remembers the answers, which are the defaults when it asks again."""
-
-    def __init__(self, ask: Ask, answers: Answers) -> None:
-        self._ask = ask
-        self._answers = answers
-        self._asked: set[str] = set()
-
-    def ask_until_valid(
-        self, key: str, question: str, check: Check, *, default: str = "", empty_means: str = ""
-    ) -> str:
-        """Repeats the question until the answer is valid. `key` identifies the question in the remembered
-        answers. An empty answer is only allowed with `empty_means`, which is shown to the user."""
-        default = self._answers.get(key, default)
-        if empty_means:
-            question += f" ({NONE_ANSWER if default else 'empty'}: {empty_means})"
-        error = ""
-        while True:
-            answer = self._ask(f"{error}{question}", default)
-            answer = "" if empty_means and answer == NONE_ANSWER else answer
-            error = "" if empty_means and not answer else check(answer)
-            if not error:
-                self._answers[key] = answer
-                return answer
-            error += ". "
-
-    def ask_once(self, key: str, question: str, check: Check) -> str:
-        """Returns the answer to an optional question, which is asked only at the first call."""
-        if key not in self._asked:
-            self._asked.add(key)
-            self.ask_until_valid(key, question, check, empty_means="none")
-        return self._answers[key]
-
-    def has_answer(self, key: str) -> bool:
-        return key in self._answers
-
-    def settings(self, assumptions: Mapping[str, Assumption]) -> dict[str, str]:
-        """Returns the value of each setting: the user's, or else the assumed one."""
-        return {key: self._answers.get(key, assumed.value) for key, assumed in assumptions.items()}
-
-    def confirm(self, heading: str, assumptions: Mapping[str, Assumption]) -> bool:
-        """Lists the settings, and returns whether the user accepts them. Otherwise one has been changed."""
-        rows = {
-            f"{key}={value or NONE_ANSWER}": (
-                "your answer" if key in self._answers else assumptions[key].reason
-            )
-            for key, value in self.settings(assumptions).items()
-        }
-        table = "".join(f"  {setting:<24}  {reason}\n" for setting, reason in rows.items())
-        preface = f"\n{heading}\nAssumed:\n{table}"
-        while True:
-            answer = self._ask(f"{preface}Enter to accept, or SETTING=VALUE to change one", "")
-            if answer in ("", "y", "yes"):
-                return True
-            key, equals, value = (part.strip() for part in answer.partition("="))
-            value = "" if value == NONE_ANSWER else value
-            error = check_choice(tuple(assumptions))(key) or (
-                assumptions[key].check(value) if equals else f"Write it as {key}=VALUE"
-            )
-            if not error:
-                self._answers[key] = value
-                return False
-            preface = f"{error}. "
 
 
 def ask_all(ask: Ask, world: World, answers: Answers, from_options: Mapping[str, str]) -> Request:
@@ -271,10 +178,6 @@ def _check_list(form: TextFormat) -> Check:
     return lambda text: next(filter(None, map(check, _split_words(text))), "")
 
 
-def check_choice(words: tuple[str, ...]) -> Check:
-    return lambda text: "" if text in words else f"'{text}' is not {either(words)}"
-
-
 def _check_named(check_value: Check) -> Check:
     """Returns a check for a list whose words are VALUE or NAME=VALUE."""
 
@@ -367,10 +270,6 @@ def _ask_services(questions: Questions, number: int, address: str) -> list[TomlT
     ]
 
 
-def service_name(agent: str) -> str:
-    return re.sub(r"[^\w.-]", "-", agent.rpartition(":")[2])
-
-
 def _floating_ip_error(text: str) -> str:
     address, slash, prefix = text.partition("/")
     fits = is_address(address) and (not slash or re.fullmatch(r"[0-9]{1,3}", prefix))
@@ -438,96 +337,3 @@ def _check_fence_device(agent: str, name: str) -> Check:
 def _parse_parameters(text: str) -> dict[str, str]:
     words = (word.partition("=") for word in shlex.split(text))
     return {key: value for key, _, value in words}
-
-
-_FIREWALL_BY_UNIT = {
-    "ufw": "ufw",
-    "firewalld": "firewalld",
-    "nftables": "nftables",
-    **{boot_file.unit: "iptables" for boot_file in BOOT_FILES if boot_file.tool == "iptables"},
-}
-
-
-def read_host_defaults(world: World) -> HostDefaults:
-    """Collects this host's name, addresses, firewall manager and corosync release."""
-    name = world.read("/proc/sys/kernel/hostname", 256)
-    return HostDefaults(
-        "" if isinstance(name, Unknown) else name.decode("ascii", "replace").strip(),
-        _reachable_addresses(world),
-        _active_firewall(world),
-        _installed_corosync(world),
-    )
-
-
-def _read_text(world: World, path: str) -> str:
-    data = world.read(path, MAX_FILE_BYTES)
-    return "" if isinstance(data, Unknown) else data.decode("latin-1")
-
-
-def hosts_file_addresses(world: World) -> dict[str, str]:
-    """Returns the first address of each name in /etc/hosts, without loopback addresses."""
-    return {
-        name.lower(): address
-        for address, name in reversed(hosts_entries(_read_text(world, "/etc/hosts")))
-        if isinstance(literal := parse(address), IpLiteral) and not literal.loopback
-    }
-
-
-def ssh_ports(world: World) -> list[str]:
-    """Returns the ports in sshd's configuration. On each node, the install script also asks sshd itself."""
-    main = "/etc/ssh/sshd_config"
-    names = world.names(f"{main}.d")
-    names = () if isinstance(names, Unknown) else names
-    paths = [main, *(f"{main}.d/{name}" for name in sorted(names) if name.endswith(".conf"))]
-    text = "\n".join(_read_text(world, path) for path in paths)
-    return [f"tcp/{port}" for port in re.findall(r"(?mi)^[ \t]*port[ \t=]+(\d+)", text) or ["22"]]
-
-
-def service_ports(world: World, agent: str) -> list[str]:
-    """Returns the ports of a service from the catalogue, or else from its configuration on this host."""
-    entry = catalogue_entry(agent)
-    if entry is None:
-        return []
-    # The questions give an agent no parameters, so its defaults apply.
-    entry = fill_in(entry, service_name(agent), lambda _: "")
-    ports = (f"tcp/{port}" for port in entry.ports or configured_ports(world, entry))
-    return list(filter(OPEN_PORT.fits, ports))
-
-
-def _installed_corosync(world: World) -> Target:
-    """Returns the target for the installed corosync. Only corosync 2 has to be told apart, as the generated
-    files are the same for all releases of corosync 3."""
-    result = world.run("corosync", "-v")
-    return (
-        COROSYNC_2
-        if not isinstance(result, Unknown) and "version '2." in result.out
-        else DEFAULT_COROSYNC
-    )
-
-
-def _reachable_addresses(world: World) -> tuple[HostAddress, ...]:
-    """Returns one address per interface that other hosts can reach, in the order of the interfaces."""
-    result = world.run("ip", "-j", "addr")
-    if isinstance(result, Unknown) or not result.ok:
-        return ()
-    parsed = interfaces.read_interfaces(Source("ip -j addr", result.out.encode()))
-    if isinstance(parsed, Unknown):
-        return ()
-    by_interface: dict[str, HostAddress] = {}
-    for interface in parsed.interfaces:
-        for local in interface.addresses:
-            link_local = local.literal.link_local
-            if interface.up and not local.literal.loopback and not link_local:
-                by_interface.setdefault(interface.name, local)
-    return tuple(by_interface.values())
-
-
-def _active_firewall(world: World) -> str:
-    """Returns the firewall manager whose rules are active now or loaded at boot."""
-    unit_states = firewall_units(world)
-    if isinstance(unit_states, Unknown):
-        return "none"
-    units = [unit for unit in unit_states.units if unit.active or unit.starts_at_boot]
-    return next(
-        (_FIREWALL_BY_UNIT[unit.name] for unit in units if unit.name in _FIREWALL_BY_UNIT), "none"
-    )

@@ -12,10 +12,11 @@ from __future__ import annotations
 from enum import Enum
 from typing import NamedTuple
 
-from hadoctor.model.option import Kind, Option, parse_dscp, strtol
+from hadoctor.model.c_numbers import parse_dscp, strtol
+from hadoctor.model.option import Kind, Option
 from hadoctor.model.options import Schema, schema_for
 from hadoctor.source import Span
-from hadoctor.syntax.tree import Document, Pair, Section
+from hadoctor.syntax.corosync_tree import Document, Pair, Section
 from hadoctor.target import Target
 
 PATH_MAX = 255

@@ -12,12 +12,9 @@ from typing import TYPE_CHECKING
 
 from hadoctor.finding import Finding, Fix
 from hadoctor.source import Evidence, Source, Span, decode_for_display
-from hadoctor.util.secrets import (
-    quoted_argument_places,
-    secret_places,
-    starred,
-    unknown_argument_places,
-)
+from hadoctor.util.secret_arguments import quoted_argument_places, unknown_argument_places
+from hadoctor.util.secret_values import starred
+from hadoctor.util.secrets import secret_places
 
 if TYPE_CHECKING:
     from hadoctor.syntax.shell import ShellStep

@@ -12,11 +12,11 @@ from functools import cached_property
 from typing import NamedTuple
 
 from hadoctor.model import address
-from hadoctor.model.clusters import default_value
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import NodelistNode
+from hadoctor.model.nodelist import NodelistNode
 from hadoctor.model.option import Option
+from hadoctor.model.setting_differences import default_value
 from hadoctor.source import Span
 
 NODE_PATH = "nodelist.node"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from hadoctor.model.cmap import Cmap, Entry
-from hadoctor.model.links import NodelistNode
+from hadoctor.model.nodelist import NodelistNode
 from hadoctor.target import DEFAULT_COROSYNC, Target
 
 PROVIDERS = ("corosync_votequorum", "corosync_ykd")

@@ -13,32 +13,26 @@ from functools import wraps
 from queue import Queue
 from typing import Any
 
-from hadoctor.collect.probe.system import (
-    ProcessList,
-    add_process_details,
-    find_program,
-    run_program,
-)
+from hadoctor.collect.probe.process_list import ProcessList
+from hadoctor.collect.probe.procfs import add_process_details
+from hadoctor.collect.probe.programs import find_program, run_program
 from hadoctor.collect.remote.agent import questions
 from hadoctor.facts import Unknown
 from hadoctor.facts.serialize import load
 from hadoctor.repair import disk
-from hadoctor.repair.apply import (
-    FileOrigin,
-    InstallOrder,
-    StoppedError,
-    apply,
-    download_key,
-    install_repair,
-    unmask_step,
-)
-from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.executor import EntryInfo, list_entries, recover, undo
+from hadoctor.repair.agent_result import Result, Status
+from hadoctor.repair.apply import apply
+from hadoctor.repair.install import FileOrigin, InstallOrder, download_key, install_repair
 from hadoctor.repair.journal import EntryState, Journal, JournalEntry, Unreadable
-from hadoctor.repair.rollout import store
+from hadoctor.repair.records import FileRecord, RunRecord
+from hadoctor.repair.refusal import RefusedError
+from hadoctor.repair.rollback import EntryInfo, list_entries, recover, undo
+from hadoctor.repair.rollout.fallback import LOCK, START_UNIT, delete_start_script, start_script
 from hadoctor.repair.rollout.store import Store, staged_path
-from hadoctor.repair.step import Argv, FileRecord, Repair, Result, RunRecord, Status
-from hadoctor.util.secrets import KEY_MIN, Masks
+from hadoctor.repair.signals import StoppedError
+from hadoctor.repair.step import Argv, Repair
+from hadoctor.repair.unmask import unmask_step
+from hadoctor.util.masks import KEY_MIN, Masks
 
 KEY_SIZE = 256
 TIMEOUT = 20.0
@@ -189,7 +183,7 @@ _writing = threading.Lock()
 
 
 def execute(command: list[str], limit: float) -> None:
-    """Runs a command or raises RefusedError. `rollout.actions.violations` limits what hadoctor sends."""
+    """Runs a command or raises RefusedError. `rollout.allowlist` limits what hadoctor sends."""
     program = find_program(command[0])
     proc = program if isinstance(program, Unknown) else run_program((program, *command[1:]), limit)
     if isinstance(proc, Unknown):
@@ -206,20 +200,20 @@ def disarm(name: str) -> None:
     for verb in ("stop", "reset-failed"):
         # Both fail if there is no such service.
         _with_refusal(execute)(["systemctl", verb, name], TIMEOUT)
-    if name == store.START_UNIT:
-        store.delete_start_script()
+    if name == START_UNIT:
+        delete_start_script()
 
 
 def arm_start(units: list[str], members: int) -> None:
     """Starts the fallback service that starts the stopped `units` again if hadoctor is gone."""
-    disarm(store.START_UNIT)
-    execute([*_SERVICE, f"--unit={store.START_UNIT}", *store.start_script(units, members)], TIMEOUT)
+    disarm(START_UNIT)
+    execute([*_SERVICE, f"--unit={START_UNIT}", *start_script(units, members)], TIMEOUT)
 
 
 def arm(name: str, command: list[str]) -> None:
     """Starts a fallback service that runs `command` as soon as hadoctor releases the journal's lock."""
     disarm(name)
-    execute([*_SERVICE, f"--unit={name}", "flock", store.LOCK, *command], TIMEOUT)
+    execute([*_SERVICE, f"--unit={name}", "flock", LOCK, *command], TIMEOUT)
 
 
 def holds(path: str, versions: list[bytes | None]) -> None:

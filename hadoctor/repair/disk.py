@@ -14,14 +14,11 @@ from collections.abc import Iterable, Iterator, Mapping
 from types import MappingProxyType
 from typing import NamedTuple
 
-from hadoctor.repair.step import LinkRecord, SavedFile
+from hadoctor.repair.records import LinkRecord, SavedFile
+from hadoctor.repair.refusal import RefusedError
 
 FOLDER_FLAGS = os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC
 MAX_FILE_SIZE = 16 * 1024 * 1024
-
-
-class RefusedError(Exception):
-    """Nothing was done because the state is not as expected. The message says why, in lower case."""
 
 
 class ExistingFile(NamedTuple):

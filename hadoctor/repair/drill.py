@@ -4,159 +4,42 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Iterable, Iterator, Mapping
-from functools import partial
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from hadoctor.collect.probe.log import with_failure_logs
-from hadoctor.collect.probe.outage import DrillOutage, OutageMeter, ProbedAddress
-from hadoctor.collect.probe.pacemaker import live_cib, reasons_not_ready
-from hadoctor.collect.probe.query import run_checked
+from hadoctor.collect.probe.commands import run_checked
+from hadoctor.collect.probe.log.failed_actions import with_failure_logs
+from hadoctor.collect.probe.outage.meter import DrillOutage, OutageMeter, ProbedAddress
+from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
-from hadoctor.diagnosis.graph import layer_of_code
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, Failure, ResourceState
-from hadoctor.facts.node.fencing import FenceHistory
-from hadoctor.facts.node.running import QuorumState
-from hadoctor.finding import Reported, Severity
+from hadoctor.facts.node.cluster import ClusterState, Failure
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.model.pacemaker.services import agent_attributes
-from hadoctor.repair.apply import DeferSignals, StoppedError
-from hadoctor.repair.cib_patch import online_command, standby_repair
-from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.agent_result import Result, Status
+from hadoctor.repair.drill_objections import state_objections
+from hadoctor.repair.drill_preview import DrillPreview, standby_preview
+from hadoctor.repair.drill_wait import SettledState, wait_settled
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import LossKind
+from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.sessions import NodeSession, local_access
-from hadoctor.repair.status import PAUSE, Notify, PacemakerStatus, fault_of, pacemaker_status, wait
-from hadoctor.repair.step import Result, Status
-from hadoctor.scheduler import status
-from hadoctor.scheduler.moves import (
+from hadoctor.repair.signals import DeferSignals, StoppedError
+from hadoctor.repair.standby import online_command, standby_repair
+from hadoctor.repair.status import pacemaker_status
+from hadoctor.repair.waiting import Notify
+from hadoctor.scheduler import cib_xml
+from hadoctor.scheduler.moves import Move, find_moves
+from hadoctor.scheduler.simulate import SchedulerError
+from hadoctor.scheduler.stopped import (
     DownResource,
-    Move,
     explain_by_failures,
     explain_stopped,
     failure_reason,
-    find_moves,
     find_stopped,
-    state_after_loss,
 )
-from hadoctor.scheduler.preview import BusyError, Situation, preview, require_idle
-from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError
-from hadoctor.scheduler.status import with_standby
-from hadoctor.scheduler.why.search import find_reasons
 from hadoctor.target import Targets
-
-PREVIEW_TIMEOUT = 60.0
-
-
-class DrillPreview(NamedTuple):
-    """Pacemaker's prediction for a standby. Only the drill shows whether a resource really starts."""
-
-    program: str
-    """The scheduler and its version: `crm_simulate 2.1.5`."""
-    before: ClusterState
-    moves: tuple[Move, ...] = ()
-    down: tuple[DownResource, ...] = ()
-    busy: bool = False
-    """Whether the cluster already has pending actions. The other fields then hold no prediction."""
-    settles: bool = True  # whether the cluster comes to rest after the standby
-
-    def predicts_the_same(self, other: DrillPreview) -> bool:
-        return self[2:] == other[2:]  # all but `program` and `before`
-
-
-def standby_preview(cib: bytes, node: str, pacemaker: Pacemaker) -> DrillPreview:
-    """Predicts a standby of the node. Raises SchedulerError if the scheduler gives no answer."""
-    with Scheduler(PREVIEW_TIMEOUT) as scheduler:
-        program = f"{CRM_SIMULATE} {scheduler.version()}".strip()
-        try:
-            before, after = preview(scheduler, cib, with_standby(cib, node))
-        except BusyError:
-            return DrillPreview(program, ClusterState(""), busy=True)
-        state = state_after_loss(after.state, node, pacemaker)
-        search = partial(find_reasons, scheduler, Situation(pacemaker, after.cib), lost_node=node)
-        missing = explain_stopped(find_stopped(before, state, pacemaker), state, pacemaker, search)
-    return DrillPreview(
-        program, before, find_moves(before, after.state, pacemaker), missing, settles=after.finished
-    )
-
-
-BLOCKING_LAYERS = ("quorum", "pacemaker", "resources", "fencing")
-RUNTIME_PREFIX = "RUN"
-"""Errors block a drill if their rule is in BLOCKING_LAYERS, or has this prefix (the running cluster)."""
-
-
-def blocking_errors(findings: Iterable[Reported]) -> Iterator[str]:
-    for error in findings:
-        is_relevant = (
-            error.code.startswith(RUNTIME_PREFIX) or layer_of_code(error.code) in BLOCKING_LAYERS
-        )
-        if is_relevant and error.severity is Severity.ERROR:
-            yield f"{error} (override with --ignore {error.code})"
-
-
-def state_objections(polled: PacemakerStatus, node: str) -> Iterator[str]:
-    cluster = polled.cluster
-    yield from reasons_not_ready(cluster, polled.controller)
-    if not cluster.dc:
-        return
-    if cluster.maintenance:
-        yield "the cluster is in maintenance mode"
-    if cluster.stop_all_resources:
-        yield "stop-all-resources is on"
-    others = []
-    for member in cluster.nodes:
-        why = fault_of(member)
-        if why and not (member.unclean or member.pending):
-            yield f"node '{member.name}' is {why}"
-        elif not why and member.type == "member" and member.name != node:
-            others.append(member.name)
-    if not others:
-        yield f"no node could take over from '{node}'"
-    yield from _resource_objections(cluster)
-    if not polled.controller:
-        yield "cannot check whether the cluster is busy: its controller does not answer"
-
-
-def _resource_objections(cluster: ClusterState) -> Iterator[str]:
-    for resource in cluster.resources:
-        if resource.orphaned:
-            yield f"resource '{resource.id}' is an orphan"
-        elif resource.blocked or resource.failed:
-            yield f"resource '{resource.id}' {'is blocked' if resource.blocked else 'has failed'}"
-        elif resource.active and not resource.managed:
-            yield f"resource '{resource.id}' is not managed, so it would not move"
-    for failure in cluster.failures:
-        yield (
-            f"the {failure.task} of '{failure.resource}' on '{failure.node}' has failed"
-            " (when the cause is gone: crm_resource --cleanup)"
-        )
-
-
-def fencing_objections(history: FenceHistory | Unknown) -> Iterator[str]:
-    if isinstance(history, Unknown):
-        return
-    for event in history.events:
-        if event.status == "pending":
-            yield f"fencing of '{event.target}' is in progress"
-
-
-def quorum_objections(quorum: QuorumState | Unknown) -> Iterator[str]:
-    """Yields an objection unless there is quorum now. That is enough, as a standby node keeps its vote."""
-    if isinstance(quorum, Unknown):
-        yield f"cannot check quorum: {quorum.why}"
-    elif not quorum.quorate:
-        yield f"there is no quorum: {quorum.total} of {quorum.expected} votes"
-
-
-def preview_objections(prediction: DrillPreview) -> Iterator[str]:
-    """Yields the objections in the scheduler's prediction, except resources that would be down."""
-    if prediction.busy:
-        yield "the cluster is still busy"
-    if not prediction.settles:
-        yield "the cluster would not settle"
 
 
 class DrillPhase(NamedTuple):
@@ -189,113 +72,6 @@ class DrillOutcome(NamedTuple):
     @property
     def passed(self) -> bool:
         return not (self.aborted or self.refused or self.stuck or self.problems)
-
-
-_INACTIVE_ROLES = ("Stopped", "Starting", "Stopping")
-
-
-class Arrival(NamedTuple):
-    resource: str
-    node: str
-    promoted: bool
-
-
-class SettledState(NamedTuple):
-    seconds: float  # from the change until the cluster was idle
-    cluster: ClusterState
-    arrivals: dict[Arrival, float]
-    """When each resource was first seen on a node, in seconds from the change."""
-    ended: float
-    """time.monotonic() at the end."""
-
-    def move_duration(self, move: Move, pacemaker: Pacemaker) -> float | None:
-        """Returns the seconds until the last resource of a move had arrived."""
-        resource = pacemaker.resources.get(move.resource)
-        ids = [member.id for member in resource.primitives()] if resource else [move.resource]
-        times = [
-            self.arrivals.get(Arrival(rsc, node, move.promoted)) for rsc in ids for node in move.to
-        ]
-        known = [seconds for seconds in times if seconds is not None]
-        return max(known) if known and len(known) == len(times) else None
-
-
-def wait_settled(
-    world: World,
-    node: str,
-    before: ClusterState | None,
-    limit: float,
-    start: float,
-    *,
-    standby: bool,
-) -> SettledState:
-    """Waits from the change at `start` (time.monotonic) until the node is on standby, or back
-    online, and the cluster has settled. Raises RefusedError after `limit` seconds, or if a node
-    is lost that was up `before`. If `before` is None, any node may come and go."""
-    arrivals: dict[Arrival, float] = {}
-    settled = SettledState(0.0, ClusterState(""), arrivals, 0.0)
-
-    def obstacle() -> str:
-        nonlocal settled
-        polled = pacemaker_status(world)
-        if isinstance(polled, Unknown):
-            return polled.why
-        elapsed = time.monotonic() - start
-        if before is not None:
-            check_members(before, polled, node)
-        for arrival in _arrivals(polled.cluster.resources):
-            arrivals.setdefault(arrival, elapsed)
-        state = _waiting_reason(polled, node, standby=standby) or _idle_state(world)
-        if isinstance(state, str):
-            settled = settled._replace(seconds=0.0)
-            return state
-        # The scheduler's state is newer than that of crm_mon, which has the failures and bans.
-        cluster = polled.cluster._replace(resources=state.resources)
-        settled = SettledState(settled.seconds or elapsed, cluster, arrivals, time.monotonic())
-        return ""
-
-    if why := wait(obstacle, start + limit - time.monotonic(), times=2, longest_pause=PAUSE):
-        raise RefusedError(f"the cluster has not settled after {limit:g} s: {why}")
-    return settled
-
-
-def check_members(before: ClusterState, polled: PacemakerStatus, node: str) -> None:
-    """Raises RefusedError if the cluster has lost quorum or a node since `before`."""
-    if polled.cluster.dc and not polled.cluster.quorate:
-        raise RefusedError("the cluster has lost quorum")
-    known = {member.name: member for member in before.nodes}
-    for new in polled.cluster.nodes:
-        old = known.get(new.name)
-        why = fault_of(new._replace(standby=new.standby and new.name != node))
-        if why and old is not None and not fault_of(old._replace(standby=False)):
-            raise RefusedError(f"node '{new.name}' is {why}")
-
-
-def _waiting_reason(polled: PacemakerStatus, node: str, *, standby: bool) -> str:
-    state = next((state for state in polled.cluster.nodes if state.name == node), None)
-    if state is None or state.standby is not standby:
-        return f"'{node}' is {'not yet' if standby else 'still'} on standby"
-    return "" if polled.idle else f"its controller says {polled.controller or 'nothing'}"
-
-
-def _arrivals(resources: tuple[ResourceState, ...]) -> Iterator[Arrival]:
-    for resource in resources:
-        if resource.role not in _INACTIVE_ROLES:
-            for node in resource.nodes:
-                yield Arrival(resource.id, node, False)
-                if is_promoted(resource.role):
-                    yield Arrival(resource.id, node, True)
-
-
-def _idle_state(world: World) -> ClusterState | str:
-    """Returns the scheduler's state if it has no pending actions, or else why the cluster is busy."""
-    cib = live_cib(world)
-    if isinstance(cib, Unknown):
-        return cib.why
-    try:
-        with Scheduler(30.0) as scheduler:
-            return require_idle(scheduler, cib)
-    except SchedulerError as error:
-        return str(error)
 
 
 TIMER_MARGIN = 60
@@ -362,8 +138,8 @@ def _start_state(world: World, plan: DrillPlan) -> _InitialState | str:
         return cib.why
     for why in state_objections(polled, plan.node):
         return why
-    if status.STANDBY in status.attributes(cib, plan.node):
-        return f"'{plan.node}' already has a transient attribute '{status.STANDBY}'"
+    if cib_xml.STANDBY in cib_xml.attributes(cib, plan.node):
+        return f"'{plan.node}' already has a transient attribute '{cib_xml.STANDBY}'"
     try:
         current = standby_preview(cib, plan.node, plan.pacemaker)
     except SchedulerError as error:
@@ -510,7 +286,7 @@ class _Drill:
         if isinstance(cib, Unknown):
             yield f"cannot check that the configuration is unchanged: {cib.why}"
             return
-        if status.was_edited(self.before.cib, cib, agent_attributes(self.plan.pacemaker)):
+        if cib_xml.was_edited(self.before.cib, cib, agent_attributes(self.plan.pacemaker)):
             yield "somebody changed the configuration during the test"
-        if status.STANDBY in status.attributes(cib, self.plan.node):
+        if cib_xml.STANDBY in cib_xml.attributes(cib, self.plan.node):
             yield f"'{self.plan.node}' still has the attribute: {sh('{}', online_command(self.plan.node))}"

@@ -5,23 +5,31 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple, Protocol, TypeVar
 
-from hadoctor.collect.probe.outage import address_holders, floating_ips, service_ports
+from hadoctor.collect.probe.outage.meter import address_holders, floating_ips, service_ports
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import World
-from hadoctor.collect.remote.connection import ConnectionLostError
+from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory
-from hadoctor.facts.node.firewall import RunningServices
-from hadoctor.facts.node.running import QuorumState
+from hadoctor.facts.node.running_services import RunningServices
+from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair import drill
-from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.drill import DrillOutcome, DrillPlan
+from hadoctor.repair.drill_objections import (
+    blocking_errors,
+    fencing_objections,
+    preview_objections,
+    quorum_objections,
+    state_objections,
+)
+from hadoctor.repair.drill_preview import standby_preview
 from hadoctor.repair.journal import EntryState
 from hadoctor.repair.operator import UsageError
+from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.sessions import NodeSession
 from hadoctor.repair.status import PacemakerStatus, pacemaker_status
 from hadoctor.scheduler.simulate import SchedulerError
@@ -118,7 +126,7 @@ def _plan(
     if node not in members:
         raise UsageError(f"unknown node '{node}'; the cluster has {', '.join(members)}")
     try:
-        expected = drill.standby_preview(cib, node, pacemaker)
+        expected = standby_preview(cib, node, pacemaker)
     except SchedulerError as error:
         raise NotReadyError(f"nothing was changed: {error}") from error
     measured = tuple(address for address in addresses if address.resource in node_by_resource)
@@ -155,11 +163,11 @@ def _objections(
     diagnosis: Diagnosis, status: PacemakerStatus, plan: DrillPlan, *, allow_down: bool
 ) -> Objections:
     refusals = (
-        *drill.state_objections(status, plan.node),
-        *drill.quorum_objections(diagnosis.facts.get(QuorumState)),
-        *drill.fencing_objections(diagnosis.facts.get(FenceHistory)),
-        *drill.preview_objections(plan.expected),
-        *drill.blocking_errors(diagnosis.report.findings),
+        *state_objections(status, plan.node),
+        *quorum_objections(diagnosis.facts.get(QuorumState)),
+        *fencing_objections(diagnosis.facts.get(FenceHistory)),
+        *preview_objections(plan.expected),
+        *blocking_errors(diagnosis.report.findings),
     )
     simulated, lost_replicas = drill.replica_risks(plan)
     down = (f"'{outage.resource}' would be down during the test" for outage in plan.expected.down)

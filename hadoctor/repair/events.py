@@ -8,7 +8,7 @@ from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.repair.job_result import JobResult
 from hadoctor.repair.jobs import Job, RepairPlan
 from hadoctor.repair.journal import JournalEntry
-from hadoctor.repair.rollout.actions import RolloutRun
+from hadoctor.repair.rollout.record import RolloutRun
 
 
 class PlanMade(NamedTuple):

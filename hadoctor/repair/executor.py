@@ -10,41 +10,37 @@ import grp
 import json
 import os
 import pwd
-import select
-import subprocess
-import sys
-import time
-from collections.abc import Callable, Iterable
-from typing import Any, NamedTuple
+from collections.abc import Callable
+from typing import Any
 
-from hadoctor.collect.probe.system import find_program, run_program
-from hadoctor.collect.probe.world import ENVIRONMENT, KEPT_VARIABLES, CommandResult
+from hadoctor.collect.probe.programs import find_program, run_program
+from hadoctor.collect.probe.world import KEPT_VARIABLES, CommandResult
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.repair import disk
-from hadoctor.repair.disk import FileAttributes, RefusedError
-from hadoctor.repair.journal import EntryState, Journal, JournalEntry, Unreadable
+from hadoctor.repair.disk import FileAttributes
+from hadoctor.repair.journal import Journal
+from hadoctor.repair.records import (
+    AccessRecord,
+    FileRecord,
+    FolderRecord,
+    NftRecord,
+    Record,
+    RunRecord,
+    SavedFile,
+)
+from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.step import (
     FILE_ARG,
     Access,
-    AccessRecord,
     Argv,
-    FileRecord,
-    FolderRecord,
     MakeFolder,
-    NftRecord,
     NftRule,
-    Record,
-    Reversibility,
     Run,
-    RunRecord,
-    SavedFile,
     SetAccess,
     Step,
     WriteFile,
-    current_reversibility,
 )
-from hadoctor.util.processes import end_programs
 
 ALLOWED_PROGRAMS = frozenset(
     "chronyc cibadmin corosync corosync-cfgtool crm_attribute crm_resource firewall-cmd ip6tables"
@@ -333,186 +329,3 @@ def _gid(name: str) -> int:
         return grp.getgrnam(name).gr_gid
     except KeyError:
         raise RefusedError(f"group '{name}' does not exist") from None
-
-
-class EntryInfo(NamedTuple):
-    """A journal entry, and how much of it can be undone now (`reversibility`)."""
-
-    entry: JournalEntry
-    reversibility: Reversibility
-    failed_at: float | None = None
-    """When the repair failed, on the node's clock; None unless it was started and has failed."""
-
-    @property
-    def identity(self) -> str:
-        return self.entry.identity
-
-
-def list_entries(journal: Journal) -> list[EntryInfo | Unreadable]:
-    return [
-        _list_entry(journal, item) if isinstance(item, JournalEntry) else item
-        for item in journal.listing()
-    ]
-
-
-def _list_entry(journal: Journal, entry: JournalEntry) -> EntryInfo:
-    # Without records, it was refused before its first step.
-    failed_at = journal.last_written(entry) if entry.failed and entry.records else None
-    return EntryInfo(entry, current_reversibility(entry.records), failed_at)
-
-
-def undo(journal: Journal, entry: JournalEntry, why: str = "") -> JournalEntry:
-    """Undoes a repair as far as it got. `why` is empty if the user asked for it.
-
-    Returns the entry as UNDONE, or as STUCK if a step failed or nothing can be undone. Raises RefusedError,
-    without any change, if somebody has changed a part of the repair since."""
-    executor = Executor(journal, entry.identity)
-    for record in entry.records:
-        executor.check_undo(record)
-    entry = _try_save(journal, entry._replace(state=EntryState.UNDOING, why=why))
-    to_retry = _try_undo(executor, reversed(entry.records))
-    # Retry: a service may only start under an alias that a record undone later has restored.
-    failed = _try_undo(executor, (record for record, _ in to_retry))
-    reversibility = current_reversibility(entry.records)
-    leftovers = "; ".join((*(text for _, text in failed), *reversibility.lasting_effects))
-    state = EntryState.STUCK if failed or not reversibility.is_possible else EntryState.UNDONE
-    why = "; ".join(text for text in (why, leftovers) if text)
-    return _try_save(journal, entry._replace(state=state, why=why))
-
-
-def _try_undo(executor: Executor, records: Iterable[Record]) -> list[tuple[Record, str]]:
-    """Undoes records; returns those that failed, and why."""
-    failed = []
-    for record in records:
-        try:
-            executor.undo(record)
-        except RefusedError as error:
-            failed.append((record, str(error)))
-    return failed
-
-
-def _try_save(journal: Journal, entry: JournalEntry) -> JournalEntry:
-    """Saves an entry if the journal can be written: a full disk must not prevent an undo. The next
-    run then undoes the entry again and finds nothing left to do."""
-    with contextlib.suppress(RefusedError):
-        journal.save(entry)
-    return entry
-
-
-def undo_or_stuck(journal: Journal, entry: JournalEntry, why: str) -> JournalEntry:
-    """Undoes a repair when nobody can read an error message: a refusal is saved in the entry."""
-    try:
-        return undo(journal, entry, why)
-    except RefusedError as error:
-        return _try_save(journal, entry._replace(state=EntryState.STUCK, why=f"{why}; {error}"))
-
-
-def recover(journal: Journal) -> list[JournalEntry]:
-    """Undoes what killed runs have left half done, newest first."""
-    stale = [entry for entry in journal.entries() if entry.state.is_unfinished]
-    return [undo_or_stuck(journal, entry, "hadoctor was interrupted") for entry in reversed(stale)]
-
-
-TIMER_MODULE = "hadoctor.repair.executor"
-TIMER_SCRIPT = "timer.py"
-"""The timer's program, in the folder of the entry: a node may not have hadoctor."""
-_UTF8_LOCALE = {"LC_ALL": "C.UTF-8"}
-"""Python 3.6 takes the encoding of file names from the locale."""
-WATCHED = "watched"  # the argument that makes the timer also watch the repairing process
-_UNIT = "hadoctor-undo-{}"
-_SYSTEMD = "/run/systemd/system"
-_SYSTEMD_PROGRAMS = frozenset(("systemd-run", "systemctl"))
-_SYSTEMD_TIMEOUT = 10.0
-
-
-class RollbackTimer:
-    """A dead man's timer: rolls a repair back unless it is stopped in time. It outlives the operator's
-    session, as a process and as a systemd timer. `script` is TIMER_MODULE as a single file."""
-
-    def __init__(self, identity: str, journal: Journal, script: bytes) -> None:
-        self.identity, self.journal, self._script = identity, journal, script
-        self._process: subprocess.Popen[bytes] | None = None
-        self._started = False
-
-    def start(self, seconds: int) -> None:
-        """Starts a process that watches this one, and a timer of systemd in case both are killed.
-        Raises RefusedError if that fails: then nothing may be changed."""
-        self.journal.save_file(self.identity, TIMER_SCRIPT, self._script)
-        self._started = True
-        if os.path.isdir(_SYSTEMD):
-            self._start_systemd_timer(seconds)
-        try:
-            self._process = subprocess.Popen(
-                [*self._command(seconds), WATCHED],
-                # Nothing is ever written to the pipe; it closes when this process ends.
-                stdin=subprocess.PIPE,
-                stdout=subprocess.DEVNULL,
-                stderr=subprocess.DEVNULL,
-                env={**ENVIRONMENT, **_UTF8_LOCALE},
-                cwd="/",
-                start_new_session=True,
-            )
-        except OSError as error:
-            raise RefusedError(f"cannot start the rollback timer: {error.strerror}") from error
-
-    def _start_systemd_timer(self, seconds: int) -> None:
-        options = (f"--on-active={seconds}", f"--unit={_UNIT.format(self.identity)}", "--collect")
-        variables = (f"--setenv={name}={value}" for name, value in _UTF8_LOCALE.items())
-        settings = (*variables, "--quiet", "--timer-property=AccuracySec=1s")
-        _try_run("systemd-run", *options, *settings, *self._command(0))
-
-    def stop(self) -> None:
-        if self._process is not None:
-            end_programs([self._process])
-            self._process.communicate()
-        if self._started:
-            remove_timer(self.identity, self.journal)
-
-    def _command(self, seconds: int) -> list[str]:
-        path = os.path.join(self.journal.folder, self.identity, TIMER_SCRIPT)
-        return [sys.executable, "-ISB", path, self.identity, str(seconds), self.journal.base]
-
-
-def remove_timer(identity: str, journal: Journal) -> None:
-    if os.path.isdir(_SYSTEMD):
-        _try_run("systemctl", "stop", f"{_UNIT.format(identity)}.timer")
-    journal.drop(identity, TIMER_SCRIPT)
-
-
-def _try_run(*command: str) -> None:
-    program = find_program(command[0], _SYSTEMD_PROGRAMS)
-    if not isinstance(program, Unknown):
-        run_program((program, *command[1:]), _SYSTEMD_TIMEOUT)
-
-
-LOCK_TIMEOUT = 30.0
-"""Seconds until the timer rolls back without the lock: a hung repair must not lock the operator out."""
-ORPHAN_WAIT = 2.0
-"""Seconds for the last command of the dead process to end, so that the rollback comes after it."""
-MAX_ATTEMPTS = 12
-RETRY_PAUSE = 5.0
-
-
-def main(identity: str, seconds: str, state_dir: str, *watched: str) -> None:
-    """Runs the timer: rolls a repair back if nobody has confirmed it in time. If `watched`, it also does so
-    when standard input closes, which happens when the repairing process ends."""
-    why = "nobody confirmed it in time"
-    if watched:
-        closed, _, _ = select.select([sys.stdin], [], [], float(seconds))
-        if closed:
-            why = "hadoctor ended unexpectedly"
-            time.sleep(ORPHAN_WAIT)
-    else:
-        time.sleep(float(seconds))
-    journal = Journal(state_dir)
-    with contextlib.ExitStack() as stack:
-        stack.callback(remove_timer, identity, journal)
-        with contextlib.suppress(RefusedError):
-            stack.enter_context(journal.lock(LOCK_TIMEOUT))
-        entry = journal.get(identity)
-        if entry is None or not entry.state.is_unfinished:
-            return
-        for _ in range(MAX_ATTEMPTS):
-            if undo_or_stuck(journal, entry, why).state is not EntryState.STUCK:
-                return
-            time.sleep(RETRY_PAUSE)

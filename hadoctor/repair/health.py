@@ -2,31 +2,28 @@
 
 from __future__ import annotations
 
-import time
-from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from enum import Enum, auto
 from typing import NamedTuple
 
-from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
+from hadoctor.collect.inputs.node_subjects import pacemaker_of
+from hadoctor.collect.inputs.snapshot import NodeText
 from hadoctor.collect.probe.corosync import WITHOUT_KNET, link_states
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.replicas import ask_replicas
-from hadoctor.engine import Report
-from hadoctor.engine.fix import new_errors
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.replication import read_replications, score_attribute
-from hadoctor.model.pacemaker.agent_info import setting_text
-from hadoctor.model.pacemaker.fencing import FencingPredictor
+from hadoctor.model.pacemaker.fencing_coverage import FencingPredictor
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.phrase import listed
-from hadoctor.repair.procedure import symptoms_of
 from hadoctor.repair.rollout.actions import COROSYNC
-from hadoctor.repair.status import ClusterStatus, NodeAccess, Notify, poll, wait
-from hadoctor.repair.step import CuredSymptom, Disruption
-from hadoctor.scheduler import status
-from hadoctor.scheduler.moves import active_nodes, find_moves, find_stopped
+from hadoctor.repair.status import ClusterStatus, NodeAccess
+from hadoctor.repair.step import Disruption
+from hadoctor.scheduler import cib_xml
+from hadoctor.scheduler.moves import active_nodes, find_moves
+from hadoctor.scheduler.stopped import find_stopped
 
 VETO = "-INFINITY"
 """The promotion score of an instance that must not be promoted."""
@@ -188,7 +185,7 @@ def resource_losses(before: ResourceHealth, after: ResourceHealth) -> Iterator[L
             text = f"{resource} stops on {listed(sorted({*old_place.nodes} - {*nodes}))}"
             yield LiveLoss(LossKind.INSTANCE, resource, text)
     yield from _replica_losses(before, after)
-    for ticket in sorted(status.tickets(before.cib) - status.tickets(after.cib)):
+    for ticket in sorted(cib_xml.tickets(before.cib) - cib_xml.tickets(after.cib)):
         yield LiveLoss(LossKind.TICKET, ticket, f"the ticket {ticket} is lost")
     for node in sorted(_fenceable_nodes(before) - _fenceable_nodes(after)):
         if any(state.name == node for state in new.nodes):
@@ -225,7 +222,7 @@ def _promotable_nodes(state: ResourceHealth) -> dict[str, set[str]]:
         for node in state.cluster.online_names:
             name = score_attribute(primitive.id)
             stored = permanent[node].get(name) if node in permanent else None
-            score = status.attributes(state.cib, node).get(name, setting_text(stored) or VETO)
+            score = cib_xml.attributes(state.cib, node).get(name, setting_text(stored) or VETO)
             # The agent forbids a promotion with a negative score, or by setting none.
             if not score.startswith("-") and (primitive.id, node) not in state.unfit_replicas:
                 nodes.setdefault(primitive.id, set()).add(node)
@@ -245,104 +242,3 @@ def _fenceable_nodes(state: ResourceHealth) -> set[str]:
 def _pauses(cluster: ClusterState) -> dict[str, str]:
     paused = {node.name: f"{node.name} is on standby" for node in cluster.nodes if node.standby}
     return paused | ({"": "the cluster is in maintenance mode"} if cluster.maintenance else {})
-
-
-RECOVERY_TIMEOUT = 20.0
-"""Seconds for an idle cluster to be as good as before, e.g. for links to connect again."""
-_LOSSES_THAT_STAY = (LossKind.MOVE, LossKind.UNCHECKED)  # waiting does not end these losses
-_REACTING = "the cluster is still reacting"
-
-
-class Baseline:
-    """Records the health of the cluster before a change, to judge the change and its rollback."""
-
-    def __init__(self, access: NodeAccess, notify: Notify) -> None:
-        self._access, self._notify = access, notify
-        self._health = read_health(access, poll(access, access.routes))
-
-    def losses(self, accepted: Approval) -> list[LiveLoss]:
-        """Waits for the cluster to recover, and returns the losses that the user has not accepted."""
-        worse: list[LiveLoss] = []
-        busy, start = False, time.monotonic()
-
-        def obstacle() -> str:
-            nonlocal busy
-            polled = poll(self._access, self._health.nodes)
-            lost = losses(self._health, read_health(self._access, polled))
-            worse[:] = [loss for loss in lost if not accepted.covers(loss)]
-            busy = polled.in_transition
-            reacting = "the cluster is busy" if busy and accepted.disruption else ""
-            return next(
-                (loss.text for loss in worse if loss.kind not in _LOSSES_THAT_STAY), reacting
-            )
-
-        def progressing() -> bool:
-            catching_up = {loss.kind for loss in worse} - {LossKind.MOVE} == {LossKind.REPLICA}
-            return bool(worse) and (busy or catching_up) and time.monotonic() < start + SYNC_TIME
-
-        wait(obstacle, RECOVERY_TIMEOUT, self._notify, progressing=progressing)
-        return worse
-
-
-def why_unresolved(
-    cures: Collection[CuredSymptom],
-    before: Report,
-    diagnose: Callable[[], Report],
-    limit: float,
-    reacting: Callable[[], bool] = lambda: False,
-    notify: Notify = lambda _: None,
-) -> str:
-    """Returns why a change has not helped, or nothing if the findings `cures` are gone and no error is new.
-
-    Daemons need a while to react, so this diagnoses for up to `limit` seconds. All must be well twice in a
-    row, as something may undo the change at once. A result while the cluster is `reacting` does not count."""
-    # Preparations are the findings that must be fixed before a planned upgrade.
-    preparations = symptoms_of(before.upgrade.preparations) if before.upgrade else ()
-    prepared = {symptom.key for symptom in cures if symptom in preparations}
-    before, deadline = _with_future_findings(before, prepared), time.monotonic() + limit
-
-    def obstacle() -> str:
-        why = _remaining_problem(cures, before, _with_future_findings(diagnose(), prepared))
-        if why:
-            return why
-        return _REACTING if reacting() and time.monotonic() < deadline else ""
-
-    why = wait(obstacle, limit, notify, times=2)
-    return "" if why == _REACTING else why
-
-
-def added_errors(before: Report, after: Report) -> Iterable[str]:
-    codes = new_errors(before, after)
-    return (f"new error: {finding}" for finding in after.findings if finding.code in codes)
-
-
-def _remaining_problem(cures: Collection[CuredSymptom], before: Report, after: Report) -> str:
-    # Findings are counted, because an equal finding in another file may rightly remain.
-    old, new = (
-        Counter((reported.code, reported.finding.about) for reported in report.findings)
-        for report in (before, after)
-    )
-    cured = Counter(symptom.key for symptom in cures)
-    for finding in after.findings:
-        key = finding.code, finding.finding.about
-        if key in cured and new[key] > max(old[key] - cured[key], 0):
-            return f"still found: {finding}"
-    # A rule that could not run proves nothing.
-    unchecked = {skipped.code: skipped.why for skipped in after.skipped if skipped.at is None}
-    crashed = {broken.code: broken.error for broken in after.broken}
-    for symptom in cures:
-        if symptom.code in crashed:
-            return f"{symptom.code} could not be checked afterwards: {crashed[symptom.code]}"
-        if symptom.code in unchecked and symptom.code not in after.checked:
-            return f"{symptom.code} could not be checked afterwards: {unchecked[symptom.code]}"
-    return next(iter(added_errors(before, after)), "")
-
-
-def _with_future_findings(report: Report, keys: Collection[object]) -> Report:
-    """Replaces the findings with these keys by those for the release that an upgrade will install."""
-    if not report.upgrade:
-        return report
-    future = (change.reported for change in report.upgrade.changes)
-    findings = [item for item in report.findings if (item.code, item.finding.about) not in keys]
-    findings += (new for new in future if (new.code, new.finding.about) in keys)
-    return report._replace(findings=tuple(findings))

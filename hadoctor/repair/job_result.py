@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from hadoctor.repair.agent_result import Status
 from hadoctor.repair.jobs import Job
-from hadoctor.repair.rollout.actions import RunState
-from hadoctor.repair.step import Status
+from hadoctor.repair.rollout.record import RunState
 
 
 class JobResult(NamedTuple):

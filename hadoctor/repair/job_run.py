@@ -4,25 +4,22 @@ from __future__ import annotations
 
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
-from hadoctor.repair.apply import DeferSignals, StoppedError
-from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute import Transfer, why_unverified
-from hadoctor.repair.health import (
-    Approval,
-    LiveLoss,
-    LossKind,
-    added_errors,
-    describe_losses,
-    why_unresolved,
-)
+from hadoctor.repair.agent_result import Status
+from hadoctor.repair.distribute import why_unverified
+from hadoctor.repair.health import Approval, LiveLoss, LossKind, describe_losses
 from hadoctor.repair.job_result import JobResult
 from hadoctor.repair.jobs import Job, Scope
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.operator import RepairOperator
 from hadoctor.repair.planning import RepairPlanner
-from hadoctor.repair.rollout.actions import Rollout, RolloutRun, RunState
+from hadoctor.repair.refusal import RefusedError
+from hadoctor.repair.rollout.actions import Rollout
+from hadoctor.repair.rollout.record import RolloutRun, RunState
 from hadoctor.repair.sessions import Sessions
-from hadoctor.repair.step import Repair, Run, Status
+from hadoctor.repair.signals import DeferSignals, StoppedError
+from hadoctor.repair.step import Repair, Run
+from hadoctor.repair.transfer import Transfer
+from hadoctor.repair.verification import added_errors, why_unresolved
 
 SETTLE_SECONDS = 45.0
 """Seconds after a rollout within which its findings must be gone."""

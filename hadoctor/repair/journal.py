@@ -15,8 +15,10 @@ from enum import Enum
 from typing import NamedTuple
 
 from hadoctor.facts.serialize import dump, load
-from hadoctor.repair.disk import FileAttributes, RefusedError, os_errors, put_file
-from hadoctor.repair.step import CuredSymptom, Record, Repair
+from hadoctor.repair.disk import FileAttributes, os_errors, put_file
+from hadoctor.repair.records import Record
+from hadoctor.repair.refusal import RefusedError
+from hadoctor.repair.step import CuredSymptom, Repair
 from hadoctor.util.formats import JOURNAL
 
 STATE_DIR = "/var/lib/hadoctor"

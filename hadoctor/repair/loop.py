@@ -6,7 +6,6 @@ from typing import NamedTuple
 
 from hadoctor.repair import events
 from hadoctor.repair.consent import Consent, StopConsent
-from hadoctor.repair.distribute import Transfer
 from hadoctor.repair.job_result import JobResult
 from hadoctor.repair.job_run import JobRun
 from hadoctor.repair.jobs import Job, RepairPlan, Scope
@@ -14,9 +13,10 @@ from hadoctor.repair.journal import EntryState
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.operator import RepairOperator
 from hadoctor.repair.planning import RepairPlanner
-from hadoctor.repair.rollout.actions import RolloutRun, RunState
+from hadoctor.repair.rollout.record import RolloutRun, RunState
 from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.status import NodeAccess
+from hadoctor.repair.transfer import Transfer
 
 
 class RepairOutcome(NamedTuple):

@@ -10,16 +10,19 @@ from hadoctor.collect.remote.connection import Connection
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.facts import Facts
 from hadoctor.repair import sessions, status
-from hadoctor.repair.executor import EntryInfo
 from hadoctor.repair.gate import Gate
-from hadoctor.repair.health import Approval, Baseline
+from hadoctor.repair.health import Approval
 from hadoctor.repair.journal import Unreadable
 from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.rollback import EntryInfo
 from hadoctor.repair.rollout import run
-from hadoctor.repair.rollout.actions import Rollout, RolloutRun, RunOutcome
+from hadoctor.repair.rollout.actions import Rollout
+from hadoctor.repair.rollout.record import RolloutRun, RunOutcome
 from hadoctor.repair.sessions import RepairHistory, Sessions
-from hadoctor.repair.status import ClusterStatus, NodeAccess, Notify
+from hadoctor.repair.status import ClusterStatus, NodeAccess
 from hadoctor.repair.step import Repair
+from hadoctor.repair.verification import Baseline
+from hadoctor.repair.waiting import Notify
 
 
 class Operations(NamedTuple):

@@ -15,27 +15,26 @@ from hadoctor.engine import Report
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.engine.upgrade import with_upgrade
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Reported, Severity
-from hadoctor.repair import wanted
-from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute import LiveHost, Proposal, Transfer, proposals
+from hadoctor.repair import cluster_plan
+from hadoctor.repair.distribute import Proposal, proposals
+from hadoctor.repair.failed_before import defer_failed_here
+from hadoctor.repair.file_versions import LiveHost
 from hadoctor.repair.gate import Gate, local_gate, opens_firewall_links
-from hadoctor.repair.jobs import (
-    SELECTED_WITH,
-    Job,
-    RepairPlan,
-    Scope,
-    plan_remote_node,
-    repair_plan,
-)
+from hadoctor.repair.jobs import SELECTED_WITH, Job, RepairPlan, Scope, repair_plan
 from hadoctor.repair.journal import Journal
+from hadoctor.repair.node_plan import Plan, plan_node
 from hadoctor.repair.operator import RepairOperator
-from hadoctor.repair.plan import Plan, defer_failed_here, plan_node, sort_by_urgency
+from hadoctor.repair.refusal import RefusedError
+from hadoctor.repair.remote_plan import plan_remote_node
 from hadoctor.repair.sessions import local_access, read_only_access
-from hadoctor.repair.status import NodeAccess, poll, wait
+from hadoctor.repair.status import NodeAccess, poll
 from hadoctor.repair.step import Disruption, Repair
+from hadoctor.repair.transfer import Transfer
+from hadoctor.repair.urgency import sort_by_urgency
+from hadoctor.repair.waiting import wait
 from hadoctor.target import Targets
 
 IDLE_TIMEOUT = 20.0
@@ -195,7 +194,9 @@ class RepairPlanner:
                 for reported in self.full_diagnosis.report.findings
                 if (reported.code, reported.finding.about) not in cured_by_opening
             ]
-            procedures = wanted.cluster_procedures(copies, self.hosts(), findings, self._selected)
+            procedures = cluster_plan.cluster_procedures(
+                copies, self.hosts(), findings, self._selected
+            )
             planned = repair_plan(files, procedures, plans, facts, gate, cache(gate.rollout))
         return planned.within(scope)
 

@@ -8,26 +8,28 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from hadoctor.collect.inputs.snapshot import installed_targets
 from hadoctor.collect.probe.machine import Machine
-from hadoctor.collect.remote.connection import (
-    Connection,
+from hadoctor.collect.remote.agent_source import PROBE_AGENT, standalone_script
+from hadoctor.collect.remote.connection import Connection, connect
+from hadoctor.collect.remote.errors import (
     ConnectionLostError,
     RemoteCallError,
-    connect,
     invalid_data_error,
     printable_last_line,
 )
-from hadoctor.collect.remote.route import PROBE_AGENT, SshRoute, standalone_script
+from hadoctor.collect.remote.route import SshRoute
 from hadoctor.collect.remote.world import EXTRA_TIMEOUT, RemoteWorld
-from hadoctor.facts.kinds import ConnectionFailure
 from hadoctor.facts.serialize import LoadError, load
+from hadoctor.facts.unreachable import ConnectionFailure
+from hadoctor.repair.agent_result import Result, Status
 from hadoctor.repair.apply import CONFIRM_TIMEOUT
-from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute import Transfer
-from hadoctor.repair.executor import TIMER_MODULE, EntryInfo
 from hadoctor.repair.journal import JournalEntry, Unreadable
-from hadoctor.repair.rollout import actions
+from hadoctor.repair.refusal import RefusedError
+from hadoctor.repair.rollback import EntryInfo
+from hadoctor.repair.rollback_timer import TIMER_MODULE
+from hadoctor.repair.rollout.record import RolloutRun, merge_records
 from hadoctor.repair.status import NodeAccess, in_parallel
-from hadoctor.repair.step import Argv, Repair, Result, Run, Status
+from hadoctor.repair.step import Argv, Repair, Run
+from hadoctor.repair.transfer import Transfer
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:
@@ -203,7 +205,7 @@ def _access(results: Sequence[NodeResult], world: Callable[[str], RemoteWorld]) 
 
 class RepairHistory(NamedTuple):
     journals: dict[str, Sequence[EntryInfo | Unreadable]]
-    runs: tuple[actions.RolloutRun, ...]
+    runs: tuple[RolloutRun, ...]
     """Oldest first."""
     failures: dict[str, str]
     """Why something could not be read, by node."""
@@ -228,7 +230,7 @@ def read_history(results: Sequence[NodeResult]) -> RepairHistory:
         return str(why)
 
     failures = {name: why for name, why in in_parallel(read, routes).items() if why}
-    return RepairHistory(journals, tuple(actions.merge_records(records)), failures)
+    return RepairHistory(journals, tuple(merge_records(records)), failures)
 
 
 def read_journal(connection: Connection) -> tuple[EntryInfo | Unreadable, ...]:

@@ -2,28 +2,29 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from hadoctor.collect.probe import pacemaker
 from hadoctor.collect.probe.corosync import quorum_state
-from hadoctor.collect.probe.identity import running_daemons
+from hadoctor.collect.probe.identity.daemons import running_daemons
 from hadoctor.collect.probe.pacemaker import IDLE, dc_state, reasons_not_ready
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.facts.node.links import KnetLinks
-from hadoctor.facts.node.running import QuorumState, RunningMap
-from hadoctor.facts.node.services import PACEMAKER_DAEMONS, Stack
-from hadoctor.repair.disk import RefusedError
+from hadoctor.facts.node.processes import PACEMAKER_DAEMONS, Stack
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollout.actions import COROSYNC, DEVICE, PACEMAKER
 from hadoctor.repair.step import Disruption, Repair
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:
     from hadoctor.collect.remote.route import SshRoute
+
 
 SBD, DLM = "sbd", "dlm_controld"
 _UNITS = {"corosync-qdevic": DEVICE, **dict.fromkeys(("pacemakerd", *PACEMAKER_DAEMONS), PACEMAKER)}
@@ -184,49 +185,6 @@ def _node_status(access: NodeAccess, name: str) -> NodeStatus | str:
     if isinstance(dlm, Unknown):
         return f"{name} cannot be reached: {dlm.why}"
     return node._replace(running=running | {process.name for process in dlm})
-
-
-PAUSE, MAX_PAUSE = 0.2, 3.0
-"""Seconds between two polls. They get rarer in a long wait, as each starts programs on all nodes."""
-NOTIFY_AFTER = 5.0
-"""Seconds before a wait says what it waits for."""
-MAX_WAIT = 2 * 3600.0
-"""The longest wait in seconds while resources start or stop. A database may need an hour for that."""
-Notify = Callable[[str], None]
-
-
-def wait(
-    obstacle: Callable[[], str],
-    limit: float,
-    notify: Notify = lambda _: None,
-    *,
-    times: int = 1,
-    progressing: Callable[[], bool] = lambda: False,
-    longest_pause: float = MAX_PAUSE,
-) -> str:
-    """Polls until `obstacle` has returned an empty string `times` times in a row. Gives up after `limit`
-    seconds in which `progressing` was never true, and then returns the last obstacle."""
-    start = last_progress = time.monotonic()
-    successes, announced = 0, set()
-    while True:
-        why = obstacle()
-        successes = 0 if why else successes + 1
-        if successes >= times:
-            return ""
-        now = time.monotonic()
-        last_progress = now if why and progressing() else last_progress
-        if why and (now >= last_progress + limit or now >= start + MAX_WAIT):
-            return why
-        if why and why not in announced and now > start + NOTIFY_AFTER:
-            announced.add(why)
-            notify(f"waiting up to {last_progress + limit - now:.0f} s: {why}")
-        time.sleep(min(PAUSE + (now - start) / 8, longest_pause))  # longer as time passes
-
-
-def refuse_any(objections: Iterable[str]) -> None:
-    """Raises RefusedError with the first objection, if there is one."""
-    for why in objections:
-        raise RefusedError(why)
 
 
 def why_busy(world: World, cluster: ClusterState) -> str:

@@ -7,20 +7,19 @@ from contextlib import suppress
 from enum import Enum, auto
 from typing import NamedTuple, Protocol
 
-from hadoctor.collect.remote.connection import ConnectionLostError
+from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.phrase import listed
+from hadoctor.repair.agent_result import Status
 from hadoctor.repair.consent import StopConsent
-from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.health import Approval, describe_losses
 from hadoctor.repair.jobs import stops_cluster
 from hadoctor.repair.journal import JournalEntry
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.operator import Operator, UsageError
 from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.rollout.actions import RolloutRun, RunState
+from hadoctor.repair.refusal import RefusedError, refuse_any
+from hadoctor.repair.rollout.record import RolloutRun, RunState
 from hadoctor.repair.sessions import Sessions
-from hadoctor.repair.status import refuse_any
-from hadoctor.repair.step import Status
 from hadoctor.repair.undo_items import UndoItem, undo_items
 
 

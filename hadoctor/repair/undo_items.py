@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
-from hadoctor.repair.executor import EntryInfo
 from hadoctor.repair.journal import EntryState, Unreadable
-from hadoctor.repair.rollout.actions import RolloutRun, RunState
+from hadoctor.repair.rollback import EntryInfo
+from hadoctor.repair.rollout.record import RolloutRun, RunState
 from hadoctor.repair.step import CuredSymptom
 
 _TIMESTAMP_LENGTH = len("20250101T000000Z")

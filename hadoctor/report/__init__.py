@@ -30,13 +30,6 @@ FORMATS = {
     "prometheus": "metrics for node_exporter's textfile collector",
     "nagios": "the line and exit code of a monitoring plugin",
 }
-_MODULES = {
-    "human": "human",
-    "html": "html",
-    **dict.fromkeys(("json", "json-lines"), "json"),
-    **dict.fromkeys(("brief", "sarif", "github", "junit", "gitlab"), "ci"),
-    **dict.fromkeys(("prometheus", "nagios"), "monitoring"),
-}
 Renderer = Callable[["Report", TextIO], None]
 
 
@@ -44,7 +37,7 @@ def renderer(name: str) -> Renderer:
     """Returns the function that writes this format. Its module is only imported now."""
     from importlib import import_module
 
-    module = import_module(f"hadoctor.report.{_MODULES[name]}")
-    # A module has a function `render_<format>` for each of its formats, or a single `render`.
-    render: Renderer = getattr(module, f"render_{name.replace('-', '_')}", None) or module.render
+    module_name = name.replace("-", "_")
+    module = import_module(f"hadoctor.report.{module_name}")
+    render: Renderer = getattr(module, f"render_{module_name}", None) or module.render
     return render

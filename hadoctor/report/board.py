@@ -6,23 +6,19 @@ cause first, then the less urgent findings. Without -v, it has as much detail as
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.diagnosis.graph import (
+from hadoctor.diagnosis.urgency import (
     count_urgent,
-    is_current_problem,
     layer_of,
-    layer_of_code,
     report_section,
 )
 from hadoctor.engine.registry import rule_of
-from hadoctor.facts import Missing
 from hadoctor.facts.invariants import Status
 from hadoctor.facts.node.gaps import ClusterPart
 from hadoctor.finding import Reported, Severity
 from hadoctor.report.causes import (
-    Detail,
     FoldedCause,
     cause_in_one_line,
     cause_lines,
@@ -31,84 +27,36 @@ from hadoctor.report.causes import (
     select_causes,
     with_remedy,
 )
-from hadoctor.report.entry import (
-    finding_lines,
-    repeated_lines,
-    short_lines,
-)
+from hadoctor.report.detail import Detail
+from hadoctor.report.entry import finding_lines
 from hadoctor.report.fold import ShownFinding
-from hadoctor.report.gaps import format_reason, unchecked_sentences
-from hadoctor.report.summary import skipped_lines
-from hadoctor.report.terminal import wrapped
+from hadoctor.report.gaps import skipped_lines, unchecked_sentences
+from hadoctor.report.layer_status import (
+    BOARD_SIGNS,
+    LAYER_WIDTH,
+    UNKNOWN_SIGN,
+    broken_sign,
+    status_line,
+    why_broken,
+    why_unverified,
+)
+from hadoctor.report.screen import fit_screen, last_cause_lines
+from hadoctor.report.short_entry import short_lines
 from hadoctor.report.text import HANG, Lines, Piece, plural, printable, shortened
 from hadoctor.rule import LAYERS, When
 
 if TYPE_CHECKING:
     from hadoctor.engine import Report
-    from hadoctor.repair.plan import Plan
+    from hadoctor.repair.node_plan import Plan
 
-# The style and sign of a layer, by the worst severity of its findings. None stands for a healthy layer.
-BOARD_SIGNS = {
-    None: ("good", "✓"),
-    Severity.WARNING: ("warning", "!"),
-    Severity.ERROR: ("error", "✗"),
-}
-UNKNOWN_SIGN = ("dim", "–")
-AFFECTED = ("warning", "~")
-"""The style and sign for a node or layer that suffers from a cause elsewhere."""
-SIGN_LABELS = {
-    BOARD_SIGNS[Severity.ERROR]: "",
-    BOARD_SIGNS[Severity.WARNING]: "",
-    AFFECTED: "affected: ",
-    UNKNOWN_SIGN: "not checked: ",
-    BOARD_SIGNS[None]: "",
-}
-"""The order of the signs in a status line, and the words for those that need some."""
-RUNTIME_PREFIX = "RUN"
-"""The code prefix of the rules that check the running cluster."""
-DECISIVE_RULES = ("FW001", "TIM001", "TIM003")
-"""The rules without which a layer cannot be called healthy: they check that cluster traffic passes and that
-the clock is right. The other rules of those layers check how the firewall and the clock are managed."""
 SECTION_TITLES = {
     When.NOW_WITHOUT_OUTAGE: "in the current state:",
     When.SETUP: "in the configuration:",
     When.PAST: "in the logs:",
 }
 """The section titles for findings that do not disrupt the cluster now."""
-LAYER_WIDTH = 10
-"""The width of the column with the layer names."""
 COLUMNS = 110
 """The width of the table of layers if the output has no limit."""
-SCREEN_LINES = 23
-"""The lines that a terminal of 24 shows above the next prompt."""
-
-
-SCREEN_DETAILS = (
-    Detail(evidence=4, consequences=5, causes=12, less_urgent_causes=3),
-    Detail(evidence=3, consequences=4, causes=12, less_urgent_causes=3, short=True),
-    Detail(evidence=3, consequences=2, causes=6, less_urgent_causes=0, short=True),
-    Detail(evidence=2, consequences=1, causes=4, less_urgent_causes=0, short=True),
-    Detail(
-        evidence=2, consequences=2, causes=4, less_urgent_causes=0, short=True, one_line_causes=True
-    ),
-    Detail(
-        evidence=2, consequences=1, causes=3, less_urgent_causes=0, short=True, one_line_causes=True
-    ),
-    Detail(
-        evidence=1,
-        consequences=1,
-        causes=3,
-        less_urgent_causes=0,
-        short=True,
-        one_line_causes=True,
-        minimal_hints=True,
-    ),
-)
-"""The levels of detail without -v, in the order in which they are tried."""
-LONG_REPORT_DETAIL = SCREEN_DETAILS[3]
-"""The level for a report that does not fit anyway, so that cutting more would gain nothing."""
-LAST_CAUSE_LINES = 17
-"""The lines for a cause at the end of a long report. The rest of the screen is for the closing lines."""
 
 
 class BoardInfo(NamedTuple):
@@ -149,64 +97,6 @@ def document(report: Report, board_info: BoardInfo, verbose: bool, columns: int 
         yield from body_lines(report, causes, board_info, detail, columns)
 
     return fit_screen(report, causes, render, columns, verbose=verbose)
-
-
-def fit_screen(
-    report: Report,
-    causes: Sequence[FoldedCause],
-    render: Callable[[Detail], Lines],
-    columns: int,
-    *,
-    verbose: bool,
-    ending: Iterable[list[Piece]] = (),
-) -> Lines:
-    """Yields a headline on what the cluster is doing, and the report with the most detail that fits a screen.
-
-    If the report is too long even with the least detail and without empty lines, its start scrolls away. The
-    first cause then moves to the end; with -v, it is repeated there. `ending` is what a long report ends with
-    if it has no cause.
-    """
-    headline = _headline(report)
-    for detail in [Detail(verbose=True)] if verbose else SCREEN_DETAILS:
-        lines = [*headline, *render(detail)]
-        # Empty lines go before the details of the first cause do.
-        may_pack = detail in SCREEN_DETAILS[-2:]
-        for layout in (lines, [line for line in lines if line]) if may_pack else (lines,):
-            if _height(layout, columns) <= SCREEN_LINES:
-                yield from layout
-                return
-    # A warning that can wait need not stay on the screen.
-    is_urgent = bool(causes) and (
-        is_current_problem(causes[0].findings)
-        or causes[0].shown.reported.severity is Severity.ERROR
-    )
-    if not verbose:
-        lines = [*headline, *render(LONG_REPORT_DETAIL._replace(cause_last=is_urgent))]
-    elif is_urgent:
-        ending = repeated_lines(causes[0].shown.reported, columns)
-    yield from lines
-    if repeated := list(ending):
-        yield from ([], *headline, *repeated)
-
-
-def _headline(report: Report) -> list[list[Piece]]:
-    """Returns the line that says what the cluster is doing now, if it does anything."""
-    doing = printable(report.account.headline)
-    return [[HANG, ("warning", doing)]] if doing else []
-
-
-def _height(lines: Iterable[list[Piece]], columns: int) -> int:
-    return sum(1 for _ in wrapped(lines, columns))
-
-
-def last_cause_lines(report: Report, causes: Sequence[FoldedCause], columns: int) -> Lines:
-    """Yields the headline and the first cause for the end of a long report, in as much detail as fits."""
-    for detail in SCREEN_DETAILS:
-        first = select_causes(causes, detail)[0][:1]
-        lines = [*_headline(report), *full_cause_lines(first, columns, detail)]
-        if _height(lines, columns) <= LAST_CAUSE_LINES:
-            break
-    yield from ([], *lines)
 
 
 def body_lines(
@@ -256,19 +146,6 @@ def remaining_lines(report: Report, verbose: bool, columns: int) -> Lines:
         yield [HANG, ("error", f"{printable(item.path)}: {printable(item.error)}")]
     if verbose:
         yield from skipped_lines(report)
-
-
-def status_line(signs: Mapping[str, Piece]) -> list[Piece]:
-    """Returns the layers grouped by their signs, such as `✗ firewall corosync  – not checked: time`."""
-    pieces: list[Piece] = []
-    for sign, label in SIGN_LABELS.items():
-        if names := " ".join(name for name in signs if signs[name] == sign):
-            if sign == BOARD_SIGNS[None] and pieces and len(signs) == len(LAYERS):
-                # The names of all layers would fill the line by themselves.
-                names = "all other layers"
-            style = "dim" if sign == UNKNOWN_SIGN else "plain"
-            pieces += [("plain", "  "), sign, (style, f" {label}{names}")]
-    return [*pieces[:1], HANG, *pieces[1:]]
 
 
 def _layer_summary(
@@ -385,55 +262,6 @@ def _healthy_layer(board_info: BoardInfo, name: str, columns: int) -> list[Piece
                 ("dim", shortened(text, columns - LAYER_WIDTH - 5)),
             ]
     return [("plain", f" {name}")]
-
-
-def why_broken(report: Report, layer: str) -> str:
-    """Returns how a layer fails its health check (`Report.health`), or an empty string."""
-    observation = report.health.of_layer(layer) if report.health else None
-    return observation.text if observation and observation.status is Status.BROKEN else ""
-
-
-def broken_sign(report: Report) -> Piece:
-    """Returns the sign of a layer that fails its health check but has no finding. The cause is in another
-    layer, or the user ignores its rule."""
-    has_cause = any(is_current_problem(cause.findings) for cause in report.causes)
-    return AFFECTED if has_cause else BOARD_SIGNS[Severity.WARNING]
-
-
-def why_unverified(report: Report, layer: str) -> str:
-    """Returns why a layer cannot be called healthy, or an empty string. A correct configuration is not
-    enough: the live state must be known too."""
-    skips = [skip for skip in report.skipped if layer_of_code(skip.code) == layer]
-    checked = any(layer_of_code(code) == layer for code in report.checked)
-    observation = report.health.of_layer(layer) if report.health else None
-    if observation and observation.status is Status.OFF:
-        return observation.text
-    unseen = ""
-    if observation and observation.status is Status.NOT_SEEN:
-        unseen = format_reason(observation.gap) if observation.gap else observation.text
-    if not checked:
-        return (
-            f"not checked: {unseen or next((skip.why for skip in skips), 'no rule was selected')}"
-        )
-    if unseen:
-        return f"configuration checked, live state unavailable: {unseen}"
-    for skip in skips:
-        # Two kinds of skip make the layer uncertain: one of DECISIVE_RULES was skipped (`gap` is None), or
-        # any rule had an incomplete fact because something did not answer (`gap` says why it is incomplete).
-        if (_is_decisive(skip.code) and skip.gap is None) or skip.gap is Missing.NO_ANSWER:
-            return f"not certain: {skip.why}"
-    runtime_skip = next((skip for skip in skips if skip.code.startswith(RUNTIME_PREFIX)), None)
-    if runtime_skip and not any(
-        layer_of_code(code) == layer and (code.startswith(RUNTIME_PREFIX) or _is_decisive(code))
-        for code in report.checked
-    ):
-        return f"configuration checked, live state unavailable: {runtime_skip.why}"
-    return ""
-
-
-def _is_decisive(code: str) -> bool:
-    rule = rule_of(code)
-    return rule is not None and rule.within(DECISIVE_RULES)
 
 
 def _indented_sign(sign: tuple[str, str]) -> Piece:

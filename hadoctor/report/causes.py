@@ -3,21 +3,22 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.defect import KeptFromRunning
-from hadoctor.diagnosis.graph import (
-    causal_role,
-    count_urgent,
-    is_current_problem,
-    layer_of,
-)
+from hadoctor.diagnosis.graph import causal_role
+from hadoctor.diagnosis.urgency import count_urgent, is_current_problem, layer_of
 from hadoctor.engine.registry import is_selected, rule_of
-from hadoctor.finding import Hint, HintKind, Reported, guided
+from hadoctor.finding import Reported
+from hadoctor.hint import Hint
 from hadoctor.phrase import listed
-from hadoctor.report.entry import (
-    full_entry_lines,
+from hadoctor.report.detail import Detail
+from hadoctor.report.entry import full_entry_lines
+from hadoctor.report.fold import ShownFinding, covers, fold
+from hadoctor.report.hints import hint_lines
+from hadoctor.report.next_step import with_next_step
+from hadoctor.report.short_entry import (
     group_by_defect,
     scheduler_reason,
     severity_and_code,
@@ -26,39 +27,12 @@ from hadoctor.report.entry import (
     with_best_evidence,
     with_reason_once,
 )
-from hadoctor.report.fold import ShownFinding, covers, fold
-from hadoctor.report.text import HANG, Lines, Piece, plural, printable
-from hadoctor.source import decode_for_display
+from hadoctor.report.text import HANG, Lines, Piece, plural
 from hadoctor.thing import ThingKind
-from hadoctor.util.secrets import mask_named_secrets
 
 if TYPE_CHECKING:
     from hadoctor.engine import Cause
-    from hadoctor.repair.plan import Plan
-    from hadoctor.repair.procedure import Procedure
-    from hadoctor.repair.step import Repair
-
-
-class Detail(NamedTuple):
-    """How much of a diagnosis is shown. A limit of None means all."""
-
-    evidence: int | None = None
-    """The maximum number of pieces of evidence for a finding."""
-    consequences: int | None = None
-    """The maximum number of consequences that are listed below a cause. The others are counted."""
-    causes: int | None = None
-    """The maximum number of causes that are listed. The others are counted."""
-    less_urgent_causes: int | None = None
-    """While the cluster has a current problem, the maximum number of less urgent causes that are listed."""
-    short: bool = False
-    """Whether only the first cause is shown in full."""
-    one_line_causes: bool = False
-    """Whether the causes after the first are cut down further, to one line each without their fixes."""
-    minimal_hints: bool = False
-    """Whether each kind of hint gets one sentence without details, and consequences get no reason."""
-    cause_last: bool = False
-    """Whether the first cause follows everything else, because the start of the report scrolls away."""
-    verbose: bool = False
+    from hadoctor.repair.node_plan import Plan
 
 
 class FoldedCause(NamedTuple):
@@ -286,108 +260,3 @@ def _without_reason_of(cause: FoldedCause, consequence: Reported) -> Reported:
 def _impact_key(reported: Reported) -> tuple[int, bool]:
     """Returns a sort key that puts errors first, and among them those about resources."""
     return -reported.severity, layer_of(reported) != "resources"
-
-
-HINT_TITLES = {
-    HintKind.CHANGE: "what changed:",
-    HintKind.DIFFERENCE: "what differs:",
-    HintKind.ORIGIN: "origin:",
-}
-HINT_LABELS = {
-    HintKind.CHANGE: "changed",
-    HintKind.DIFFERENCE: "differs",
-    HintKind.ORIGIN: "origin",
-}
-DIFF_STYLES = {"+": "fixed", "-": "mark"}
-"""The styles of the lines of a diff."""
-PROMINENT_LIMITS, COMPACT_LIMITS = (3, 6), (1, 2)
-"""Two limits that apply without -v: the number of hints of each kind, and the number of lines for each
-hint. `hint_lines` chooses between the pairs."""
-
-
-def is_unexplained(reported: Reported) -> bool:
-    """Returns whether the finding is only a symptom, so that the hints are the best explanation
-    available."""
-    role = causal_role(reported)
-    # It shows a condition, such as a lost node, but causes none.
-    return bool(role.shows) and not role.causes
-
-
-def redact_hint(hint: Hint) -> Hint:
-    """Returns the hint with its secrets replaced by asterisks.
-
-    Secrets are recognised in the lines of a file, so the leading + and - of a diff are removed first and
-    restored afterwards."""
-    signs = [line[:1] if line[:1] in DIFF_STYLES else "" for line in hint.details]
-    lines = (line[len(sign) :] for sign, line in zip(signs, hint.details, strict=True))
-    hidden = _mask_secrets("\n".join(line.replace("\n", "\\n") for line in lines)).split("\n")
-    details = tuple(sign + line for sign, line in zip(signs, hidden, strict=False))
-    return hint._replace(text=_mask_secrets(hint.text), details=details)
-
-
-def _mask_secrets(text: str) -> str:
-    return decode_for_display(mask_named_secrets(text.encode(errors="backslashreplace")))
-
-
-def format_hint(hint: Hint) -> str:
-    return printable(f"on {hint.node}: {hint.text}" if hint.node else hint.text)
-
-
-def style_detail(line: str) -> Piece:
-    return DIFF_STYLES.get(line[:1], "dim"), printable(line.expandtabs(4))
-
-
-def hint_lines(reported: Reported, hints: Sequence[Hint], detail: Detail) -> Lines:
-    """Yields the lines for the hints of a cause. If the finding is only a symptom and there is room, each
-    kind of hint gets a title and more lines. Otherwise a hint follows a label such as `= changed:`."""
-    for kind in dict.fromkeys(hint.kind for hint in hints):
-        prominent = is_unexplained(reported) and kind is not HintKind.ORIGIN and not detail.short
-        shows_many = prominent or (kind is HintKind.ORIGIN and not detail.minimal_hints)
-        max_hints, max_lines = (
-            (None, None) if detail.verbose else PROMINENT_LIMITS if shows_many else COMPACT_LIMITS
-        )
-        redacted = [redact_hint(hint) for hint in hints if hint.kind is kind]
-        label: list[Piece] = [("gutter", "  = "), ("plain", f"{HINT_LABELS[kind]}: ")]
-        if prominent:
-            yield [("plain", "  "), ("path", HINT_TITLES[kind])]
-            label = [("plain", " " * 6)]
-        for number, hint in enumerate(visible := redacted[:max_hints], 1):
-            omitted = len(redacted) - number if number == len(visible) else 0
-            more = f" (+{omitted} more with -v)" if omitted else ""
-            if detail.minimal_hints and hint.details:
-                more = " (more with -v)"
-            yield [*label, HANG, ("plain", format_hint(hint)), ("dim", more)]
-            yield from _detail_lines(() if detail.minimal_hints else hint.details, max_lines)
-
-
-def _detail_lines(details: Sequence[str], limit: int | None) -> Iterator[list[Piece]]:
-    margin = ("plain", " " * 8)
-    # A single line over the limit is shown, as the note "+1 lines" would take the same room.
-    visible = details if limit is None or len(details) <= limit + 1 else details[:limit]
-    yield from ([margin, HANG, style_detail(line)] for line in visible)
-    if omitted := len(details) - len(visible):
-        yield [margin, ("dim", f"(+{omitted} lines with -v)")]
-
-
-FIX_COMMAND = "hadoctor diagnose --fix"
-
-
-def with_next_step(plan: Plan | None, reported: Reported) -> Reported:
-    """Returns the finding with the most specific advice available: its own fix, a repair or procedure, the
-    advice of its rule, or the rule's page."""
-    fix, rule = reported.finding.fix, rule_of(reported.code)
-    # A fix whose title is the rule's general advice is not specific to this finding.
-    if fix is not None and (rule is None or fix.title != rule.advice):
-        return reported
-    offered: list[Repair | Procedure] = [*plan.repairs, *plan.procedures] if plan else []
-    planned = (
-        f"{remedy.title}: {FIX_COMMAND}" for remedy in offered if cures_any(remedy, (reported,))
-    )
-    general = fix.title if fix else f"see the corrected example: hadoctor rule {reported.code}"
-    step = guided(next(planned, general))
-    return reported._replace(finding=reported.finding._replace(fix=step))
-
-
-def cures_any(remedy: Repair | Procedure, findings: Iterable[Reported]) -> bool:
-    keys = {symptom.key for symptom in remedy.cures}
-    return any((reported.code, reported.finding.about) in keys for reported in findings)

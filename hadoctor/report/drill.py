@@ -11,9 +11,12 @@ from typing import TYPE_CHECKING, Any
 from hadoctor.report.text import HANG, Lines, Piece, printable
 
 if TYPE_CHECKING:
-    from hadoctor.collect.probe.outage import DrillOutage, ProbedAddress, Silence
-    from hadoctor.repair.drill import DrillOutcome, DrillPhase, DrillPreview
-    from hadoctor.scheduler.moves import DownResource, Move
+    from hadoctor.collect.probe.outage.meter import DrillOutage, ProbedAddress
+    from hadoctor.collect.probe.outage.pollers import Silence
+    from hadoctor.repair.drill import DrillOutcome, DrillPhase
+    from hadoctor.repair.drill_preview import DrillPreview
+    from hadoctor.scheduler.moves import Move
+    from hadoctor.scheduler.stopped import DownResource
 
 
 def preview_lines(

@@ -6,19 +6,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.command import sh
-from hadoctor.engine import Baselined
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.gaps import ClusterPart, describe_reason
-from hadoctor.facts.node.services import COROSYNC_CONF
-from hadoctor.finding import Severity
-from hadoctor.report.text import plural, printable
+from hadoctor.facts.node.processes import COROSYNC_CONF
+from hadoctor.report.text import HANG, Piece, printable
 
 if TYPE_CHECKING:
-    from hadoctor.collect.inputs.folders import Unread
+    from hadoctor.collect.inputs.classify import Unread
     from hadoctor.engine import Report
     from hadoctor.facts.node.gaps import Unseen
-    from hadoctor.finding import Reported
 
 
 NOT_CHECKED = "not-checked"
@@ -78,40 +74,6 @@ def format_reason(why: Unknown) -> str:
     return printable(describe_reason(why))
 
 
-def uncounted_message(reported: Reported) -> str:
-    """Returns the message with a note that it does not count, for formats that must not show it as an error
-    or warning."""
-    return f"{reported.finding.message} ({reported.severity.word} that does not count)"
-
-
-def uncounted_as_infos(report: Report) -> Iterator[Reported]:
-    """Yields the uncounted findings as infos, for formats that have only a severity and a message."""
-    for uncounted_finding in report.uncounted_findings:
-        finding = uncounted_finding.finding._replace(
-            message=uncounted_message(uncounted_finding), blocks=None
-        )
-        yield uncounted_finding._replace(severity=Severity.INFO, finding=finding)
-
-
-def uncounted_lines(report: Report) -> Iterator[str]:
-    for uncounted_finding in report.uncounted_findings:
-        at = uncounted_finding.finding.at
-        if uncounted_finding.severity > Severity.INFO:
-            yield (
-                f"{at.source.name}:{at.line}: {uncounted_finding.code}"
-                f" {uncounted_message(uncounted_finding)}"
-            )
-
-
-def uncounted_total(report: Report) -> str:
-    """Returns `N findings not counted` for the uncounted errors and warnings, or an empty string."""
-    number = sum(
-        uncounted_finding.severity > Severity.INFO
-        for uncounted_finding in report.uncounted_findings
-    )
-    return f"{plural(number, 'finding')} not counted" if number else ""
-
-
 MAX_UNREAD_NAMES = 3
 """The maximum number of file names in a line, as a folder can have hundreds of old CIBs."""
 
@@ -126,17 +88,26 @@ def unread_lines(files: tuple[Unread, ...], *, verbose: bool) -> Iterator[str]:
         yield f"not read: {names}{f' and {more} more' if more > 0 else ''}: {printable(why)}"
 
 
-MAX_GONE_FINDINGS = 5
-
-
-def baseline_lines(baseline: Baselined, *, verbose: bool) -> Iterator[str]:
-    path, gone = printable(baseline.path), baseline.gone
-    yield f"{plural(baseline.hidden, 'known finding')} hidden by {path}"
-    if gone:
-        yield f"{plural(len(gone), 'known finding')} gone; " + sh(
-            "update with --write-baseline {}", path
-        )
-    for file, code, message in gone if verbose else gone[:MAX_GONE_FINDINGS]:
-        yield printable(f"  {file}: {code} {message}")
-    if len(gone) > MAX_GONE_FINDINGS and not verbose:
-        yield f"  and {len(gone) - MAX_GONE_FINDINGS} more (-v)"
+def skipped_lines(report: Report) -> Iterator[list[Piece]]:
+    """Yields the skipped checks. Those with the same reason share a line, as a daemon that does not answer
+    affects many rules."""
+    if not report.skipped:
+        return
+    by_reason: dict[tuple[str, str], dict[str, str]] = {}
+    for skip in report.skipped:
+        place = skip.input if skip.at is None else f"{skip.at.source.name}:{skip.at.line}"
+        # The input of a node is `<origin of its facts>:<node>`, and the origin may be the node itself.
+        place = ":".join(dict.fromkeys(place.split(":"))) if skip.at is None else place
+        by_reason.setdefault((skip.why, place), {})[skip.code] = skip.name
+    yield [("plain", "not checked:")]
+    for (why, place), rules in by_reason.items():
+        code, name = next(iter(rules.items()))
+        yield [
+            ("plain", "  "),
+            *([("code", code), ("plain", f" {name}: ")] if len(rules) == 1 else []),
+            HANG,
+            ("plain", printable(why)),
+            ("dim", f" ({printable(place)})"),
+            ("plain", f": {', '.join(rules)}" if len(rules) > 1 else ""),
+        ]
+    yield []

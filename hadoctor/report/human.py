@@ -7,26 +7,25 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple, TextIO
 
-from hadoctor.collect.inputs.language import CONF, NOTATIONS
-from hadoctor.engine import Upgrade
+from hadoctor.collect.inputs.notations import CONF, NOTATIONS
 from hadoctor.engine.registry import rule_files
 from hadoctor.facts.subject import COROSYNC
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
-from hadoctor.report.entry import full_entry_lines, has_lines, line_numbers, short_lines
+from hadoctor.report.entry import full_entry_lines, has_lines, line_numbers
 from hadoctor.report.fold import ShownFinding, fold, merge_across_files, without_covered
-from hadoctor.report.summary import fixable_files, skipped_lines, summary
+from hadoctor.report.gaps import skipped_lines
+from hadoctor.report.summary import fixable_files, summary
 from hadoctor.report.terminal import columns_of, write_terminal
-from hadoctor.report.text import HANG, Piece, plural, printable
-from hadoctor.target import DISTRIBUTIONS
+from hadoctor.report.text import HANG, Piece, printable
+from hadoctor.report.verdict import verdict_lines
 
 if TYPE_CHECKING:
     from hadoctor.engine import Report, Unused
     from hadoctor.finding import Reported
     from hadoctor.report.causes import FoldedCause
-    from hadoctor.report.fold import ReleaseNames
-    from hadoctor.scheduler.moves import DownResource, Move
-    from hadoctor.scheduler.verdict import Loss, Verdict
+    from hadoctor.report.older_releases import ReleaseNames
+
 
 FINDING_LINES = 38
 """The number of lines for the findings. With the verdict and the summary they fill two screens of 24
@@ -81,7 +80,7 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
     findings = report.findings if remaining is None else remaining
     uncounted, older_release_line = report.uncounted_findings, ""
     if report.searched and not infos:
-        from hadoctor.report.fold import mark_upgrades, omit_upgrade_findings
+        from hadoctor.report.older_releases import mark_upgrades, omit_upgrade_findings
 
         findings = mark_upgrades(findings, report.targets, min_findings=2)
         uncounted, older_release_line = omit_upgrade_findings(uncounted, report.targets)
@@ -94,7 +93,8 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
     ]
     yield from _rejection_lines(report, (*current_entries, *shown))
     if causes:
-        from hadoctor.report.causes import Detail, full_cause_lines
+        from hadoctor.report.causes import full_cause_lines
+        from hadoctor.report.detail import Detail
 
         yield from full_cause_lines(causes, options.columns, Detail(verbose=options.verbose))
         if shown:
@@ -178,9 +178,9 @@ def _current_causes(
 ) -> tuple[list[FoldedCause], list[Reported]]:
     """Returns the current problems of the nodes whose saved facts were checked, as `diagnose` shows them,
     and all other findings."""
-    from hadoctor.diagnosis.graph import is_current_problem
+    from hadoctor.diagnosis.urgency import is_current_problem
     from hadoctor.report.causes import fold_causes
-    from hadoctor.report.cluster_board import with_nodes
+    from hadoctor.report.node_messages import with_nodes
 
     active = [cause for cause in report.causes if is_current_problem(cause.findings)]
     active_ids = {id(reported) for cause in active for reported in cause.findings}
@@ -211,7 +211,7 @@ def _rejection_lines(report: Report, shown: Iterable[ShownFinding]) -> Iterator[
     for entry in shown:
         at = entry.reported.finding.at
         if entry.reported.upgrade:
-            from hadoctor.report.fold import release_names
+            from hadoctor.report.older_releases import release_names
 
             old_files.setdefault(release_names(entry.reported), {})[at.source.name] = None
         elif entry.reported.finding.blocks and not entry.reported.guessed:
@@ -248,8 +248,8 @@ def _count_full_entries(
 ) -> int:
     """Returns how many findings fit in full. The others go into the compact list, where findings that share
     a row stay together."""
-    from hadoctor.report.entry import count_before_shared_row
-    from hadoctor.report.terminal import wrapped
+    from hadoctor.report.listing import count_before_shared_row
+    from hadoctor.report.wrap import wrapped
 
     minimum = sum(entry.reported.finding.blocks is not None for entry in shown[:MIN_BLOCKING_SHOWN])
     # In full a finding takes at least three lines, and in the list one. So each finding in full costs at
@@ -272,7 +272,7 @@ def _finding_lines(
 ) -> Iterator[list[Piece]]:
     yield from _full_entries(shown[:full_count], columns, fixable)
     if full_count < len(shown):
-        from hadoctor.report.entry import listing
+        from hadoctor.report.listing import listing
 
         yield from listing(shown[full_count:], columns)
 
@@ -288,144 +288,3 @@ def _full_entries(
     for entries in lines.values():
         yield from full_entry_lines(entries, columns, fixable)
         yield []
-
-
-MAX_NAMES = 8
-"""The maximum number of moves, and of resources with the same reason, shown without -v."""
-
-
-def verdict_lines(verdicts: Iterable[Verdict], verbose: bool) -> Iterator[list[Piece]]:
-    verdicts = list(verdicts)
-    if not verdicts:
-        yield [("plain", "verdict: "), ("dim", "no Pacemaker configuration given")]
-    for verdict in verdicts:
-        yield []
-        yield from _cluster_verdict_lines(verdict, 1_000_000 if verbose else MAX_NAMES)
-
-
-def _cluster_verdict_lines(verdict: Verdict, limit: int) -> Iterator[list[Piece]]:
-    path = printable(verdict.path)
-    if verdict.unchecked:
-        yield [
-            ("path", path),
-            ("plain", ": verdict: "),
-            ("warning", "not checked"),
-            ("plain", f": {printable(verdict.unchecked)}"),
-        ]
-        return
-    nodes = plural(len(verdict.nodes), "node")
-    yield [
-        ("path", path),
-        ("plain", f": verdict of {printable(verdict.program)}, with {nodes} online"),
-    ]
-    for down in down_reasons(verdict.always_down, limit):
-        yield [("warning", "  never starts"), ("plain", f": {printable(down)}")]
-    for loss in verdict.losses:
-        yield from _loss_lines(loss, limit)
-    if not verdict.losses:
-        yield [("plain", "  nothing is running that could fail with a node")]
-    for assumed in verdict.assumed:
-        yield [("dim", f"  assumes: {printable(assumed)}")]
-
-
-def _loss_lines(loss: Loss, limit: int) -> Iterator[list[Piece]]:
-    head: Piece = ("code", f"  without {printable(loss.node)}")
-    if loss.unchecked:
-        yield [head, ("plain", ": "), ("warning", "not checked")]
-        yield [("plain", f"    {printable(loss.unchecked)}")]
-        return
-    yield [head, ("plain", ": "), loss_outcome(loss), ("plain", describe_moves(loss.moves, limit))]
-    explained = {down.why for down in loss.down}
-    for down in down_reasons(loss.down, limit):
-        yield [("plain", f"    down: {printable(down)}")]
-    for note in loss.notes:
-        if note not in explained:
-            yield [("dim", f"    {printable(note)}")]
-
-
-def loss_outcome(loss: Loss) -> Piece:
-    """Returns the styled result of losing a node, in a few words."""
-    if loss.survived:
-        return "good", "survives"
-    if not loss.running:
-        return "error", "everything stops"
-    return "error", f"{plural(len(loss.down), 'resource')} down"
-
-
-def describe_moves(moves: tuple[Move, ...], limit: int) -> str:
-    """Returns a suffix that says where the resources move, such as `; web, db to beta`."""
-    by_target: dict[tuple[tuple[str, ...], bool], list[str]] = {}
-    for move in moves:
-        by_target.setdefault((move.to, move.promoted), []).append(move.resource)
-    words = [
-        f"{_format_names(names, limit)} {'promoted on' if promoted else 'to'} {', '.join(to)}"
-        for (to, promoted), names in by_target.items()
-    ]
-    if words[limit:]:
-        words[limit:] = [f"and to {len(words) - limit} more places"]
-    return printable(f"; {'; '.join(words)}" if words else "")
-
-
-def down_reasons(down: tuple[DownResource, ...], limit: int) -> Iterator[str]:
-    """Yields a line for each reason, with the resources that are down because of it."""
-    by_reason: dict[str, list[str]] = {}
-    for entry in down:
-        by_reason.setdefault(entry.why, []).append(entry.resource)
-    for number, (why, names) in enumerate(by_reason.items()):
-        if number == limit:
-            yield f"and more, for {len(by_reason) - limit} other reasons (-v shows them)"
-            return
-        yield f"{_format_names(names, limit)}: {why}"
-
-
-def _format_names(names: list[str], limit: int) -> str:
-    shown = ", ".join(names[:limit])
-    return f"{shown} and {len(names) - limit} more" if names[limit:] else shown
-
-
-_UPGRADE_HEADINGS = {
-    True: "can be changed before the upgrade:",
-    False: "to change during the upgrade, as today's release may not run the result:",
-}
-_FULL_STOP_NOTE = "corosync 2 and 3 cannot form one cluster: stop it on all nodes for the upgrade"
-
-
-def upgrade_verdict(upgrade: Upgrade) -> str:
-    if upgrade.blockers:
-        answer = f"not ready, {plural(len(upgrade.blockers), 'blocker')}"
-        answer += f" ({', '.join(dict.fromkeys(blocker.code for blocker in upgrade.blockers))})"
-    elif upgrade.missing:
-        answer = f"cannot tell, because {upgrade.missing[0]}"
-    elif upgrade.other_errors:
-        answer = "nothing blocks it, but fix today's errors first"
-    else:
-        answer = "ready, as far as checked" if upgrade.unchecked else "ready"
-    return printable(f"upgrade to {DISTRIBUTIONS[upgrade.distribution].title}: {answer}")
-
-
-def upgrade_lines(upgrade: Upgrade, *, brief: bool, only_some_rules: bool) -> Iterator[list[Piece]]:
-    """Yields the upgrade report. `brief` means that the findings were already shown, and `only_some_rules` that
-    only some rules were run."""
-    yield []
-    for before, heading in _UPGRADE_HEADINGS.items():
-        findings = [
-            change.reported for change in upgrade.changes if change.can_precede_upgrade is before
-        ]
-        if findings:
-            yield [HANG, ("path", heading)]
-        for entry in fold(findings):
-            first, *more = short_lines(entry)
-            if brief:
-                at = entry.reported.finding.at
-                first[-1], more = ("dim", f" ({printable(at.source.name)}:{at.line})"), []
-            yield from ([("plain", "  "), *line] for line in (first, *more))
-    if upgrade.needs_stop:
-        yield [HANG, ("warning", _FULL_STOP_NOTE)]
-    limits = [*upgrade.missing, *upgrade.unchecked]
-    if only_some_rules:
-        limits.append("rules that were not selected")
-    for limit in limits:
-        yield [("plain", "not checked: "), HANG, ("plain", printable(limit))]
-    good = upgrade.ready and not upgrade.other_errors
-    style = "error" if upgrade.blockers else "good" if good else "warning"
-    yield [HANG, (style, upgrade_verdict(upgrade))]

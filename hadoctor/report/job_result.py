@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+from hadoctor.repair.agent_result import Status
 from hadoctor.repair.job_result import JobResult
-from hadoctor.repair.rollout.actions import RunState
-from hadoctor.repair.step import Repair, Status, planned_reversibility
+from hadoctor.repair.reversibility import planned_reversibility
+from hadoctor.repair.rollout.record import RunState
+from hadoctor.repair.step import Repair
 
 _FAILURE_TEXTS: dict[Status | RunState, str] = {
     Status.UNCHANGED: "FAILED, nothing was changed",

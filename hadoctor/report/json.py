@@ -4,12 +4,11 @@ fields are only added."""
 from __future__ import annotations
 
 import json
-from collections.abc import Hashable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from enum import Enum
 from typing import TYPE_CHECKING, Any, TextIO
 
 from hadoctor.engine import Account, Cause, Report
-from hadoctor.engine.duplicates import duplicate_key
 from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Applicability, Reported, Severity
 from hadoctor.model.redaction import reveals_secret
@@ -20,8 +19,10 @@ if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.engine import Skipped
     from hadoctor.facts.logs.incidents import History, Incident
-    from hadoctor.finding import Finding, Hint
+    from hadoctor.finding import Finding
+    from hadoctor.hint import Hint
     from hadoctor.scheduler.verdict import Placement, Verdict
+
 
 SCHEMA = 1
 
@@ -125,8 +126,8 @@ def _source_fields(diagnosis: Diagnosis | None) -> dict[str, Any]:
                 {"command": line, "node": node or None} for line, node in pasted.wanted_outputs
             ],
         }
-    from hadoctor.report.cluster_board import iso_timestamp
-    from hadoctor.report.history import timeline
+    from hadoctor.report.bundles import iso_timestamp
+    from hadoctor.report.history.as_json import timeline
 
     return {
         "bundles": [
@@ -147,7 +148,7 @@ def _source_fields(diagnosis: Diagnosis | None) -> dict[str, Any]:
 def _incidents_field(diagnosis: Diagnosis | None) -> dict[str, Any]:
     if diagnosis is None:
         return {}
-    from hadoctor.report.history import incident_objects
+    from hadoctor.report.history.as_json import incident_objects
 
     return {"incidents": incident_objects(diagnosis.history) if diagnosis.history else []}
 
@@ -201,7 +202,7 @@ def _wait_field(report: Report) -> dict[str, Any]:
 def _incident_object(incident: Incident, history: History | None = None) -> dict[str, Any]:
     """Returns an incident as `hadoctor history` writes it. Without a history, its times are in UTC."""
     from hadoctor.facts.logs.incidents import History
-    from hadoctor.report.history import incident_object
+    from hadoctor.report.history.as_json import incident_object
 
     return incident_object(incident, history or History((), (), 0, 0))
 
@@ -209,7 +210,7 @@ def _incident_object(incident: Incident, history: History | None = None) -> dict
 def _compared_field(report: Report) -> dict[str, Any]:
     if not report.comparisons:
         return {}
-    from hadoctor.report.diagnosis import comparison_objects
+    from hadoctor.report.comparison import comparison_objects
 
     return {"compared": comparison_objects(report.comparisons)}
 
@@ -353,7 +354,7 @@ def finding_objects(
 
 
 def hint_object(hint: Hint) -> dict[str, Any]:
-    from hadoctor.report.causes import redact_hint
+    from hadoctor.report.hints import redact_hint
 
     kind, text, node, details, time = redact_hint(hint)
     return {
@@ -429,33 +430,3 @@ def _location_fields(span: Span) -> dict[str, Any]:
         "end_line": last.line,
         "end_column": last.column,
     }
-
-
-class JsonLinesWriter:
-    """Writes each finding once, whether it arrives before the report is complete or with the report."""
-
-    def __init__(self, stream: TextIO) -> None:
-        self._stream = stream
-        self._written: set[Hashable] = set()
-        """The keys of the findings that `write_findings` has written."""
-
-    def write_findings(self, findings: list[Reported]) -> None:
-        """Writes findings while the run is still going on."""
-        self._write_new(findings)
-        self._written.update(map(duplicate_key, findings))
-
-    def finish(self, report: Report, diagnosis: Diagnosis | None = None) -> None:
-        self._write_new(report.findings, report.causes)
-        summary = document(report, diagnosis)
-        del summary["findings"]
-        print(json.dumps({"type": "summary", **summary}), file=self._stream, flush=True)
-
-    def _write_new(self, findings: Iterable[Reported], causes: Iterable[Cause] = ()) -> None:
-        new = (reported for reported in findings if duplicate_key(reported) not in self._written)
-        for fields in finding_objects(new, causes):
-            print(json.dumps({"type": "finding", **fields}), file=self._stream)
-        self._stream.flush()
-
-
-def render_json_lines(report: Report, stream: TextIO, diagnosis: Diagnosis | None = None) -> None:
-    JsonLinesWriter(stream).finish(report, diagnosis)

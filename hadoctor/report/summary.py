@@ -6,16 +6,19 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from hadoctor.collect.inputs.language import NOTATIONS
+from hadoctor.collect.inputs.notations import NOTATIONS
+from hadoctor.command import sh
+from hadoctor.engine import Baselined
 from hadoctor.finding import Applicability, Severity
 from hadoctor.report.entry import fix_applicability, is_blocking
-from hadoctor.report.gaps import baseline_lines, truncated_rule_gaps
+from hadoctor.report.gaps import truncated_rule_gaps
 from hadoctor.report.text import HANG, Piece, plural, printable
 from hadoctor.target import dotted
 
 if TYPE_CHECKING:
     from hadoctor.engine import Report
     from hadoctor.report.fold import ShownFinding
+
 
 _MAX_NAMES = 5
 _PROGRAMS = {"corosync": "corosync", "pacemaker": "Pacemaker", "crmsh": "crmsh", "pcs": "pcs"}
@@ -49,7 +52,7 @@ def summary(
 
     `shown` and `uncounted` are the displayed findings that do and do not affect the exit code. `hidden` is
     the number of info findings that are not in `shown`. `has_compact_list` says whether some findings got only one
-    line, and `omits_upgrade_findings` whether `fold.omit_upgrade_findings` has removed findings from
+    line, and `omits_upgrade_findings` whether `omit_upgrade_findings` has removed findings from
     `uncounted`.
     """
     if report.searched and (read := _describe_files_read(report)):
@@ -223,32 +226,23 @@ def describe_targets(report: Report) -> str:
     return "; ".join(parts + unknown)
 
 
-def skipped_lines(report: Report) -> Iterator[list[Piece]]:
-    """Yields the skipped checks. Those with the same reason share a line, as a daemon that does not answer
-    affects many rules."""
-    if not report.skipped:
-        return
-    by_reason: dict[tuple[str, str], dict[str, str]] = {}
-    for skip in report.skipped:
-        place = skip.input if skip.at is None else f"{skip.at.source.name}:{skip.at.line}"
-        # The input of a node is `<origin of its facts>:<node>`, and the origin may be the node itself.
-        place = ":".join(dict.fromkeys(place.split(":"))) if skip.at is None else place
-        by_reason.setdefault((skip.why, place), {})[skip.code] = skip.name
-    yield [("plain", "not checked:")]
-    for (why, place), rules in by_reason.items():
-        code, name = next(iter(rules.items()))
-        yield [
-            ("plain", "  "),
-            *([("code", code), ("plain", f" {name}: ")] if len(rules) == 1 else []),
-            HANG,
-            ("plain", printable(why)),
-            ("dim", f" ({printable(place)})"),
-            ("plain", f": {', '.join(rules)}" if len(rules) > 1 else ""),
-        ]
-    yield []
-
-
 def statistics(report: Report) -> Iterator[str]:
     counts = Counter((reported.code, reported.name) for reported in report.findings)
     for (code, name), number in counts.most_common():
         yield f"{number:6}  {code} {name}\n"
+
+
+MAX_GONE_FINDINGS = 5
+
+
+def baseline_lines(baseline: Baselined, *, verbose: bool) -> Iterator[str]:
+    path, gone = printable(baseline.path), baseline.gone
+    yield f"{plural(baseline.hidden, 'known finding')} hidden by {path}"
+    if gone:
+        yield f"{plural(len(gone), 'known finding')} gone; " + sh(
+            "update with --write-baseline {}", path
+        )
+    for file, code, message in gone if verbose else gone[:MAX_GONE_FINDINGS]:
+        yield printable(f"  {file}: {code} {message}")
+    if len(gone) > MAX_GONE_FINDINGS and not verbose:
+        yield f"  and {len(gone) - MAX_GONE_FINDINGS} more (-v)"

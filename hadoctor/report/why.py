@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple, TextIO
 
-from hadoctor.report.entry import is_in_live_cib
+from hadoctor.report.short_entry import is_in_live_cib
 from hadoctor.report.text import HANG, Piece, printable
 from hadoctor.scheduler.why.answer import ExplainedClaim, Factor, GoalExplanation, Remedy, WhyAnswer
 from hadoctor.source import Span
@@ -58,7 +58,8 @@ def lines(answer: WhyAnswer) -> Iterator[Line]:
 def past_lines(past: PastIncident, *, in_full: bool) -> Iterator[Line]:
     """Yields the last incident that concerned the resource or node. `in_full` says that there is no answer
     about the present state, so that the incident is shown in full."""
-    from hadoctor.report.history import full_incident, short_incident, words
+    from hadoctor.report.history import words
+    from hadoctor.report.history.as_text import full_incident, short_incident
 
     history, incident, _ = past
     if not in_full:
@@ -161,7 +162,7 @@ def write_json(
     if answer:
         document |= answer._asdict() | {"topics": [*map(_claim_object, answer.topics)]}
     if past and past.incident:
-        from hadoctor.report.history import incident_object
+        from hadoctor.report.history.as_json import incident_object
 
         document["incident"] = incident_object(past.incident, past.history)
     stream.write(json.dumps(document, indent=2) + "\n")

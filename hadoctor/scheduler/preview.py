@@ -3,25 +3,17 @@
 from __future__ import annotations
 
 import re
-from bisect import bisect_left
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import NamedTuple, TypeVar
+from collections.abc import Iterable, Mapping, Sequence
 
-from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
-from hadoctor.facts import Facts
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.collect.inputs.node_subjects import pacemaker_of
+from hadoctor.collect.inputs.snapshot import NodeText
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
-from hadoctor.facts.node.replication import ReplicaReport, ReplicaReports
-from hadoctor.model.cib.load import SHIPPED_SCHEMAS, first_release_with_schema, newest_schema
-from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import MarkerAttribute, marker_attributes
-from hadoctor.scheduler.graph import record_transition
+from hadoctor.model.pacemaker.node_attributes import MarkerAttribute, marker_attributes
+from hadoctor.scheduler.cib_xml import with_attribute
+from hadoctor.scheduler.recording import record_transition
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError, TooSlowError
-from hadoctor.scheduler.start import build_initial_cib, without_monitors
-from hadoctor.scheduler.status import with_attribute
 from hadoctor.scheduler.transition import ClusterAction, Transition
-from hadoctor.target import DEFAULT_TARGETS, leading_release
+from hadoctor.target import DEFAULT_TARGETS
 
 MAX_TRANSITIONS = 8
 """Maximum number of consecutive transitions; more than three are rare."""
@@ -113,93 +105,3 @@ def with_markers(
             value = marker.inactive_value if task == "stop" else marker.active_value
             cib = with_attribute(cib, node, marker.name, value)
     return cib
-
-
-class Situation(NamedTuple):
-    """A cluster at one moment: its configuration, and a CIB with a status."""
-
-    pacemaker: Pacemaker
-    """The configuration, with the positions in the user's text."""
-    cib: bytes
-    assumed: tuple[str, ...] = ()
-    """The assumptions of a synthetic status; empty if the status is real."""
-    collected_at: float = 0.0
-    """When the status was saved, in seconds since the epoch; 0 for now."""
-    replicas: tuple[ReplicaReport, ...] = ()
-    """What the services themselves say about their replicas."""
-
-
-def has_status(file: PacemakerFile) -> bool:
-    return file.cib is not None and b"<node_state" in file.source.data
-
-
-def build_situation(
-    scheduler: Scheduler,
-    pacemaker: Pacemaker,
-    file: PacemakerFile,
-    facts: Facts,
-    collected_at: float = 0,
-    *,
-    skip_monitors: bool = False,
-) -> Situation:
-    """Returns the configuration with its status, or else with the status of a healthy, idle cluster.
-
-    With `skip_monitors`, the simulation that builds a status leaves out monitors and probes, which take
-    nearly all of the time."""
-    if has_status(file):
-        asked = facts.get(ReplicaReports)
-        replicas = asked.reports if isinstance(asked, ReplicaReports) else ()
-        return Situation(pacemaker, file.source.data.lstrip(), (), collected_at, replicas)
-    corosync = facts.get(Corosync)
-    simplified = (
-        without_monitors(pacemaker.configuration, pacemaker.target) if skip_monitors else None
-    )
-    initial = build_initial_cib(
-        pacemaker, corosync if isinstance(corosync, Corosync) else None, file.cib, simplified
-    )
-    if not initial.nodes:
-        raise SchedulerError("the configuration has no nodes")
-    settled = settle(
-        scheduler, initial.cib(_choose_schema(scheduler, file)), record_from_graph=True
-    )
-    assumed = "a healthy, idle cluster, as the input has no status", *initial.assumed
-    return Situation(pacemaker, settled.cib, assumed, collected_at)
-
-
-def _choose_schema(scheduler: Scheduler, file: PacemakerFile) -> str:
-    """Returns the schema that the file names, or else the newest one that the scheduler supports.
-
-    A configuration for one release may be simulated by an older one."""
-    if named := file.cib and file.cib.get("validate-with"):
-        return named
-    # The series is the major and the minor number of the release.
-    series = leading_release(scheduler.version())[:2]
-    wanted = newest_schema(file.targets.pacemaker)
-    return next(
-        (
-            schema
-            for schema in (wanted, *SHIPPED_SCHEMAS)
-            if first_release_with_schema(schema)[:2] <= series
-        ),
-        wanted,
-    )
-
-
-T = TypeVar("T")
-
-
-def minimal_subset(items: Sequence[T], is_enough: Callable[[Sequence[T]], bool]) -> list[T]:
-    """Returns a minimal subset of `items` for which `is_enough` is true. Early items are preferred.
-
-    `is_enough` must be true for all items together, and false for an empty list. It may be called twice with
-    the same items."""
-    subset: list[T] = []
-    while items and not (subset and is_enough(subset)):
-        # Find the shortest prefix of `items` that is enough together with `subset`. Its last item is
-        # needed, and the search goes on among those before it.
-        last = bisect_left(
-            range(len(items) - 1), True, key=lambda end: is_enough([*items[: end + 1], *subset])
-        )
-        subset.insert(0, items[last])
-        items = items[:last]
-    return subset

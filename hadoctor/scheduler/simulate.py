@@ -19,16 +19,15 @@ from typing import TYPE_CHECKING, Protocol, TypeVar
 
 from hadoctor.collect.probe.world import ENVIRONMENT, PROGRAM_FOLDERS, SCRATCH_VARIABLES
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.scheduler.text_output import FINAL_STATE_HEADING, text_to_xml
 from hadoctor.scheduler.transition import (
-    FINAL_STATE_HEADING,
     ClusterAction,
     Transition,
     read_initial_state,
     read_transition,
-    text_to_xml,
 )
-from hadoctor.util.files import cleanup_on_signals
 from hadoctor.util.sandbox import Sandbox, SandboxJob, SandboxResult
+from hadoctor.util.signals import cleanup_on_signals
 
 if TYPE_CHECKING:
     from hadoctor.collect.remote.route import SshRoute
@@ -92,7 +91,7 @@ class Scheduler:
         self._cleanup = ExitStack()
         self._runner: _Runner = _LocalRunner(ENVIRONMENT, SCRATCH_VARIABLES)
         if route is not None:
-            from hadoctor.collect.remote.world import Simulator
+            from hadoctor.collect.remote.simulator import Simulator
 
             self._runner = Simulator(route)
 

@@ -18,7 +18,7 @@ from contextlib import suppress
 from functools import cache
 from typing import TYPE_CHECKING, Any
 
-from hadoctor.util.compat import read_text
+from hadoctor.util.package_files import read_text
 
 if TYPE_CHECKING:
     from lark import Lark, Token, Tree

@@ -35,7 +35,7 @@ primitive vip IPaddr2 \\
 The parser of crmsh 4.4.1 and 5.1.0, which is asked by the tests.
 """
 
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Reach, Severity, Unchecked
 from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule

@@ -36,7 +36,7 @@ rsc_defaults resource-stickiness=100
 The options of Pacemaker 2.1.5, 2.1.10 and 3.0.2, as their daemons list them; crm_verify, which says nothing.
 """
 
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Edit, Finding, Fix, Reach, Severity
 from hadoctor.model.crm.session import KEYWORDS
 from hadoctor.model.pacemaker.edits import fix, rename
@@ -48,7 +48,8 @@ from hadoctor.model.pacemaker.options import (
     rows_of_all_releases,
     suggest_option,
 )
-from hadoctor.model.pacemaker.pacemaker import Pacemaker, effective_target, is_written_before
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.release_detection import effective_target, is_written_before
 from hadoctor.model.pacemaker.settings import BOOTSTRAP_SET_ID, Setting
 from hadoctor.phrase import NOT_USED, did_you_mean
 from hadoctor.rule import Findings, rule

@@ -38,10 +38,11 @@ from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
 from hadoctor.model.pacemaker.options import option, rows_of_all_releases
-from hadoctor.model.pacemaker.pacemaker import Pacemaker, effective_target
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.release_detection import effective_target
 from hadoctor.phrase import must_be
 from hadoctor.rule import Findings, rule
-from hadoctor.source import suggest
+from hadoctor.spelling import suggest
 
 ERROR_TYPES = (
     OptionType.BOOLEAN,

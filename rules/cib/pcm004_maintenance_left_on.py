@@ -37,7 +37,7 @@ Pacemaker Explained, "Cluster Options" and "Cluster Nodes"; crm_simulate.
 from hadoctor import thing
 from hadoctor.defect import Intent
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import boolean

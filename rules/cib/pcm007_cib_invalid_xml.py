@@ -27,7 +27,7 @@ Never.
 crm_verify of Pacemaker 2.1.5 (takes the broken file, exit 0), 3.0.0 and 3.0.2 (exit 78).
 """
 
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule

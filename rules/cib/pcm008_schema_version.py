@@ -28,9 +28,9 @@ Until all nodes are upgraded: the oldest node determines which schema all can re
 crm_verify of Pacemaker 2.1.5, 2.1.10, 3.0.0 and 3.0.2 on CIBs with these names; the schemas that they install.
 """
 
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.cib.load import (
+from hadoctor.model.cib.releases import (
     SCHEMA_NAMES,
     first_release_with_schema,
     is_outdated_schema,

@@ -28,9 +28,9 @@ If the target is not the release of the nodes. Without `--target`, a CIB is chec
 crm_verify of Pacemaker 2.1.10, 3.0.0 and 3.0.2; that of 2.1.5 says nothing.
 """
 
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, Severity, Unchecked
-from hadoctor.model.cib.load import (
+from hadoctor.model.cib.releases import (
     NEWEST_FEATURE_SET,
     feature_set,
     first_release_with_feature_set,

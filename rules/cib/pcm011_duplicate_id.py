@@ -30,7 +30,7 @@ primitive proxy nginx
 crmsh 4.4.1 and the schema of Pacemaker 2.1.5, which are asked by the tests.
 """
 
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Reach, Severity
 from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule

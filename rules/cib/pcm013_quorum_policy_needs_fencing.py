@@ -32,7 +32,8 @@ from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.option import Place
 from hadoctor.model.pacemaker.options import option
-from hadoctor.model.pacemaker.pacemaker import Pacemaker, effective_target
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.release_detection import effective_target
 from hadoctor.rule import Findings, rule
 
 

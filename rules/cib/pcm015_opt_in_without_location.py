@@ -45,7 +45,7 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import Location
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

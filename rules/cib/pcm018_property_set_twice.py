@@ -28,9 +28,9 @@ property stonith-enabled=true
 The scheduler of Pacemaker 2.1.5 and 3.0.2, asked with crm_simulate; crmsh 4.4.1 and 5.1.0
 """
 
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Applicability, Finding, Severity
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.pacemaker.edits import fix, is_repeated_name, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting

@@ -37,10 +37,11 @@ crm_verify, crm_simulate and cibadmin --upgrade of Pacemaker 2.1.5, 2.1.10, 3.0.
 """
 
 from hadoctor.defect import ForOlderRelease
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Applicability, Finding, Fix, Reach, Severity
-from hadoctor.model.outline import repetition_notes
-from hadoctor.model.pacemaker.pacemaker import Pacemaker, is_written_before
+from hadoctor.model.line_faults import repetition_notes
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.release_detection import is_written_before
 from hadoctor.rule import Findings, rule
 
 from ._removed_in_3 import RemovedSetting, find_removed_settings

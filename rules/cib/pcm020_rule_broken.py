@@ -45,7 +45,7 @@ from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import did_you_mean, must_be
 from hadoctor.rule import Findings, rule
-from hadoctor.source import suggest
+from hadoctor.spelling import suggest
 from hadoctor.syntax.element import Element
 
 BUILTIN_ATTRIBUTES = (

@@ -31,12 +31,12 @@ Pacemaker 2.1.5, 2.1.10, 3.0.0 and 3.0.2, asked with crm_verify and crm_simulate
 
 from hadoctor.defect import ForNewerRelease
 from hadoctor.finding import Finding, Fix, Note, Reach, Severity
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.pacemaker.edits import fix, remove_pair, rename
 from hadoctor.model.pacemaker.option import PacemakerOption, Place
 from hadoctor.model.pacemaker.options import option, rows_of_all_releases
-from hadoctor.model.pacemaker.pacemaker import (
-    Pacemaker,
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.release_detection import (
     dc_release,
     effective_target,
     is_written_before,

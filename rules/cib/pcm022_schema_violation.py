@@ -30,9 +30,9 @@ The RELAX NG schemas of Pacemaker 2.1.5 (up to 3.9) and 3.0 (4.0); the tests ask
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Reach, Severity
-from hadoctor.model.crm.objects import CONTAINERS, MEMBERS
+from hadoctor.model.crm.object_kinds import CONTAINERS, MEMBERS
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule

@@ -31,7 +31,7 @@ monitor web 10s:20s
 crmsh 4.4.1 and 5.1.0, which are asked by the tests.
 """
 
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Reach, Severity
 from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule

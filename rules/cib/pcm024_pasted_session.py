@@ -30,7 +30,7 @@ property stonith-enabled=true
 crmsh 4.4.1 and 5.1.0: "Unknown command" for such a line of a file.
 """
 
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Blocks, Finding, Severity
 from hadoctor.rule import Findings, rule
 

@@ -28,7 +28,7 @@ primitive web Dummy params metadata=x op monitor interval=10s
 crmsh 4.4.1, which takes the text and stores it without the word.
 """
 
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule

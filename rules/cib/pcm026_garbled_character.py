@@ -37,7 +37,7 @@ crmsh 4.4.0, 4.6, 5.0 and 5.1 (rc2): what each stores
 
 import re
 
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import is_words_in_brackets

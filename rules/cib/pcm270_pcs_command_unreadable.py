@@ -39,7 +39,7 @@ pcs constraint location vip prefers n1=50
 pcs(8) of 0.9.169 to 0.12.3, and the source of pcs 0.9.139.
 """
 
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Reach, Severity
 from hadoctor.model.refusal import RefusalTopic
 from hadoctor.rule import Findings, rule

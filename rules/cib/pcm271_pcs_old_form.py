@@ -35,7 +35,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.defect import ForOlderRelease
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Blocks, Edit, Finding, Fix, Occurrence, Reach, Severity, guided
 from hadoctor.rule import Findings, rule
 from hadoctor.target import Target, release

@@ -36,7 +36,7 @@ pcs cluster cib-push work.xml --config
 pcs(8); pcs 0.11.5 and 0.12.0, which the tests ask.
 """
 
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Findings, rule
 

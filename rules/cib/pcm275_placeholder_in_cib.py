@@ -34,8 +34,8 @@ primitive vip IPaddr2 params ip=10.0.0.9 op monitor interval=10s
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import PacemakerFile
-from hadoctor.facts.subject import Template
+from hadoctor.facts.pacemaker_file import PacemakerFile
+from hadoctor.facts.templates import Template
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, rule
 

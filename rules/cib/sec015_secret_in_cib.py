@@ -39,7 +39,7 @@ ref: refs/heads/main
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import SecretsFile
+from hadoctor.facts.input_facts import SecretsFile
 from hadoctor.finding import Finding, Occurrence, Reach, Severity, Unchecked, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import is_words_in_brackets

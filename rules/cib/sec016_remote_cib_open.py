@@ -33,7 +33,7 @@ For `remote-tls-port`, if the port is open only for known hosts.
 * Pacemaker 2.1.5, started: "Starting plain-text listener on port 9898", on 0.0.0.0; cibadmin over it
 """
 
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.edits import fix, remove_attribute
 from hadoctor.rule import Findings, rule

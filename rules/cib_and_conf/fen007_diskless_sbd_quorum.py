@@ -56,11 +56,12 @@ quorum {
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.input_facts import SbdFile
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.fencing import fence_devices, watchdog_timeout
+from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.watchdog_fencing import watchdog_timeout
 from hadoctor.rule import Findings, rule
 
 

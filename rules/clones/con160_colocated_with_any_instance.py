@@ -37,12 +37,12 @@ colocation with-primary inf: vip ags:Promoted
 
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.edits import fix
+from hadoctor.model.pacemaker.node_attributes import placed_by_service_state
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import (
+from hadoctor.model.pacemaker.resource_pairs import (
     ColocatedResources,
     colocation_pairs,
     has_one_primary,
-    placed_by_service_state,
 )
 from hadoctor.rule import Findings, rule
 

@@ -42,18 +42,21 @@ from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.agent_info import is_address, is_agent
+from hadoctor.model.pacemaker.completeness import has_all_constraints
+from hadoctor.model.pacemaker.constraint_graphs import (
+    ConstraintGraphs,
+    is_ordered_before,
+    is_promoted,
+)
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import (
+from hadoctor.model.pacemaker.resource_pairs import (
     ColocatedResources,
     colocation_pairs,
-    has_all_constraints,
     order_pairs,
-    storage_needs,
 )
-from hadoctor.model.pacemaker.relations import ConstraintGraphs, is_ordered_before, is_promoted
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.services import DRBD_AGENT
+from hadoctor.model.pacemaker.storage import DRBD_AGENT, storage_needs
 from hadoctor.model.pacemaker.values import INFINITY
 from hadoctor.rule import Findings, rule
 

@@ -39,17 +39,17 @@ property stonith-enabled=true
 
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.agent_info import is_address, is_agent
+from hadoctor.model.pacemaker.completeness import has_all_constraints
 from hadoctor.model.pacemaker.edits import fix
+from hadoctor.model.pacemaker.node_attributes import placed_by_service_state
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import (
+from hadoctor.model.pacemaker.resource_pairs import (
     ColocatedResources,
     colocation_pairs,
-    has_all_constraints,
     order_pairs,
-    placed_by_service_state,
 )
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.services import DRBD_AGENT
+from hadoctor.model.pacemaker.storage import DRBD_AGENT
 from hadoctor.rule import Findings, rule
 
 

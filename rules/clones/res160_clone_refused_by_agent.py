@@ -34,8 +34,8 @@ clone ags ag meta promotable=true notify=true
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.agent_info import is_agent
-from hadoctor.model.pacemaker.meta_attributes import set_meta, unmet_requirements
-from hadoctor.model.pacemaker.pacemaker import PacemakerResources
+from hadoctor.model.pacemaker.clone_requirements import set_meta, unmet_requirements
+from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 

@@ -35,10 +35,11 @@ clone topologies topology meta interleave=true
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.agent_info import is_agent
+from hadoctor.model.pacemaker.clone_requirements import set_meta
 from hadoctor.model.pacemaker.edits import fix
-from hadoctor.model.pacemaker.meta_attributes import set_meta
-from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 

@@ -47,8 +47,8 @@ primitive fence stonith:fence_azure_arm params msi=true
 """
 
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.model.cloud_platforms import Platform
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.distributions import Platform
 from hadoctor.rule import Condition, Findings, rule
 
 

@@ -33,7 +33,7 @@ primitive fence stonith:fence_azure_arm params msi=true pcmk_reboot_timeout=900
 """
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.distributions import Platform
+from hadoctor.model.cloud_platforms import Platform
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.fencing import effective_timeout, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

@@ -31,9 +31,9 @@ primitive vip IPaddr2 params ip=10.0.0.9 cidr_netmask=32 nic=eth0
 """
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.distributions import Platform
-from hadoctor.model.pacemaker.agent_info import floating_addresses
+from hadoctor.model.cloud_platforms import Platform
 from hadoctor.model.pacemaker.edits import fix, set_value
+from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 

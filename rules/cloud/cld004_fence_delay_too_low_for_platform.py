@@ -39,13 +39,13 @@ property cluster-infrastructure=corosync
 
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Severity
+from hadoctor.model.cloud_platforms import Platform
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.distributions import Platform
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.fencing import fence_devices, has_two_nodes, priority_delay
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.model.pacemaker.timing import format_milliseconds
 from hadoctor.rule import Condition, Findings, rule
 

@@ -1,7 +1,7 @@
 """The node attributes that the status section of a CIB shows."""
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 
 
 def transient_attribute_names(file: PacemakerFile | Unknown) -> set[str]:

@@ -45,10 +45,10 @@ from hadoctor.defect import Intent
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.finding import Finding, Severity
+from hadoctor.model.pacemaker.bans import single_node_and_score
 from hadoctor.model.pacemaker.constraints import INFINITY, Location
 from hadoctor.model.pacemaker.edits import fix, remove
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import single_node_and_score
 from hadoctor.rule import Findings, When, rule
 
 

@@ -42,10 +42,10 @@ from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.agent_info import is_passive
+from hadoctor.model.pacemaker.bans import banned_from, bans
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.node_names import NodeNames, is_connection
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import banned_from, bans
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, rule

@@ -46,7 +46,13 @@ from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Note, Occurrence, Reach, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import setting_text
+from hadoctor.model.pacemaker.constraint_graphs import (
+    ConstraintGraphs,
+    constraint_pairs,
+    is_colocated_with,
+    is_promoted,
+    order_graph,
+)
 from hadoctor.model.pacemaker.constraints import (
     INFINITY,
     Colocation,
@@ -55,15 +61,9 @@ from hadoctor.model.pacemaker.constraints import (
     Order,
 )
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import colocation_pairs
-from hadoctor.model.pacemaker.relations import (
-    ConstraintGraphs,
-    Cycle,
-    constraint_pairs,
-    is_colocated_with,
-    is_promoted,
-    order_graph,
-)
+from hadoctor.model.pacemaker.resource_graph import Cycle
+from hadoctor.model.pacemaker.resource_pairs import colocation_pairs
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 

@@ -45,17 +45,14 @@ property stonith-enabled=true
 
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.agent_info import is_agent
+from hadoctor.model.pacemaker.completeness import has_all_constraints
+from hadoctor.model.pacemaker.constraint_graphs import is_ordered_before
 from hadoctor.model.pacemaker.constraints import Location
 from hadoctor.model.pacemaker.edits import fix
+from hadoctor.model.pacemaker.node_attributes import placed_by_service_state
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import (
-    ColocatedResources,
-    constrained_resources,
-    has_all_constraints,
-    placed_by_service_state,
-    storage_needs,
-)
-from hadoctor.model.pacemaker.relations import is_ordered_before
+from hadoctor.model.pacemaker.resource_pairs import ColocatedResources, constrained_resources
+from hadoctor.model.pacemaker.storage import storage_needs
 from hadoctor.rule import Findings, rule
 
 

@@ -39,12 +39,13 @@ order disk-then-fs Mandatory: disks:promote fs:start
 """
 
 from hadoctor.finding import Finding, Fix, Reach, Severity
+from hadoctor.model.pacemaker.constraint_graphs import ConstraintGraphs, is_promoted
 from hadoctor.model.pacemaker.constraints import Constraint
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import reversed_colocations, storage_needs
-from hadoctor.model.pacemaker.relations import ConstraintGraphs, is_promoted
+from hadoctor.model.pacemaker.resource_pairs import reversed_colocations
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.storage import storage_needs
 from hadoctor.rule import Findings, rule
 
 

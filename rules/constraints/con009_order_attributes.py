@@ -37,7 +37,7 @@ order implicit db web
 """
 
 from hadoctor.finding import Applicability, Edit, Finding, Reach, Severity
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import Order
 from hadoctor.model.pacemaker.edits import fix, rename_attribute, set_value

@@ -42,7 +42,7 @@ from hadoctor.finding import Finding, Fix, Note, Reach, Severity
 from hadoctor.model.pacemaker.constraints import Constraint
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import reversed_colocations
+from hadoctor.model.pacemaker.resource_pairs import reversed_colocations
 from hadoctor.rule import Findings, rule
 
 

@@ -41,6 +41,7 @@ order disk-then-fs Mandatory: disks:promote fs:start
 from collections.abc import Iterator
 
 from hadoctor.finding import Edit, Finding, Fix, Note, Reach, Severity
+from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.model.pacemaker.constraints import (
     Colocation,
     Constraint,
@@ -50,7 +51,6 @@ from hadoctor.model.pacemaker.constraints import (
 )
 from hadoctor.model.pacemaker.edits import add_attribute, fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 from hadoctor.thing import resources

@@ -44,7 +44,8 @@ from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import colocation_pairs, stickiness
+from hadoctor.model.pacemaker.resource_pairs import colocation_pairs
+from hadoctor.model.pacemaker.resources import stickiness
 from hadoctor.rule import Condition, Findings, rule
 
 

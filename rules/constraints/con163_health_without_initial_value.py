@@ -41,7 +41,7 @@ property cluster-infrastructure=corosync
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, Severity, Unchecked
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker

@@ -38,17 +38,13 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Note, Reach, Severity
-from hadoctor.model.pacemaker.agent_info import (
-    FloatingAddress,
-    floating_addresses,
-    is_address,
-    is_agent,
-    setting_text,
-)
+from hadoctor.model.pacemaker.agent_info import is_address, is_agent
+from hadoctor.model.pacemaker.constraint_graphs import is_ordered_before
 from hadoctor.model.pacemaker.edits import fix
+from hadoctor.model.pacemaker.floating_addresses import FloatingAddress, floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.relations import is_ordered_before
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 

@@ -35,10 +35,11 @@ clone pings ping
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_info import floating_addresses, setting_text
 from hadoctor.model.pacemaker.edits import fix
+from hadoctor.model.pacemaker.floating_addresses import floating_addresses
+from hadoctor.model.pacemaker.node_attributes import ping_resources
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import ping_resources
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.rule import Condition, Findings, rule
 
 

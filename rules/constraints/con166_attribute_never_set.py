@@ -45,14 +45,14 @@ from collections.abc import Iterator
 from fnmatch import fnmatchcase
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, Severity, Unchecked
-from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.phrase import did_you_mean
 from hadoctor.rule import Findings, rule
-from hadoctor.source import suggest
+from hadoctor.spelling import suggest
 from hadoctor.syntax.element import Element
 
 from ._attributes import transient_attribute_names

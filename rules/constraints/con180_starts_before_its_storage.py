@@ -37,10 +37,10 @@ group service vg fs db
 """
 
 from hadoctor.finding import Finding, Note, Reach, Severity
+from hadoctor.model.pacemaker.constraint_graphs import is_ordered_before
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import storage_needs
-from hadoctor.model.pacemaker.relations import is_ordered_before
+from hadoctor.model.pacemaker.storage import storage_needs
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 

@@ -52,12 +52,13 @@ nodelist {
 
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Occurrence, Severity
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.invalid_text import find_template_tag, is_secret_key
+from hadoctor.model.invalid_values import is_secret_key
 from hadoctor.model.outline import outline
+from hadoctor.model.stray_characters import find_template_tag
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
-from hadoctor.syntax.tree import Pair, Problem, Section, SyntaxProblemKind
+from hadoctor.syntax.corosync_tree import Pair, Problem, Section, SyntaxProblemKind
 
 
 @rule("COR001", severity=Severity.ERROR)
@@ -94,7 +95,7 @@ def unclosed_section(corosync: CorosyncFile) -> Findings:
             message = f"the '{{' in '{shown}' opens a section that is not closed"
         else:
             message = f"section '{name}' is not closed"
-        notes = [
+        notes: list[Note] = [
             Occurrence(brace, "corosync reads this '}' as part of the value") for brace in swallowed
         ]
         # `other` is the line whose indentation shows where the brace is missing.

@@ -50,20 +50,17 @@ from collections.abc import Iterator
 
 from hadoctor.edit import newline
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import AlteredConf
+from hadoctor.facts.input_facts import AlteredConf
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Reach, Severity
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.invalid_text import (
-    ends_with_brace,
-    find_template_tag,
-    is_secret_key,
-    replace_look_alikes,
-)
-from hadoctor.model.outline import pairs, repetition_notes
+from hadoctor.model.invalid_values import is_secret_key
+from hadoctor.model.line_faults import repetition_notes
+from hadoctor.model.outline import pairs
+from hadoctor.model.stray_characters import ends_with_brace, find_template_tag, replace_look_alikes
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
-from hadoctor.syntax.tree import Pair, Problem, SyntaxProblemKind
+from hadoctor.syntax.corosync_tree import Pair, Problem, SyntaxProblemKind
 
 _KEY = re.compile(r"[\w.-]+[ \t]*:")
 """Matches a key with its colon."""

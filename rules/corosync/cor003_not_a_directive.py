@@ -49,14 +49,16 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import AlteredConf
+from hadoctor.facts.input_facts import AlteredConf
 from hadoctor.finding import Applicability, Blocks, Edit, Reach, Severity
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.invalid_text import accepts_value, find_template_tag, is_junk, is_secret_key
-from hadoctor.model.outline import LineFault, TreePosition, junk_lines, merge_faults
+from hadoctor.model.invalid_values import accepts_value, is_secret_key
+from hadoctor.model.line_faults import LineFault, merge_faults
+from hadoctor.model.outline import TreePosition, junk_lines
+from hadoctor.model.stray_characters import find_template_tag, is_junk
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import Junk, Section, SyntaxProblemKind
+from hadoctor.syntax.corosync_tree import Junk, Section, SyntaxProblemKind
 
 _KEY_EQUALS_VALUE = r"([\w.-]+)([ \t]*=>?[ \t]*)(.*)"
 _KEY_SPACE_VALUE = r"([\w.-]+)([ \t]+)(.+)"

@@ -56,13 +56,14 @@ nodelist {
 from hadoctor.edit import insert_above
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Reach, Severity
 from hadoctor.model.address import parse
-from hadoctor.model.addresses import address_uses
+from hadoctor.model.address_uses import address_uses
 from hadoctor.model.corosync import Corosync, CorosyncFile
-from hadoctor.model.invalid_text import comment_start, is_secret_key, rejected_values
+from hadoctor.model.invalid_values import is_secret_key, rejected_values
 from hadoctor.model.option import Kind, Option
 from hadoctor.model.outline import is_known_section, pairs
+from hadoctor.model.stray_characters import comment_start
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import Pair
+from hadoctor.syntax.corosync_tree import Pair
 
 _WHY = {
     Blocks.LOAD: "corosync allows comments only on lines of their own, and rejects the whole file",

@@ -61,12 +61,14 @@ from hadoctor.edit import rename
 from hadoctor.finding import Applicability, Reach, Severity
 from hadoctor.model.cmap import PATH_MAX
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.invalid_text import illegal_characters, option_of_dotted_key
-from hadoctor.model.options import describe_supporting_releases, suggest_key
-from hadoctor.model.outline import LineFault, TreePosition, merge_faults, pairs
+from hadoctor.model.invalid_names import option_of_dotted_key
+from hadoctor.model.line_faults import LineFault, merge_faults
+from hadoctor.model.options.suggestions import describe_supporting_releases, suggest_key
+from hadoctor.model.outline import TreePosition, pairs
+from hadoctor.model.stray_characters import illegal_characters
 from hadoctor.phrase import IGNORED, did_you_mean, either
 from hadoctor.rule import Condition, Findings, rule
-from hadoctor.syntax.tree import Pair
+from hadoctor.syntax.corosync_tree import Pair
 from hadoctor.thing import option
 
 # Sections in which other programs may keep keys of their own.

@@ -50,7 +50,7 @@ from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Reach, Severity
 from hadoctor.model.cmap import CmapFault, FaultKind
 from hadoctor.model.corosync import Corosync, CorosyncFile
-from hadoctor.model.invalid_text import comment_start
+from hadoctor.model.stray_characters import comment_start
 from hadoctor.phrase import REJECTED, must_be
 from hadoctor.rule import Findings, rule
 

@@ -44,11 +44,11 @@ logging {
 from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Reach, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.invalid_text import InvalidWord, invalid_words
-from hadoctor.model.outline import LineFault, merge_faults
+from hadoctor.model.invalid_values import InvalidWord, invalid_words
+from hadoctor.model.line_faults import LineFault, merge_faults
 from hadoctor.phrase import REJECTED, either, must_be
 from hadoctor.rule import Findings, rule
-from hadoctor.source import suggest
+from hadoctor.spelling import suggest
 
 _ON = ("on", "yes", "true", "1", "y", "enable", "enabled")
 _OFF = ("off", "no", "false", "0", "n", "disable", "disabled")

@@ -46,10 +46,10 @@ from hadoctor.edit import append
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity, Unchecked
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import NodelistNode
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
+from hadoctor.model.nodelist import NodelistNode
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import Section
+from hadoctor.syntax.corosync_tree import Section
 
 
 @rule("COR009", severity=Severity.ERROR)

@@ -58,7 +58,7 @@ from hadoctor.finding import Finding, Occurrence, Reach, Severity, guided
 from hadoctor.model import address
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import NodelistNode
+from hadoctor.model.nodelist import NodelistNode
 from hadoctor.rule import Findings, rule
 
 

@@ -36,12 +36,12 @@ totem {
 from hadoctor.defect import Obsolete
 from hadoctor.edit import delete
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import ServiceFiles
+from hadoctor.facts.input_facts import ServiceFiles
 from hadoctor.finding import Finding, Fix, Reach, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import Pair, Section
+from hadoctor.syntax.corosync_tree import Pair, Section
 
 WHY = "corosync 2 and later does not load plugins; enable pacemaker.service instead"
 

@@ -53,9 +53,9 @@ from hadoctor.defect import Obsolete
 from hadoctor.edit import delete, rename
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reach, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import Pair, Section
+from hadoctor.syntax.corosync_tree import Pair, Section
 
 
 @rule("COR012", severity=Severity.WARNING, depends_only_on=Reach.REPORTED_STATEMENTS)

@@ -44,10 +44,10 @@ totem {
 
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import SyntaxProblemKind
+from hadoctor.syntax.corosync_tree import SyntaxProblemKind
 
 
 @rule("COR013", severity=Severity.ERROR)

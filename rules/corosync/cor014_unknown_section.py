@@ -57,12 +57,12 @@ quorum {
 
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Occurrence, Reach, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.invalid_text import illegal_characters
-from hadoctor.model.options import describe_supporting_releases, suggest_section
+from hadoctor.model.options.suggestions import describe_supporting_releases, suggest_section
 from hadoctor.model.outline import TreePosition, broken_head_lines, is_known_section, outline
+from hadoctor.model.stray_characters import illegal_characters
 from hadoctor.phrase import did_you_mean, either
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import Pair, Section
+from hadoctor.syntax.corosync_tree import Pair, Section
 
 # COR011 and COR025 report these sections.
 _COROSYNC_1_SECTIONS = ("service", "aisexec", "amf")

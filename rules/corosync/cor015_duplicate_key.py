@@ -42,10 +42,11 @@ totem {
 from hadoctor.edit import delete
 from hadoctor.finding import Applicability, Finding, Fix, Occurrence, Reach, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.invalid_text import illegal_characters, is_secret_key
+from hadoctor.model.invalid_values import is_secret_key
 from hadoctor.model.outline import TreePosition, is_known_section, outline
+from hadoctor.model.stray_characters import illegal_characters
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import Junk, Pair, Section
+from hadoctor.syntax.corosync_tree import Junk, Pair, Section
 
 _FIRST_WINS_SECTIONS = ("logging.logger_subsys", "logging.logging_daemon")
 """The sections in which corosync uses the first value of a repeated key, except for subsys and name."""

@@ -56,7 +56,7 @@ nodelist {
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import Section
+from hadoctor.syntax.corosync_tree import Section
 
 
 @rule("COR016", severity=Severity.ERROR)

@@ -47,11 +47,12 @@ from collections.abc import Iterator
 
 from hadoctor.finding import Blocks, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.invalid_text import bad_names, illegal_characters, option_of_dotted_key
-from hadoctor.model.outline import LineFault, merge_faults
+from hadoctor.model.invalid_names import bad_names, option_of_dotted_key
+from hadoctor.model.line_faults import LineFault, merge_faults
+from hadoctor.model.stray_characters import illegal_characters
 from hadoctor.phrase import IGNORED, either
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import Pair
+from hadoctor.syntax.corosync_tree import Pair
 
 
 @rule("COR017", severity=Severity.WARNING)

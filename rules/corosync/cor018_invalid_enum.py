@@ -44,14 +44,15 @@ from collections.abc import Iterator
 
 from hadoctor.edit import delete, set_value
 from hadoctor.finding import Applicability, Blocks, Edit, Reach, Severity
+from hadoctor.model.c_numbers import parse_dscp
 from hadoctor.model.cmap import FaultKind
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.invalid_text import LINK_MODE_MAX, InvalidWord, clean_value, invalid_words
-from hadoctor.model.option import parse_dscp
-from hadoctor.model.outline import LineFault, merge_faults
+from hadoctor.model.invalid_values import LINK_MODE_MAX, InvalidWord, invalid_words
+from hadoctor.model.line_faults import LineFault, merge_faults
+from hadoctor.model.stray_characters import clean_value
 from hadoctor.phrase import NOT_STARTED, REJECTED, either, must_be, too_long
 from hadoctor.rule import Findings, rule
-from hadoctor.source import suggest
+from hadoctor.spelling import suggest
 
 _SYNONYMS = {"warn": "warning", "critical": "crit", "fatal": "crit", "trace": "debug", "no": "none"}
 """The valid word that is probably meant by a wrong one that is not spelt like it."""

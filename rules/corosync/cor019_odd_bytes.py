@@ -53,25 +53,26 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import AlteredConf
+from hadoctor.facts.input_facts import AlteredConf
 from hadoctor.finding import Applicability, Blocks, Edit, Reach, Severity
 from hadoctor.model.corosync import Corosync, CorosyncFile
-from hadoctor.model.invalid_text import (
-    bad_names,
+from hadoctor.model.invalid_names import bad_names
+from hadoctor.model.invalid_values import rejected_values
+from hadoctor.model.line_faults import LineFault, merge_faults
+from hadoctor.model.outline import outline
+from hadoctor.model.stray_characters import (
     decode_utf8,
     has_unusual_characters,
     is_junk,
     is_valid_without_look_alikes,
     look_alikes,
-    rejected_values,
     replace_look_alikes,
 )
-from hadoctor.model.outline import LineFault, merge_faults, outline
 from hadoctor.phrase import REJECTED, too_long
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
-from hadoctor.syntax.corosync import LINE_BUFFER_SIZE
-from hadoctor.syntax.tree import Junk, Pair, Section, SyntaxProblemKind
+from hadoctor.syntax.corosync_lines import LINE_BUFFER_SIZE
+from hadoctor.syntax.corosync_tree import Junk, Pair, Section, SyntaxProblemKind
 
 
 class OddText(NamedTuple):

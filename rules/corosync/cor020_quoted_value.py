@@ -45,11 +45,12 @@ totem {
 
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Reach, Severity
 from hadoctor.model.corosync import Corosync, CorosyncFile
-from hadoctor.model.invalid_text import rejected_values, text_in_quotes
+from hadoctor.model.invalid_values import rejected_values
 from hadoctor.model.option import Kind, Option
 from hadoctor.model.outline import is_known_section, pairs
+from hadoctor.model.stray_characters import text_in_quotes
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import Pair
+from hadoctor.syntax.corosync_tree import Pair
 
 _WHY = {
     Blocks.LOAD: "corosync reads the quotes as part of the value and rejects the whole file",

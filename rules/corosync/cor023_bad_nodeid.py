@@ -52,8 +52,8 @@ from itertools import count
 from hadoctor.finding import Blocks, Finding, Note, Reach, Severity, guided
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import NodelistNode
-from hadoctor.model.outline import NOTES_MAX, repetition_notes
+from hadoctor.model.line_faults import NOTES_MAX, repetition_notes
+from hadoctor.model.nodelist import NodelistNode
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span

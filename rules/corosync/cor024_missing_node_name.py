@@ -59,12 +59,12 @@ import re
 
 from hadoctor.edit import append
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import CibNames
-from hadoctor.facts.node.files import Proxmox
+from hadoctor.facts.input_facts import CibNames
+from hadoctor.facts.node.proxmox_ve import Proxmox
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity, guided
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import option
 

@@ -42,10 +42,11 @@ from collections.abc import Iterator, Sequence
 from hadoctor.defect import Obsolete
 from hadoctor.edit import delete
 from hadoctor.finding import Finding, Fix, Reach, Severity
-from hadoctor.model.corosync import Corosync, remove_keys
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import remove_keys
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import Pair, Section
+from hadoctor.syntax.corosync_tree import Pair, Section
 
 OBSOLETE_SINCE = {"totem.threads": "2", "totem.vsftype": "2", "compatibility": "2"}
 """The first release in which an option of corosync 1 has no effect. For rrp_* it is 3."""

@@ -38,7 +38,8 @@ totem {
 from hadoctor.defect import Obsolete
 from hadoctor.edit import rename
 from hadoctor.finding import Applicability, Finding, Fix, Reach, Severity
-from hadoctor.model.corosync import Corosync, remove_keys
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import remove_keys
 from hadoctor.rule import Findings, rule
 
 

@@ -44,8 +44,9 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided
-from hadoctor.model.corosync import Corosync, logfiles
-from hadoctor.model.invalid_text import clean_value
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.log_settings import logfiles
+from hadoctor.model.stray_characters import clean_value
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import file
 

@@ -37,7 +37,7 @@ logging {
 from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Finding, Fix, Reach, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.rule import Findings, rule
 
 

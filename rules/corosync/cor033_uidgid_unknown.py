@@ -44,16 +44,16 @@ uidgid {
 from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import UidgidFile
+from hadoctor.facts.input_facts import UidgidFile
 from hadoctor.finding import Blocks, Finding, Severity, Unchecked
+from hadoctor.model.c_numbers import strtol
 from hadoctor.model.cmap import FaultKind
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.option import strtol
 from hadoctor.model.outline import outline, pairs
 from hadoctor.phrase import REJECTED, must_be
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
-from hadoctor.syntax.tree import Document, Pair, Section
+from hadoctor.syntax.corosync_tree import Document, Pair, Section
 
 _ALLOWED_KEYS = ("uidgid.uid", "uidgid.gid")
 _BACKUP_SUFFIXES = (

@@ -46,7 +46,7 @@ from hadoctor.model.corosync import CorosyncFile
 from hadoctor.model.outline import outline
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import Junk, Section, SyntaxProblemKind
+from hadoctor.syntax.corosync_tree import Junk, Section, SyntaxProblemKind
 
 
 @rule("COR036", severity=Severity.ERROR)

@@ -38,7 +38,7 @@ totem {
 from hadoctor.finding import Blocks, Finding, Severity
 from hadoctor.model.cmap import PATH_MAX, FaultKind
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.phrase import REJECTED, too_long
 from hadoctor.rule import Findings, rule
 

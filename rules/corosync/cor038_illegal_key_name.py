@@ -44,18 +44,18 @@ from collections.abc import Iterator
 from hadoctor.edit import rename
 from hadoctor.finding import Applicability, Blocks, Edit, Reach, Severity
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.invalid_text import (
-    BadName,
-    bad_names,
+from hadoctor.model.invalid_names import BadName, bad_names
+from hadoctor.model.line_faults import LineFault, merge_faults
+from hadoctor.model.outline import broken_head_lines, pairs
+from hadoctor.model.stray_characters import (
     illegal_characters,
     is_valid_without_look_alikes,
     replace_look_alikes,
 )
-from hadoctor.model.outline import LineFault, broken_head_lines, merge_faults, pairs
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
 from hadoctor.source import decode_for_display
-from hadoctor.syntax.tree import Pair, SyntaxProblemKind
+from hadoctor.syntax.corosync_tree import Pair, SyntaxProblemKind
 
 _KEY_EQUALS_VALUE = r"([\w.-]+)([ \t]*=[ \t]*)[^=]*"
 _PROMPT = r"\[?[\w.-]+@[\w.-]+|[$%>] "

@@ -44,7 +44,7 @@ totem {
 from hadoctor.finding import Blocks, Finding, Severity
 from hadoctor.model.cmap import FaultKind
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
 

@@ -54,7 +54,7 @@ from hadoctor.finding import Blocks, Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import outline
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import Node, Pair, Section
+from hadoctor.syntax.corosync_tree import Node, Pair, Section
 
 _LOGGER_SECTIONS = ("logging.logger_subsys", "logging.logging_daemon")
 

@@ -36,7 +36,8 @@ logging {
 
 from hadoctor.edit import delete
 from hadoctor.finding import Blocks, Finding, Fix, Severity, guided
-from hadoctor.model.corosync import Corosync, logfiles
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.log_settings import logfiles
 from hadoctor.rule import Findings, rule
 
 

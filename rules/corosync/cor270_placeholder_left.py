@@ -46,7 +46,7 @@ nodelist {
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.subject import Template
+from hadoctor.facts.templates import Template
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.rule import Findings, rule

@@ -37,8 +37,8 @@ property stonith-enabled=true
 
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.fencing import watchdog_timeout
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.watchdog_fencing import watchdog_timeout
 from hadoctor.rule import Condition, Findings, rule
 
 

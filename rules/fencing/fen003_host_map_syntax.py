@@ -36,14 +36,13 @@ primitive fence2 stonith:fence_virsh params pcmk_host_map="node1:vm\\ 1 node2=vm
 
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.edits import fix, rename, set_value
-from hadoctor.model.pacemaker.fencing import (
+from hadoctor.model.pacemaker.fence_parameters import (
     LINE_BREAK,
-    FenceDevice,
     commas_between_pairs,
-    fence_devices,
     parse_delay_base,
     parse_host_map,
 )
+from hadoctor.model.pacemaker.fencing import FenceDevice, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.rule import Condition, Findings, rule

@@ -41,12 +41,13 @@ lib/common/watchdog.c of Pacemaker 2.1.5; sbd(8)
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.input_facts import SbdFile
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker import fencing, values
+from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.watchdog_fencing import is_sbd_running, watchdog_timeout
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import daemon, option
 
@@ -62,11 +63,11 @@ from hadoctor.thing import daemon, option
 def watchdog_timeout_mismatch(
     pacemaker: Pacemaker, corosync: Corosync | Unknown, sbd: SbdFile | Unknown
 ) -> Findings:
-    setting = fencing.watchdog_timeout(pacemaker)
+    setting = watchdog_timeout(pacemaker)
     if setting is None or pacemaker.properties.depends_on_rule(setting.name):
         return
     have_watchdog = pacemaker.property("have-watchdog")
-    if have_watchdog is not None and fencing.is_sbd_running(pacemaker) is False:
+    if have_watchdog is not None and is_sbd_running(pacemaker) is False:
         yield Finding(
             f"{setting.name} is '{setting.value}', but have-watchdog is '{have_watchdog.value}'",
             setting.at,

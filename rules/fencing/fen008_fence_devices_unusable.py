@@ -47,7 +47,7 @@ from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.edits import fix, remove_pair
-from hadoctor.model.pacemaker.fencing import unusable_devices
+from hadoctor.model.pacemaker.fencing_coverage import unusable_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting

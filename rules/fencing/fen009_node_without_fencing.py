@@ -38,9 +38,10 @@ daemons/fenced/fenced_commands.c of Pacemaker 2.1.5
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Note, Occurrence, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.fencing import fence_devices, watchdog_timeout
+from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.watchdog_fencing import watchdog_timeout
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import node

@@ -40,7 +40,8 @@ from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Fix, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.fencing import commas_between_pairs, fence_devices
+from hadoctor.model.pacemaker.fence_parameters import commas_between_pairs
+from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting

@@ -42,11 +42,11 @@ from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.edits import fix
+from hadoctor.model.pacemaker.fence_parameters import parse_delay_base
 from hadoctor.model.pacemaker.fencing import (
     DELAY_PARAMETERS,
     FenceDevice,
     has_two_nodes,
-    parse_delay_base,
     priority_delay,
     racing_devices,
 )

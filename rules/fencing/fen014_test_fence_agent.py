@@ -31,8 +31,9 @@ fencing_topology a: dump fence b: dump fence
 """
 
 from hadoctor.finding import Finding, Reach, Severity
-from hadoctor.model.pacemaker.fencing import KDUMP_AGENT, fence_devices, watchdog_timeout
+from hadoctor.model.pacemaker.fencing import KDUMP_AGENT, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.watchdog_fencing import watchdog_timeout
 from hadoctor.rule import Findings, rule
 
 UNRELIABLE_AGENTS = {

@@ -48,7 +48,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import NOT_USED, did_you_mean, quoted
 from hadoctor.rule import Condition, Findings, rule
-from hadoctor.source import suggest
+from hadoctor.spelling import suggest
 from hadoctor.syntax.element import Element
 from hadoctor.thing import node
 

@@ -40,19 +40,19 @@ property stonith-enabled=true have-watchdog=true stonith-watchdog-timeout=60s st
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.fencing import SbdDisk, SbdDisks
+from hadoctor.facts.node.sbd import SbdDisk, SbdDisks
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
+from hadoctor.model.pacemaker.fence_parameters import parse_delay_base
 from hadoctor.model.pacemaker.fencing import (
     FenceDevice,
     effective_timeout,
     fence_devices,
     fencing_timeout,
-    parse_delay_base,
-    watchdog_timeout,
 )
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.timing import format_milliseconds
+from hadoctor.model.pacemaker.watchdog_fencing import watchdog_timeout
 from hadoctor.rule import Findings, rule
 
 
@@ -113,7 +113,7 @@ def _check_msgwait(pacemaker: Pacemaker, disk: SbdDisk) -> Findings:
     disk.
 
     A finding about a device's own timeout has the device's ID as its data. That tells the repair in
-    repair/planners/fencing.py that raising the cluster's timeout would not help."""
+    repair/planners/sbd_timeouts.py that raising the cluster's timeout would not help."""
     wait_ms = 1000 * disk.msgwait
     for device in fence_devices(pacemaker):
         name, timeout_ms, setting, per_device = effective_timeout(pacemaker, device)

@@ -47,11 +47,12 @@ SBD_DELAY_START=yes
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import SbdFile
-from hadoctor.facts.node.fencing import SbdDisks
+from hadoctor.facts.input_facts import SbdFile
+from hadoctor.facts.node.sbd import SbdDisks
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker import fencing, values
+from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.watchdog_fencing import is_sbd_running
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import option
 
@@ -71,11 +72,7 @@ def sbd_delay_exceeds_deadtime(
     if isinstance(sbd, Unknown) or not pacemaker.is_complete or len(pacemaker.members) != 2:
         return
     delay, startup = sbd.sbd.get("SBD_DELAY_START"), pacemaker.property("startup-fencing")
-    if (
-        delay is None
-        or not pacemaker.is_fencing_enabled
-        or fencing.is_sbd_running(pacemaker) is False
-    ):
+    if delay is None or not pacemaker.is_fencing_enabled or is_sbd_running(pacemaker) is False:
         return
     if startup is not None and values.boolean(startup.value or "") is False:
         return

@@ -13,18 +13,15 @@ from typing import NamedTuple
 
 from hadoctor.model.address import IpLiteral
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.evaluate import NEIGHBOUR_DISCOVERY
-from hadoctor.model.firewall.obstacles import Passage, judge
-from hadoctor.model.firewall.packets import (
-    DestinationKind,
-    Direction,
+from hadoctor.model.firewall.corosync_traffic import (
     Host,
-    Packet,
     PeerConnection,
     link_connections,
     packet_pair,
-    single_port,
 )
+from hadoctor.model.firewall.packet_path import NEIGHBOUR_DISCOVERY
+from hadoctor.model.firewall.packets import DestinationKind, Direction, Packet, single_port
+from hadoctor.model.firewall.passage import Passage, judge
 from hadoctor.model.firewall.ruleset import FirewallRule, RuleSet
 
 _SOLICITATION, _ADVERTISEMENT = single_port(135), single_port(136)

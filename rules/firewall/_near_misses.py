@@ -8,24 +8,18 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.firewall.corosync_traffic import Host, packets
 from hadoctor.model.firewall.evaluate import Allowed, verdict
-from hadoctor.model.firewall.obstacles import Passage, judge
 from hadoctor.model.firewall.packets import (
     ConnectionState,
     DestinationKind,
     Direction,
-    Host,
     Packet,
-    packets,
     single_port,
 )
-from hadoctor.model.firewall.ruleset import (
-    FieldCondition,
-    FirewallRule,
-    NumberSet,
-    PacketField,
-    RuleSet,
-)
+from hadoctor.model.firewall.passage import Passage, judge
+from hadoctor.model.firewall.ruleset import FieldCondition, FirewallRule, PacketField, RuleSet
+from hadoctor.model.firewall.value_sets import NumberSet
 
 USUAL_PORTS = (5404, 5405, 5406)
 """The ports that guides recommend to open."""

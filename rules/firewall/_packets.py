@@ -6,8 +6,9 @@ from collections.abc import Iterator
 from hadoctor.facts.node.wording import evidence
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.managers import Manager, manager_of, table_of
-from hadoctor.model.firewall.obstacles import FirewallObstacle, Passage
+from hadoctor.model.firewall.obstacles import FirewallObstacle
 from hadoctor.model.firewall.packets import Direction
+from hadoctor.model.firewall.passage import Passage
 from hadoctor.model.firewall.ruleset import RuleSet, Verb
 from hadoctor.source import Span
 from hadoctor.thing import Thing, links, node, port

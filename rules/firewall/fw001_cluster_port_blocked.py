@@ -54,16 +54,18 @@ COMMIT
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.firewall import FirewallContext, unresolved_names
-from hadoctor.facts.node.links import KnetLinks, flapping
+from hadoctor.facts.node.absent_nodes import absent_nodes
+from hadoctor.facts.node.firewall_context import FirewallContext, unresolved_names
+from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.membership import absent_nodes
 from hadoctor.facts.node.packet_paths import PacketPaths, Trail
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.unstable_links import flapping
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.obstacles import FirewallObstacle, Passage, obstacles
+from hadoctor.model.firewall.obstacles import FirewallObstacle, obstacles
 from hadoctor.model.firewall.packets import Direction
+from hadoctor.model.firewall.passage import Passage
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 

@@ -48,11 +48,12 @@ COMMIT
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.firewall import FirewallContext
+from hadoctor.facts.node.firewall_context import FirewallContext
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.obstacles import exposed_ports, obstacles
+from hadoctor.model.firewall.exposed_ports import exposed_ports
+from hadoctor.model.firewall.obstacles import obstacles
 from hadoctor.rule import Findings, rule
 
 

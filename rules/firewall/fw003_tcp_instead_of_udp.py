@@ -48,11 +48,11 @@ COMMIT
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.firewall import FirewallContext
+from hadoctor.facts.node.firewall_context import FirewallContext
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.obstacles import Passage
+from hadoctor.model.firewall.passage import Passage
 from hadoctor.rule import Condition, Findings, When, rule
 
 from ._near_misses import find_near_misses

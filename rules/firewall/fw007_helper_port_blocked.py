@@ -59,12 +59,13 @@ COMMIT
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.firewall import FirewallContext
+from hadoctor.facts.node.firewall_context import FirewallContext
 from hadoctor.facts.node.services import Services
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.obstacles import Passage, obstacles_for
-from hadoctor.model.firewall.packets import other_service_packets
+from hadoctor.model.firewall.obstacles import obstacles_for
+from hadoctor.model.firewall.passage import Passage
+from hadoctor.model.firewall.service_traffic import other_service_packets
 from hadoctor.rule import Condition, Findings, When, rule
 
 from ._packets import affected_things, obstacle_evidence

@@ -66,7 +66,7 @@ COMMIT
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.firewall import FirewallContext
+from hadoctor.facts.node.firewall_context import FirewallContext
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral

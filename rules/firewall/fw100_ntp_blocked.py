@@ -46,13 +46,13 @@ COMMIT
 """
 
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.firewall import FirewallContext
-from hadoctor.facts.node.host import Clock
+from hadoctor.facts.node.firewall_context import FirewallContext
+from hadoctor.facts.node.time_sync import Clock
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.firewall.evaluate import Blocked, verdict
-from hadoctor.model.firewall.obstacles import Passage, obstacles_for
+from hadoctor.model.firewall.obstacles import obstacles_for
 from hadoctor.model.firewall.packets import (
     EPHEMERAL,
     ConnectionState,
@@ -62,6 +62,7 @@ from hadoctor.model.firewall.packets import (
     reverse,
     single_port,
 )
+from hadoctor.model.firewall.passage import Passage
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 

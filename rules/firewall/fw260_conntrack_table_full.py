@@ -31,7 +31,7 @@ If the table is filled by short connections that get no reply: the kernel evicts
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.network import Conntrack
+from hadoctor.facts.node.packet_drops import Conntrack
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule

@@ -5,8 +5,8 @@ from collections.abc import Iterator
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.network import Route, Routes
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.routing import Route, Routes
+from hadoctor.facts.node.running_corosync import RunningMap
 
 
 def dead_routes(

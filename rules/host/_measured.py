@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from hadoctor.facts.node.packet_paths import MeasuredPaths
+from hadoctor.facts.node.measured_paths import MeasuredPaths
 from hadoctor.facts.node.pings import Ping
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition

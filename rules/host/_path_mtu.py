@@ -4,10 +4,12 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.facts.interfaces import Interface, Interfaces
-from hadoctor.facts.node.links import KnetLinks, flapping
+from hadoctor.facts.node.interface_health import Carriers
+from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.log import Log, Symptom
-from hadoctor.facts.node.network import Carriers, Routes
-from hadoctor.facts.node.running import RunningMap, own_interfaces, parse_unsigned
+from hadoctor.facts.node.routing import Routes
+from hadoctor.facts.node.running_corosync import RunningMap, own_interfaces, parse_unsigned
+from hadoctor.facts.node.unstable_links import flapping
 
 MIN_MEASURED_MTU = 560
 """A data MTU below this many bytes is not a measurement: until knet has one, it assumes packets of 576

@@ -36,8 +36,8 @@ primitive fence-a stonith:fence_ipmilan params pcmk_host_list=alice ip=10.0.0.8
 * Red Hat, "Disabling ACPI for use with integrated fence devices"
 """
 
-from hadoctor.facts.node.fencing import PowerKey
 from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.power_button import PowerKey
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.fencing import fence_devices

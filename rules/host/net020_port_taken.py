@@ -37,7 +37,7 @@ totem {
 * udp(7), ss(8)
 """
 
-from hadoctor.facts.node.network import Sockets
+from hadoctor.facts.node.udp_sockets import Sockets
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync

@@ -58,10 +58,11 @@ totem {
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.interface_health import Carriers
 from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.network import Carriers, Routes
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.routing import Routes
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

@@ -44,8 +44,8 @@ If the other node is off.
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.network import Routes
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.routing import Routes
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

@@ -31,7 +31,7 @@ If nothing on the node resolves names.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.network import Names
+from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed

@@ -48,10 +48,10 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interface, Interfaces
 from hadoctor.facts.node.firewall import Firewall
-from hadoctor.facts.node.host import Sysctls
+from hadoctor.facts.node.kernel_settings import Sysctls
 from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.network import Route, Routes
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.routing import Route, Routes
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import parse

@@ -34,9 +34,10 @@ During such a test, or if filters keep the cluster's packets out of that queue.
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.network import Qdiscs, Routes
-from hadoctor.facts.node.packet_paths import MeasuredPaths
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.measured_paths import MeasuredPaths
+from hadoctor.facts.node.packet_drops import Qdiscs
+from hadoctor.facts.node.routing import Routes
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

@@ -34,12 +34,13 @@ If the other node is off: its tunnel is then down, too.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.network import Ipsec, Policy, Route, Routes
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.packet_drops import Ipsec, Policy
+from hadoctor.facts.node.routing import Route, Routes
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral, parse
-from hadoctor.model.firewall.ruleset import parse_cidr
+from hadoctor.model.firewall.value_notation import parse_cidr
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 

@@ -42,7 +42,7 @@ totem {
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.packet_paths import MeasuredPaths, OnPath
+from hadoctor.facts.node.measured_paths import MeasuredPaths, OnPath
 from hadoctor.facts.node.wording import evidence, percent
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.rule import Condition, Findings, When, rule

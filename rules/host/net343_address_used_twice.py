@@ -50,10 +50,10 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.network import Routes
-from hadoctor.facts.node.packet_paths import MeasuredPaths, OnPath
+from hadoctor.facts.node.measured_paths import MeasuredPaths, OnPath
 from hadoctor.facts.node.pings import Pings
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.routing import Routes
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed

@@ -38,7 +38,7 @@ If the nodes are upgraded at different times, and a restart of one node is harml
 * os-update(8); locks(5) of libzypp
 """
 
-from hadoctor.facts.node.host import Upgrades
+from hadoctor.facts.node.automatic_upgrades import Upgrades
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed

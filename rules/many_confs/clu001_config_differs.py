@@ -69,15 +69,11 @@ totem {
 from collections.abc import Iterator
 from itertools import islice
 
-from hadoctor.facts.kinds import Fleet
+from hadoctor.facts.conf_fleet import Fleet
 from hadoctor.finding import Finding, Occurrence, Severity, Unchecked, guided
-from hadoctor.model.clusters import (
-    Cluster,
-    EffectiveValue,
-    SettingDifference,
-    differences,
-    multicast_groups,
-)
+from hadoctor.model.address_claims import multicast_groups
+from hadoctor.model.clusters import Cluster
+from hadoctor.model.setting_differences import EffectiveValue, SettingDifference, differences
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import option

@@ -53,7 +53,7 @@ totem {
 * the daemon: exec/cmap.c
 """
 
-from hadoctor.facts.kinds import Fleet
+from hadoctor.facts.conf_fleet import Fleet
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, rule
 

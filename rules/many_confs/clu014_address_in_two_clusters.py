@@ -76,15 +76,11 @@ nodelist {
 * the daemon: exec/main.c, the lock file
 """
 
-from hadoctor.facts.kinds import Fleet
+from hadoctor.facts.conf_fleet import Fleet
 from hadoctor.finding import Finding, Occurrence, Severity
-from hadoctor.model.clusters import (
-    AddressClash,
-    Cluster,
-    find_clashes,
-    is_globally_unique,
-    node_addresses,
-)
+from hadoctor.model.address_claims import node_addresses
+from hadoctor.model.address_clashes import AddressClash, find_clashes, is_globally_unique
+from hadoctor.model.clusters import Cluster
 from hadoctor.rule import Condition, Findings, rule
 
 MAX_SHOWN_ADDRESSES = 8

@@ -54,9 +54,9 @@ totem {
   (2) is different than my config version (1)! Exiting"
 """
 
-from hadoctor.facts.kinds import Fleet
+from hadoctor.facts.conf_fleet import Fleet
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.clusters import differences
+from hadoctor.model.setting_differences import differences
 from hadoctor.rule import Condition, Findings, rule
 
 VERSION_PATH = "totem.config_version"

@@ -1,9 +1,9 @@
 """The settings of corosync on a node, including those that its file does not set."""
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.peers import Peer
-from hadoctor.model.corosync import effective_crypto
+from hadoctor.model.encryption import effective_crypto
 
 KEYS_BY_SETTING = {
     "transport": ("totem.transport",),

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from hadoctor.facts.node.links import KnetLinks, LinkState, Ring
 from hadoctor.facts.node.log import Log, Symptom
 from hadoctor.facts.node.pings import Ping, Pings
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.peers import BrokenPaths, Peer, Peers
 from hadoctor.finding import Unchecked
 from hadoctor.phrase import listed

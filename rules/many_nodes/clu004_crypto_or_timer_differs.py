@@ -40,7 +40,7 @@ During an upgrade, if the file sets the transport and the cipher.
 * the daemon: exec/totemconfig.c
 """
 
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, rule

@@ -38,7 +38,7 @@ Never.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, rule

@@ -39,10 +39,10 @@ If the resource cannot run on that node for a reason that is not in a location c
 * Pacemaker Administration: probes, the exit code 5 (not installed)
 """
 
-from hadoctor.facts.node.services import UnitFiles
+from hadoctor.facts.node.resource_units import UnitFiles
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.pacemaker.placement import make_exclusion_test
+from hadoctor.model.pacemaker.bans import make_exclusion_test
 from hadoctor.model.pacemaker.services import service_units
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, rule

@@ -68,7 +68,7 @@ nodelist {
 from collections.abc import Iterator
 
 from hadoctor.command import sh
-from hadoctor.facts.node.network import Answer, Names
+from hadoctor.facts.node.name_resolution import Answer, Names
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import HostName, IpLiteral, parse

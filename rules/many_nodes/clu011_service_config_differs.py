@@ -50,16 +50,12 @@ from typing import NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.defect import DifferingSettings
-from hadoctor.facts.node.applications import (
-    ComparedSetting,
-    Readiness,
-    ServiceConfigs,
-    ServiceSettings,
-)
+from hadoctor.facts.node.readiness import ComparedSetting, Readiness, ServiceSettings
+from hadoctor.facts.node.service_files import ServiceConfigs
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
+from hadoctor.model.pacemaker.bans import make_exclusion_test
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import make_exclusion_test
 from hadoctor.model.pacemaker.services import service_files
 from hadoctor.phrase import listed, quoted
 from hadoctor.rule import Findings, rule

@@ -38,12 +38,12 @@ If the files of one node are old.
 * two nodes that were changed apart
 """
 
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.syntax.element import Element
-from hadoctor.syntax.xml import canonical
+from hadoctor.syntax.xml_output import canonical
 
 VERSION_ATTRIBUTES = ("admin_epoch", "epoch")
 FIX = guided("choose one of them, and load it while the other nodes are stopped")

@@ -37,7 +37,7 @@ Shortly after a boot, while the time service is still correcting the clock.
 * chronyc(1): tracking, sources
 """
 
-from hadoctor.facts.node.host import ClockOffset
+from hadoctor.facts.node.time_sync import ClockOffset
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.rule import Condition, Findings, When, rule

@@ -59,7 +59,7 @@ totem {
 from itertools import combinations
 
 from hadoctor.facts.node.packet_paths import PacketPaths, Trail
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

@@ -34,7 +34,7 @@ Never.
 * corosync.conf(5): mcastport
 """
 
-from hadoctor.facts.node.running import RunningMap, parse_unsigned
+from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.links import DEFAULT_PORT

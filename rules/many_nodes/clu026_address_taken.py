@@ -49,7 +49,7 @@ If a router answers for this node on purpose (proxy ARP).
 from collections.abc import Iterator
 
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.network import Route, Routes
+from hadoctor.facts.node.routing import Route, Routes
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

@@ -40,9 +40,10 @@ After maintenance on the network, until the outages have aged out of the log.
 
 from itertools import combinations
 
-from hadoctor.facts.node.links import KnetLinks, LinkState, flapping, slow_links
+from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.unstable_links import flapping, slow_links
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

@@ -35,7 +35,7 @@ While the node is being set up.
 * corosync.conf(5): nodelist
 """
 
-from hadoctor.facts.node.services import COROSYNC_CONF, Stack
+from hadoctor.facts.node.processes import COROSYNC_CONF, Stack
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

@@ -46,7 +46,7 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.pings import ArpAnswers
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, Unchecked, guided
-from hadoctor.model.pacemaker.agent_info import floating_addresses
+from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
 

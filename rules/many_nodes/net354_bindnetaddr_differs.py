@@ -60,7 +60,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral, parse
-from hadoctor.model.addresses import is_bindnetaddr_overridden
+from hadoctor.model.address_uses import is_bindnetaddr_overridden
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 from hadoctor.thing import links

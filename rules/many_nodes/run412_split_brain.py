@@ -34,7 +34,7 @@ For the seconds until the nodes of a two-node cluster have fenced one side.
 * votequorum(5); corosync 3.1.7
 """
 
-from hadoctor.facts.invariants import describe_split, quorate_partitions
+from hadoctor.facts.invariants_across_nodes import describe_split, quorate_partitions
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule

@@ -38,7 +38,7 @@ For a few seconds after a split has healed, until the election is over.
 * Pacemaker Explained; crm_mon(8)
 """
 
-from hadoctor.facts.invariants import conflicting_controllers
+from hadoctor.facts.invariants_across_nodes import conflicting_controllers
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule

@@ -46,19 +46,16 @@ from functools import cache
 from hadoctor.defect import DifferingSettings
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.firewall import (
-    Firewall,
-    RunningService,
-    RunningServices,
-    nodelist_addresses,
-)
+from hadoctor.facts.node.firewall import Firewall
+from hadoctor.facts.node.firewall_context import nodelist_addresses
+from hadoctor.facts.node.running_services import RunningService, RunningServices
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.model.firewall.closed_ports import ClosedPort, client_packet, client_sources
 from hadoctor.model.firewall.evaluate import Allowed, Blocked, verdict
-from hadoctor.model.firewall.obstacles import ClosedPort, client_packet, client_sources
 from hadoctor.model.firewall.ruleset import RuleSet
 from hadoctor.model.pacemaker.agent_info import is_agent
-from hadoctor.model.pacemaker.placement import make_exclusion_test
+from hadoctor.model.pacemaker.bans import make_exclusion_test
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Source
 from hadoctor.thing import node, resources

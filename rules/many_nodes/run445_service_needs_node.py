@@ -47,14 +47,16 @@ from itertools import groupby
 from hadoctor.defect import NeedsNode
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.applications import ComparedSetting, Readiness, ServiceSettings
+from hadoctor.facts.node.readiness import ComparedSetting, Readiness, ServiceSettings
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import parse
-from hadoctor.model.pacemaker.agent_info import is_agent, is_passive, setting_text
-from hadoctor.model.pacemaker.placement import make_exclusion_test
+from hadoctor.model.pacemaker.agent_info import is_agent, is_passive
+from hadoctor.model.pacemaker.bans import make_exclusion_test
+from hadoctor.model.pacemaker.resource_paths import parameter_values
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.services import parameter_values, service_of
+from hadoctor.model.pacemaker.services import service_of
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 from hadoctor.thing import resources

@@ -53,9 +53,11 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
 from hadoctor.model.address import HostName, IpLiteral, parse
-from hadoctor.model.addresses import Network, is_bindnetaddr_overridden, network
+from hadoctor.model.address_uses import is_bindnetaddr_overridden
 from hadoctor.model.cmap import Entry
-from hadoctor.model.corosync import Corosync, remove_keys
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import remove_keys
+from hadoctor.model.networks import Network, network
 from hadoctor.rule import Condition, Findings, rule
 
 

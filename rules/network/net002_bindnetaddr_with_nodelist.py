@@ -44,7 +44,8 @@ totem {
 
 from hadoctor.defect import Obsolete
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
-from hadoctor.model.corosync import Corosync, remove_keys
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import remove_keys
 from hadoctor.rule import Condition, Findings, rule
 
 

@@ -53,9 +53,9 @@ nodelist {
 
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral, parse
-from hadoctor.model.addresses import address_uses
+from hadoctor.model.address_uses import address_uses
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.rule import Condition, Findings, rule
 
 

@@ -69,15 +69,15 @@ from hadoctor.command import sh
 from hadoctor.defect import WrongHosts
 from hadoctor.edit import set_value
 from hadoctor.facts import Unknown
-from hadoctor.facts.interfaces import Hosts, HostsMapping
-from hadoctor.facts.node.network import Names
+from hadoctor.facts.hosts_file import Hosts, HostsMapping
+from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, guided
 from hadoctor.model.address import HostName, IpLiteral, parse
-from hadoctor.model.addresses import address_uses
+from hadoctor.model.address_uses import address_uses
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.rule import Condition, Findings, rule
 
 

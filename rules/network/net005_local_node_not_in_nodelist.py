@@ -47,12 +47,13 @@ nodelist {
 from hadoctor.defect import NotInNodelist
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.identity import Identity, LocalNodeFinder
-from hadoctor.facts.node.network import Names
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.local_node import LocalNodeFinder
+from hadoctor.facts.node.name_resolution import Names
 from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.rule import Condition, Findings, rule
 
 

@@ -59,8 +59,9 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.address import IpLiteral, parse
-from hadoctor.model.addresses import is_bindnetaddr_overridden, network
+from hadoctor.model.address_uses import is_bindnetaddr_overridden
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.networks import network
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, rule
 

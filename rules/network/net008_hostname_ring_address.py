@@ -42,11 +42,11 @@ nodelist {
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.network import Names
+from hadoctor.facts.node.name_resolution import Names
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import HostName, parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.rule import Findings, rule
 
 SLOW_SECONDS = 1.0

@@ -49,12 +49,12 @@ from collections.abc import Iterator
 from hadoctor.command import sh
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
-from hadoctor.facts.interfaces import Hosts
-from hadoctor.facts.node.network import Answer, Names
+from hadoctor.facts.hosts_file import Hosts
+from hadoctor.facts.node.name_resolution import Answer, Names
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Fix, Note, Severity, Unchecked, guided
 from hadoctor.model.address import HostName, IpLiteral, parse
-from hadoctor.model.addresses import address_uses
+from hadoctor.model.address_uses import address_uses
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
 

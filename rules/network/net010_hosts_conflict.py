@@ -54,15 +54,17 @@ from collections.abc import Iterable
 from hadoctor.command import sh
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
-from hadoctor.facts.interfaces import Hosts, Interfaces
-from hadoctor.facts.node.identity import Identity, LocalNodeFinder
-from hadoctor.facts.node.network import Names
+from hadoctor.facts.hosts_file import Hosts
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.local_node import LocalNodeFinder
+from hadoctor.facts.node.name_resolution import Names
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import HostName, IpLiteral, parse
-from hadoctor.model.addresses import ADDRESS_BITS
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import NodelistNode
+from hadoctor.model.networks import ADDRESS_BITS
+from hadoctor.model.nodelist import NodelistNode
 from hadoctor.rule import Condition, Findings, rule
 
 

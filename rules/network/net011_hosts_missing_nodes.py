@@ -63,13 +63,13 @@ nodelist {
 
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
-from hadoctor.facts.interfaces import Hosts
-from hadoctor.facts.node.files import Proxmox
-from hadoctor.facts.node.network import Names
+from hadoctor.facts.hosts_file import Hosts
+from hadoctor.facts.node.name_resolution import Names
+from hadoctor.facts.node.proxmox_ve import Proxmox
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import HostName, parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.rule import Findings, rule
 
 

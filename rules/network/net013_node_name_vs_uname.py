@@ -57,12 +57,13 @@ nodelist {
 """
 
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.identity import Identity, LocalNodeFinder
-from hadoctor.facts.node.network import Names
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.local_node import LocalNodeFinder
+from hadoctor.facts.node.name_resolution import Names
 from hadoctor.finding import Finding, Severity
 from hadoctor.host_name import comparable_name
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import NodelistNode
+from hadoctor.model.nodelist import NodelistNode
 from hadoctor.rule import Condition, Findings, rule
 
 

@@ -70,10 +70,10 @@ nodelist {
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.address import IpLiteral, parse
-from hadoctor.model.addresses import ADDRESS_BITS
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
+from hadoctor.model.networks import ADDRESS_BITS
 from hadoctor.rule import Findings, rule
 
 

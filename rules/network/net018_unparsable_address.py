@@ -42,10 +42,10 @@ totem {
 from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Reach, Severity
 from hadoctor.model.address import IpLiteral, parse
-from hadoctor.model.addresses import address_uses
+from hadoctor.model.address_uses import address_uses
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.invalid_text import comment_start
+from hadoctor.model.stray_characters import comment_start
 from hadoctor.phrase import REJECTED, must_be
 from hadoctor.rule import Findings, rule
 

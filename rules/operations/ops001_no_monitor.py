@@ -32,11 +32,13 @@ clone state-clone state meta promotable=true
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import agent_metadata, setting_text
+from hadoctor.model.pacemaker.agent_info import agent_metadata
+from hadoctor.model.pacemaker.configured_operations import ConfiguredOperation
 from hadoctor.model.pacemaker.edits import NewOperation, add_operations, fix
-from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED_ROLES, Resource
-from hadoctor.model.pacemaker.settings import ConfiguredOperation
+from hadoctor.model.pacemaker.sampling import PacemakerResources
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.model.pacemaker.timing import cached_interval, recurring_monitors
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, rule

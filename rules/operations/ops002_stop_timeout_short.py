@@ -36,19 +36,22 @@ from collections.abc import Iterator
 
 from hadoctor.defect import ShortStopTimeout
 from hadoctor.finding import Finding, Occurrence, Reach, Severity
+from hadoctor.model.pacemaker.completeness import is_complete_configuration
 from hadoctor.model.pacemaker.edits import fix, set_timeouts
-from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
-from hadoctor.model.pacemaker.placement import is_complete_configuration
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.sampling import PacemakerResources
+from hadoctor.model.pacemaker.short_timeouts import (
+    ShortTimeout,
+    describe_missing_timeout,
+    describe_short_timeouts,
+    group_by_origin,
+)
 from hadoctor.model.pacemaker.timing import (
     DEFAULT_OP_TIMEOUT,
     SYSTEMD_TIMEOUT,
     ActionTimeout,
-    ShortTimeout,
     TimeoutCache,
-    describe_missing_timeout,
-    describe_short_timeouts,
     format_milliseconds,
-    group_by_origin,
 )
 from hadoctor.rule import Condition, Findings, rule
 

@@ -35,10 +35,10 @@ property start-failure-is-fatal=false
 
 from hadoctor.finding import Finding, Note, Occurrence, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import setting_text
-from hadoctor.model.pacemaker.pacemaker import PacemakerResources
-from hadoctor.model.pacemaker.placement import is_complete_configuration
-from hadoctor.model.pacemaker.timing import thresholds
+from hadoctor.model.pacemaker.completeness import is_complete_configuration
+from hadoctor.model.pacemaker.failure_limits import thresholds
+from hadoctor.model.pacemaker.sampling import PacemakerResources
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.rule import Findings, rule
 
 PROPERTY = "start-failure-is-fatal"
@@ -56,7 +56,7 @@ def threshold_vs_start_failure(pacemaker: PacemakerResources) -> Findings:
     above_one = [threshold for threshold in thresholds(pacemaker) if threshold.failures > 1]
     if above_one:
         first, *others = above_one
-        notes = [Occurrence(other.setting.at, f"'{other.setting.value}'") for other in others]
+        notes: list[Note] = [Occurrence(other.setting.at, f"'{other.setting.value}'") for other in others]
         if setting is not None:
             notes.append(Note(setting.at, PROPERTY))
         yield Finding(

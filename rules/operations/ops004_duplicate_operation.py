@@ -30,10 +30,11 @@ primitive state ocf:pacemaker:Stateful op monitor interval=10s role=Promoted op 
 """
 
 from hadoctor.finding import Finding, Note, Reach, Severity
+from hadoctor.model.pacemaker.configured_operations import ConfiguredOperation
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.settings import ConfiguredOperation
+from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.model.pacemaker.timing import cached_interval
 from hadoctor.rule import Findings, rule
 

@@ -34,14 +34,14 @@ from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Occurrence, Reach, Severity
 from hadoctor.model.pacemaker.edits import fix, set_timeouts
-from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
-from hadoctor.model.pacemaker.timing import (
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.sampling import PacemakerResources
+from hadoctor.model.pacemaker.short_timeouts import (
     ShortTimeout,
-    TimeoutCache,
     describe_short_timeouts,
-    format_milliseconds,
     group_by_origin,
 )
+from hadoctor.model.pacemaker.timing import TimeoutCache, format_milliseconds
 from hadoctor.rule import Condition, Findings, rule
 
 

@@ -35,18 +35,19 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from hadoctor.finding import Finding, Reach, Severity
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import agent_metadata
+from hadoctor.model.pacemaker.configured_operations import ConfiguredOperation
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.option import OptionType
-from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.settings import ConfiguredOperation
+from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.model.pacemaker.timing import cached_interval
 from hadoctor.phrase import did_you_mean, must_be, quoted
 from hadoctor.rule import Findings, rule
-from hadoctor.source import suggest
+from hadoctor.spelling import suggest
 from hadoctor.target import Target
 
 ACTIONS = (

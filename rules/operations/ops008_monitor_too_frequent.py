@@ -28,7 +28,7 @@ primitive web apache op monitor interval=10s timeout=20s
 """
 
 from hadoctor.finding import Finding, Occurrence, Reach, Severity
-from hadoctor.model.pacemaker.pacemaker import PacemakerResources
+from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.model.pacemaker.timing import recurring_monitors
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule

@@ -30,8 +30,9 @@ primitive web apache op monitor interval=60s timeout=20s meta migration-threshol
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.pacemaker import PacemakerResources
-from hadoctor.model.pacemaker.timing import expiries, recurring_monitors, thresholds
+from hadoctor.model.pacemaker.failure_limits import expiries, thresholds
+from hadoctor.model.pacemaker.sampling import PacemakerResources
+from hadoctor.model.pacemaker.timing import recurring_monitors
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 

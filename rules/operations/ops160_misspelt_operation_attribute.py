@@ -34,12 +34,13 @@ from hadoctor.model.pacemaker import options
 from hadoctor.model.pacemaker.agent_history import accepts_parameter
 from hadoctor.model.pacemaker.edits import fix, rename
 from hadoctor.model.pacemaker.option import Place
-from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.phrase import did_you_mean, quoted
 from hadoctor.rule import Condition, Findings, rule
-from hadoctor.source import suggest
+from hadoctor.spelling import suggest
 from hadoctor.thing import resources
 
 

@@ -32,7 +32,7 @@ primitive service ocf:suse:SAPStartSrv params InstanceName=EN2_ASCS00_sapascs
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.edits import add_attribute, fix, set_value
-from hadoctor.model.pacemaker.pacemaker import PacemakerResources
+from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.model.pacemaker.timing import recurring_monitors
 from hadoctor.rule import Findings, rule
 

@@ -47,7 +47,7 @@ While a node is being added or removed.
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import Ring
 from hadoctor.facts.node.packet_paths import CAPTURE_ORIGIN, MIN_PACKETS, PacketPaths
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed

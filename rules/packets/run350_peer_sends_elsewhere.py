@@ -45,7 +45,7 @@ Never.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.packet_paths import PacketPaths
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.traffic import Flow
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync

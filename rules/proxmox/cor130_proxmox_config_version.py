@@ -43,7 +43,7 @@ totem {
 * pve-cluster: dcdb_sync_corosync_conf() in dcdb.c, cluster_config_version() in cfs-utils.c
 """
 
-from hadoctor.facts.node.files import Proxmox, config_version
+from hadoctor.facts.node.proxmox_ve import Proxmox, config_version
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule

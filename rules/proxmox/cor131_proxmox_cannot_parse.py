@@ -35,7 +35,7 @@ quorum {
 
 import re
 
-from hadoctor.facts.node.files import Proxmox
+from hadoctor.facts.node.proxmox_ve import Proxmox
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule

@@ -42,11 +42,11 @@ nodelist {
 * pve-cluster: verify_conf() in PVE/Corosync.pm
 """
 
-from hadoctor.facts.node.files import Proxmox
+from hadoctor.facts.node.proxmox_ve import Proxmox
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import Pair
+from hadoctor.syntax.corosync_tree import Pair
 
 
 @rule("COR132", severity=Severity.WARNING)

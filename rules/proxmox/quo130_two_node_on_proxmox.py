@@ -39,7 +39,7 @@ quorum {
 * Proxmox VE Administration Guide: High Availability (requirements, fencing); votequorum(5)
 """
 
-from hadoctor.facts.node.files import QDEVICE_SETUP, WHY_QDEVICE, Proxmox
+from hadoctor.facts.node.proxmox_ve import QDEVICE_SETUP, WHY_QDEVICE, Proxmox
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule

@@ -50,9 +50,10 @@ totem {
 * pve-ha-manager: watchdog-mux.c, LRM.pm
 """
 
-from hadoctor.facts.node.files import Proxmox
+from hadoctor.facts.node.proxmox_ve import Proxmox
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.corosync import DEFAULT_TOKEN_COEFFICIENT, Corosync
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.totem_timers import DEFAULT_TOKEN_COEFFICIENT
 from hadoctor.rule import Condition, Findings, rule
 
 WATCHDOG_MS = 60_000

@@ -39,9 +39,10 @@ quorum {
 * the daemon: quorum is 2 without the option, 1 with it
 """
 
-from hadoctor.facts.node.files import QDEVICE_SETUP, WHY_QDEVICE, Proxmox
+from hadoctor.facts.node.proxmox_ve import QDEVICE_SETUP, WHY_QDEVICE, Proxmox
 from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
-from hadoctor.model.corosync import Corosync, set_key
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import set_key
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import option
 

@@ -38,11 +38,12 @@ quorum {
 from hadoctor.defect import ForOlderRelease
 from hadoctor.edit import newline, set_value
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.files import Proxmox
-from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.proxmox_ve import Proxmox
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Severity, guided
-from hadoctor.model.corosync import Corosync, set_key
-from hadoctor.model.invalid_text import comment_start
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import set_key
+from hadoctor.model.stray_characters import comment_start
 from hadoctor.model.votes import PROVIDERS
 from hadoctor.phrase import NOT_STARTED, either, must_be
 from hadoctor.rule import Condition, Findings, rule

@@ -37,7 +37,8 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Severity
-from hadoctor.model.corosync import Corosync, remove_keys
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import remove_keys
 from hadoctor.rule import Condition, Findings, rule
 
 

@@ -35,7 +35,7 @@ quorum {
 * votequorum(5): auto_tie_breaker; corosync-qdevice(8)
 """
 
-from hadoctor.facts.node.files import QDEVICE_SETUP, Proxmox
+from hadoctor.facts.node.proxmox_ve import QDEVICE_SETUP, Proxmox
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule

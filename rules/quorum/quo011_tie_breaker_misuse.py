@@ -44,7 +44,8 @@ quorum {
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
 from hadoctor.model.cmap import Entry
-from hadoctor.model.corosync import Corosync, set_key
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import set_key
 from hadoctor.model.votes import tie_breaker_ids
 from hadoctor.phrase import must_be
 from hadoctor.rule import Findings, rule

@@ -40,7 +40,8 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Occurrence, Severity
-from hadoctor.model.corosync import Corosync, remove_keys, set_key
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import remove_keys, set_key
 from hadoctor.rule import Findings, rule
 
 

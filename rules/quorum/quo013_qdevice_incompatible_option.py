@@ -51,7 +51,8 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
-from hadoctor.model.corosync import Corosync, remove_keys
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import remove_keys
 from hadoctor.rule import Findings, rule
 
 INCOMPATIBLE_OPTIONS = {

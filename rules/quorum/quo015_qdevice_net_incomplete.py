@@ -51,8 +51,10 @@ quorum {
 """
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.corosync import Corosync, is_qdevice_switch_off
-from hadoctor.model.option import Kind, Option, strtol
+from hadoctor.model.c_numbers import strtol
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.option import Kind, Option
+from hadoctor.model.qdevice import is_qdevice_switch_off
 from hadoctor.phrase import either, must_be
 from hadoctor.rule import Condition, Findings, rule
 

@@ -68,7 +68,8 @@ quorum {
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.corosync import Corosync, is_qdevice_switch_off
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.qdevice import is_qdevice_switch_off
 from hadoctor.rule import Findings, rule
 
 DEFAULT_TIMEOUT, DEFAULT_SYNC_TIMEOUT = 10_000, 30_000

@@ -8,10 +8,11 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.network import NetworkRoutes
+from hadoctor.facts.node.routing import NetworkRoutes
 from hadoctor.model.address import IpLiteral, parse
-from hadoctor.model.addresses import ADDRESS_BITS, Network, network
-from hadoctor.model.pacemaker.agent_info import FloatingAddress, setting_text
+from hadoctor.model.networks import ADDRESS_BITS, Network, network
+from hadoctor.model.pacemaker.floating_addresses import FloatingAddress
+from hadoctor.model.pacemaker.settings import setting_text
 
 
 class VipFault(NamedTuple):

@@ -36,14 +36,15 @@ primitive vip ocf:heartbeat:IPAddr2 params ip=10.0.0.9
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.applications import InstalledAgents
+from hadoctor.facts.node.installed_agents import InstalledAgents
 from hadoctor.finding import Finding, Reach, Severity, Unchecked
 from hadoctor.model.pacemaker import agent_history, agents
-from hadoctor.model.pacemaker.agent_history import RETIRED_AGENTS
 from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.pacemaker import PacemakerResources
+from hadoctor.model.pacemaker.misspellings import correct_agent_name, suggest_parameter
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.retired_agents import RETIRED_AGENTS
+from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.phrase import did_you_mean
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
@@ -80,7 +81,7 @@ def unknown_agent(pacemaker: PacemakerResources, installed: InstalledAgents | Un
             yield _not_installed_finding(resource.id, agent.name, at)
             continue
         # `meant` is the known agent that the name is probably a misspelling of.
-        meant = agent_history.correct_agent_name(agent.class_, agent.provider or "", agent.type)
+        meant = correct_agent_name(agent.class_, agent.provider or "", agent.type)
         meant = meant if meant is None or is_copy or _fits_agent(resource, meant) else None
         if meant is None and is_installed is False:
             yield _not_installed_finding(resource.id, agent.name, at)
@@ -116,7 +117,7 @@ def _fits_agent(resource: Resource, meant: str) -> bool:
     ):
         return True
     return any(
-        agent_history.accepts_parameter(agent, name) or agent_history.suggest_parameter(agent, name)
+        agent_history.accepts_parameter(agent, name) or suggest_parameter(agent, name)
         for name in names
     )
 

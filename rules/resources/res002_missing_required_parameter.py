@@ -31,10 +31,10 @@ primitive fs @web params device=/dev/vg/data directory=/srv
 
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker import agent_history
-from hadoctor.model.pacemaker.agent_info import has_dangling_reference
 from hadoctor.model.pacemaker.edits import fix
-from hadoctor.model.pacemaker.pacemaker import PacemakerResources
-from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.misspellings import is_modified_copy
+from hadoctor.model.pacemaker.resources import Resource, has_dangling_reference
+from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.phrase import AGENT_ERROR, quoted
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
@@ -54,7 +54,7 @@ def missing_required_parameter(pacemaker: PacemakerResources) -> Findings:
         if agent is None or resource.agent_metadata is None:
             continue
         # The meta-data of a known agent do not apply to a site's own, changed copy of it.
-        if agent_history.is_modified_copy(resource.agent_metadata, resource.own_params.names()):
+        if is_modified_copy(resource.agent_metadata, resource.own_params.names()):
             continue
         needed = agent_history.required_parameters(agent.class_, agent.provider or "", agent.type)
         missing = [name for name in needed if not _has_parameter(resource, agent.type, name)]

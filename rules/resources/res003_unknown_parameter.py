@@ -32,10 +32,12 @@ primitive own ocf:site:proxy params prefix=24
 
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker import agent_history
-from hadoctor.model.pacemaker.agent_info import agent_metadata, configured_parameters
+from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.edits import fix, rename
 from hadoctor.model.pacemaker.meta_attributes import as_meta_attribute
-from hadoctor.model.pacemaker.pacemaker import PacemakerResources
+from hadoctor.model.pacemaker.misspellings import is_modified_copy, suggest_parameter
+from hadoctor.model.pacemaker.resources import configured_parameters
+from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.phrase import did_you_mean
 from hadoctor.rule import Findings, rule
 
@@ -58,11 +60,11 @@ def unknown_parameter(pacemaker: PacemakerResources) -> Findings:
         # other name is certainly wrong. For other agents, only a near miss of a known name is reported.
         if as_meta_attribute(name, certain=agent_history.has_complete_history(agent)):
             continue  # RES012 says where it belongs.
-        meant = agent_history.suggest_parameter(agent, name)
+        meant = suggest_parameter(agent, name)
         if meant is None and not agent_history.has_complete_history(agent):
             continue
         # The meta-data of a known agent do not apply to a site's own, changed copy of it.
-        if agent_history.is_modified_copy(agent, resource.own_params.names()):
+        if is_modified_copy(agent, resource.own_params.names()):
             continue
         already_set = meant is not None and meant in resource.own_params.names()
         yield Finding(

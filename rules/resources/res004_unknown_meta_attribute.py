@@ -34,10 +34,10 @@ clone c web meta clone-max=2 allow-unhealthy-nodes=true priority=5
 from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Reach, Severity
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.pacemaker import options, values
 from hadoctor.model.pacemaker.agent_history import accepts_parameter
-from hadoctor.model.pacemaker.agent_info import agent_metadata, setting_text
+from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.edits import fix, rename
 from hadoctor.model.pacemaker.meta_attributes import (
     PLACE_BY_KIND,
@@ -45,9 +45,10 @@ from hadoctor.model.pacemaker.meta_attributes import (
     belongs_to_operations,
 )
 from hadoctor.model.pacemaker.option import Place
-from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.settings import Setting
+from hadoctor.model.pacemaker.sampling import PacemakerResources
+from hadoctor.model.pacemaker.settings import Setting, setting_text
 from hadoctor.phrase import NOT_USED, did_you_mean, quoted
 from hadoctor.rule import Findings, rule
 

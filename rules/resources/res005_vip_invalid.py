@@ -34,17 +34,16 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Fix, Reach, Severity
-from hadoctor.model.addresses import network
-from hadoctor.model.pacemaker.agent_info import (
+from hadoctor.model.networks import network
+from hadoctor.model.pacemaker.edits import fix, set_value
+from hadoctor.model.pacemaker.floating_addresses import (
     DOTTED_MASK,
     FloatingAddress,
     dotted_mask_length,
     floating_addresses,
-    setting_text,
 )
-from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.settings import Setting
+from hadoctor.model.pacemaker.settings import Setting, setting_text
 from hadoctor.phrase import AGENT_ERROR, must_be, too_long
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources

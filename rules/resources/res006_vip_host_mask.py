@@ -31,7 +31,7 @@ primitive cloud IPaddr2 params ip=10.0.0.8 cidr_netmask=32 nic=eth0
 """
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker.agent_info import floating_addresses
+from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 

@@ -38,16 +38,14 @@ property no-quorum-policy=stop
 """
 
 from hadoctor.finding import Finding, Occurrence, Severity
-from hadoctor.model.pacemaker.agent_info import FloatingAddress, is_address, is_passive
+from hadoctor.model.pacemaker.agent_info import is_address, is_passive
+from hadoctor.model.pacemaker.completeness import is_complete_configuration
 from hadoctor.model.pacemaker.constraints import Colocation
 from hadoctor.model.pacemaker.edits import fix
+from hadoctor.model.pacemaker.floating_addresses import FloatingAddress
+from hadoctor.model.pacemaker.node_attributes import placed_by_service_state
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import (
-    constrained_resources,
-    is_complete_configuration,
-    placed_by_service_state,
-    sibling_primitives,
-)
+from hadoctor.model.pacemaker.resource_pairs import constrained_resources, sibling_primitives
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 

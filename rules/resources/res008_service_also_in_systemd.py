@@ -46,7 +46,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.services import UnitFiles
+from hadoctor.facts.node.resource_units import UnitFiles
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.agent_info import is_passive

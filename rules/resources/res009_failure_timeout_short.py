@@ -36,14 +36,10 @@ rsc_defaults migration-threshold=3 failure-timeout=1h
 
 from hadoctor.finding import Finding, Note, Occurrence, Severity
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
-from hadoctor.model.pacemaker.timing import (
-    MIN_FAILURE_TIMEOUT,
-    Expiry,
-    expiries,
-    format_milliseconds,
-    longest_timeout,
-)
+from hadoctor.model.pacemaker.failure_limits import MIN_FAILURE_TIMEOUT, Expiry, expiries
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.sampling import PacemakerResources
+from hadoctor.model.pacemaker.timing import format_milliseconds, longest_timeout
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
@@ -62,7 +58,7 @@ def failure_timeout_short(pacemaker: PacemakerResources) -> Findings:
         ):
             by_value.setdefault(expiry.setting.value or "", []).append(expiry)
     for value, (expiry, *others) in by_value.items():
-        notes = tuple(Occurrence(other.setting.at, "this one, too") for other in others)
+        notes: tuple[Note, ...] = tuple(Occurrence(other.setting.at, "this one, too") for other in others)
         message = f"failure-timeout '{value}' {_describe_owners(pacemaker, [expiry, *others])} is too short"
         if slowest is not None and expiry.milliseconds <= slowest.milliseconds:
             duration = format_milliseconds(slowest.milliseconds)

@@ -31,15 +31,15 @@ primitive f stonith:fence_ipmilan params ip=10.0.0.1 privlvl=operator lanplus=1
 """
 
 from hadoctor.finding import Finding, Fix, Reach, Severity
-from hadoctor.model.pacemaker.agent_info import agent_metadata, configured_parameters
+from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.agents import Agent
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.resources import Resource, configured_parameters
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.phrase import AGENT_ERROR, either, must_be
 from hadoctor.rule import Condition, Findings, rule
-from hadoctor.source import suggest
+from hadoctor.spelling import suggest
 from hadoctor.thing import resources
 
 ISCSI_IMPLEMENTATIONS = ("iet", "tgt", "lio", "lio-t", "scst")

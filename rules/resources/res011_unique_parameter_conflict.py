@@ -34,7 +34,8 @@ primitive real IPaddr2 params ip=10.0.0.11 cidr_netmask=32 nic=lo lvs_support=tr
 from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_info import FloatingAddress, agent_metadata, is_passive
+from hadoctor.model.pacemaker.agent_info import agent_metadata, is_passive
+from hadoctor.model.pacemaker.floating_addresses import FloatingAddress
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting

@@ -35,7 +35,7 @@ clone c web meta clone-max=2
 from collections.abc import Iterator
 
 from hadoctor.finding import Edit, Finding, Reach, Severity
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.pacemaker import options
 from hadoctor.model.pacemaker.agent_history import accepts_parameter, has_complete_history
 from hadoctor.model.pacemaker.agent_info import agent_metadata
@@ -45,8 +45,8 @@ from hadoctor.model.pacemaker.meta_attributes import (
     as_meta_attribute,
     belongs_to_operations,
 )
-from hadoctor.model.pacemaker.pacemaker import PacemakerResources
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule

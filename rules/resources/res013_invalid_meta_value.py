@@ -40,12 +40,13 @@ from hadoctor.model.pacemaker import options
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.meta_attributes import PLACE_BY_KIND
 from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
-from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED_ROLES, UNPROMOTED_ROLES, Resource
+from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.phrase import NOT_USED, must_be
 from hadoctor.rule import Condition, Findings, rule
-from hadoctor.source import suggest
+from hadoctor.spelling import suggest
 from hadoctor.thing import resources
 
 DEFAULT_WORDS = ("default", "#default")

@@ -63,13 +63,13 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.network import NetworkRoute, NetworkRoutes
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.routing import NetworkRoute, NetworkRoutes
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
-from hadoctor.model.pacemaker.agent_info import floating_addresses
+from hadoctor.model.pacemaker.bans import make_exclusion_test
+from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import make_exclusion_test
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 

@@ -49,10 +49,11 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral, parse
-from hadoctor.model.distributions import PLATFORMS, Platform
-from hadoctor.model.pacemaker.agent_info import is_address, is_passive, setting_text
+from hadoctor.model.cloud_platforms import PLATFORMS, Platform
+from hadoctor.model.pacemaker.agent_info import is_address, is_passive
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.rule import Findings, rule
 
 CLOUD_AGENTS = re.compile(

@@ -46,7 +46,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 
 from hadoctor import thing
 from hadoctor.command import sh
-from hadoctor.facts.node.services import Restarts
+from hadoctor.facts.node.resource_units import Restarts
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

@@ -35,10 +35,11 @@ from collections.abc import Iterator
 
 from hadoctor.defect import ForOlderRelease
 from hadoctor.finding import Edit, Finding, Occurrence, Reach, Severity
-from hadoctor.model.pacemaker.agent_history import RETIRED_AGENTS, RetiredAgent
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.pacemaker import Pacemaker, is_written_before
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.release_detection import is_written_before
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.retired_agents import RETIRED_AGENTS, RetiredAgent
 from hadoctor.rule import Findings, rule
 from hadoctor.target import DISTRIBUTIONS
 from hadoctor.thing import resources
@@ -81,7 +82,7 @@ def retired_agent(pacemaker: Pacemaker) -> Findings:
 
 def _dropped_agents(pacemaker: Pacemaker) -> Iterator[tuple[str, Finding]]:
     """Yields each agent that the target distribution has dropped, with its finding."""
-    from hadoctor.model.pacemaker.agent_history import dropped_features
+    from hadoctor.model.pacemaker.dropped_features import dropped_features
 
     distribution = pacemaker.target.distribution
     removed = dropped_features(distribution)

@@ -34,12 +34,13 @@ clone state-clone state meta promotable=true promoted-max=1
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Applicability, Edit, Finding, Occurrence, Reach, Severity
-from hadoctor.model.cib.load import SCHEMA_NAMES, schema_version
+from hadoctor.model.cib.releases import SCHEMA_NAMES, schema_version
 from hadoctor.model.pacemaker.edits import add_pair, fix, set_value
-from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element

@@ -46,15 +46,16 @@ from hadoctor.facts.reasons import Reasons, WhyDownQuestion
 from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import GUEST_AGENTS, is_agent, setting_text
+from hadoctor.model.pacemaker.agent_info import GUEST_AGENTS, is_agent
+from hadoctor.model.pacemaker.configured_operations import ConfiguredOperation
+from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.model.pacemaker.edits import fix, remove_pair, set_value
-from hadoctor.model.pacemaker.fencing import unusable_devices
+from hadoctor.model.pacemaker.fencing_coverage import unusable_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import colocation_pairs
-from hadoctor.model.pacemaker.relations import is_promoted
+from hadoctor.model.pacemaker.resource_pairs import colocation_pairs
 from hadoctor.model.pacemaker.resources import UNPROMOTED_ROLES, Resource
-from hadoctor.model.pacemaker.services import DRBD_AGENT
-from hadoctor.model.pacemaker.settings import AttributeSets, ConfiguredOperation, Setting
+from hadoctor.model.pacemaker.settings import AttributeSets, Setting, setting_text
+from hadoctor.model.pacemaker.storage import DRBD_AGENT
 from hadoctor.model.pacemaker.timing import cached_interval
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule

@@ -37,9 +37,10 @@ property no-quorum-policy=stop
 
 from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.pacemaker.edits import add_pair, fix
-from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
+from hadoctor.model.pacemaker.failure_limits import failure_timeout, thresholds
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.timing import failure_timeout, thresholds
+from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.rule import Findings, rule
 
 

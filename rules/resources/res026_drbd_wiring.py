@@ -40,11 +40,11 @@ from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import is_agent, setting_text
-from hadoctor.model.pacemaker.meta_attributes import set_meta, unmet_requirements
+from hadoctor.model.pacemaker.agent_info import is_agent
+from hadoctor.model.pacemaker.clone_requirements import set_meta, unmet_requirements
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.settings import Setting
+from hadoctor.model.pacemaker.settings import Setting, setting_text
 from hadoctor.phrase import AGENT_ERROR
 from hadoctor.rule import Findings, rule
 

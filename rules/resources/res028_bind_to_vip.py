@@ -71,18 +71,20 @@ from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.applications import ServiceBind, ServiceBinds
-from hadoctor.facts.node.host import Sysctls
-from hadoctor.facts.node.services import UnitFiles
+from hadoctor.facts.node.kernel_settings import Sysctls
+from hadoctor.facts.node.resource_units import UnitFiles
+from hadoctor.facts.node.service_files import ServiceBind, ServiceBinds
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import parse
-from hadoctor.model.host_files import PROGRAM_BY_UNIT
-from hadoctor.model.pacemaker.agent_info import floating_addresses, is_passive, setting_text
+from hadoctor.model.listen_addresses import PROGRAM_BY_UNIT
+from hadoctor.model.pacemaker.agent_info import is_passive
 from hadoctor.model.pacemaker.constraints import Order
+from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.services import service_units
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 from hadoctor.thing import option, resources

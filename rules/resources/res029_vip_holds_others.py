@@ -71,10 +71,10 @@ property stonith-enabled=false
 from collections.abc import Iterator
 
 from hadoctor.facts.interfaces import HostAddress, Interfaces
-from hadoctor.facts.node.host import Sysctls
+from hadoctor.facts.node.kernel_settings import Sysctls
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.pacemaker.agent_info import FloatingAddress, floating_addresses
+from hadoctor.model.pacemaker.floating_addresses import FloatingAddress, floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed
 from hadoctor.rule import Findings, rule

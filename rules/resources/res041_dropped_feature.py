@@ -48,7 +48,7 @@ def dropped_feature(pacemaker: Pacemaker) -> Findings:
     name = pacemaker.target.distribution
     if not name:
         return
-    from hadoctor.model.pacemaker.agent_history import dropped_features
+    from hadoctor.model.pacemaker.dropped_features import dropped_features
 
     removed = dropped_features(name)
     users: dict[tuple[str, str], list[tuple[Resource, Span]]] = {}

@@ -6,9 +6,15 @@ such as the name of a resource."""
 import time
 from collections.abc import Iterator, Mapping
 
-from hadoctor.facts.logs.catalogue import MessageExplanation, explain_kind, explain_message
-from hadoctor.facts.logs.events import UNKNOWN_AGENT_ERROR, Complaint, quote_line
-from hadoctor.facts.logs.failures import STOPPED, advice_for_service_error
+from hadoctor.facts.logs.complaints import UNKNOWN_AGENT_ERROR, Complaint
+from hadoctor.facts.logs.explanations import (
+    MessageExplanation,
+    advice_for_service_error,
+    explain_kind,
+    explain_message,
+)
+from hadoctor.facts.logs.failed_actions import STOPPED
+from hadoctor.facts.logs.quoting import quote_line
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided

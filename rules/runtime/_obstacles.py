@@ -6,7 +6,8 @@ A `Need` is something that a resource requires in order to start, such as a file
 from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.applications import Need, NeedKind, StartObstacle
+from hadoctor.facts.node.readiness import Need, NeedKind
+from hadoctor.facts.node.start_obstacles import StartObstacle
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, guided
 from hadoctor.model.pacemaker.agent_info import is_agent

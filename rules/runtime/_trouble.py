@@ -10,31 +10,32 @@ from typing import NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.catalogue import MessageExplanation, explain_message
-from hadoctor.facts.logs.events import quote_line
-from hadoctor.facts.logs.failures import (
-    CRASHED,
-    STOPPED,
+from hadoctor.facts.logs.agent_output import informative_reason
+from hadoctor.facts.logs.explanations import (
+    MessageExplanation,
     advice_for_service_error,
-    informative_reason,
+    explain_message,
 )
-from hadoctor.facts.node.cluster import (
-    ClusterState,
+from hadoctor.facts.logs.failed_actions import CRASHED, STOPPED
+from hadoctor.facts.logs.quoting import quote_line
+from hadoctor.facts.node.action_failures import (
     FailedOn,
-    Failure,
-    Instances,
-    ResourceState,
-    by_resource,
     effective_exit_code,
     explain_exit_code,
     lacks_agent,
     merge_failures,
     summarize_failure,
+)
+from hadoctor.facts.node.cluster import (
+    ClusterState,
+    Failure,
+    ResourceState,
     without_instance_number,
 )
+from hadoctor.facts.node.instances import Instances, by_resource
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence
-from hadoctor.facts.reasons import WaitFinder
+from hadoctor.facts.waits import WaitFinder
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition

@@ -35,8 +35,9 @@ nodes are off: both sides could then run the same resources.
 from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.membership import Quorate, WaitsForAll
-from hadoctor.facts.node.running import QdeviceState, QuorumState, RunningMap
+from hadoctor.facts.node.absent_nodes import WaitsForAll
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.votequorum import QdeviceState, Quorate, QuorumState
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.phrase import listed

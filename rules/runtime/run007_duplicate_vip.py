@@ -62,11 +62,12 @@ property stonith-enabled=false cluster-infrastructure=corosync
 
 from hadoctor.command import sh
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.cluster import ClusterState, by_resource
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.instances import by_resource
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.pacemaker.agent_info import floating_addresses
+from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources

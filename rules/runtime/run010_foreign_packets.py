@@ -38,9 +38,9 @@ Never, while a node is missing. If all nodes are members, another cluster sends 
 * the daemon, started with another key and with another cipher than its peers
 """
 
+from hadoctor.facts.node.absent_nodes import absent_nodes
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.membership import absent_nodes
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

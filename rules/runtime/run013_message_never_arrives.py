@@ -42,7 +42,7 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.running import RunningMap, own_interfaces, parse_unsigned
+from hadoctor.facts.node.running_corosync import RunningMap, own_interfaces, parse_unsigned
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

@@ -41,14 +41,15 @@ Never.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.identity import Identity, LocalNodeFinder
-from hadoctor.facts.node.network import Names
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.local_node import LocalNodeFinder
+from hadoctor.facts.node.name_resolution import Names
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import NodelistNode
+from hadoctor.model.nodelist import NodelistNode
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 

@@ -52,7 +52,7 @@ primitive web ocf:heartbeat:apache
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import DiscardedCibs
+from hadoctor.facts.node.discarded_cibs import DiscardedCibs
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided

@@ -34,8 +34,8 @@ If the resource is never probed on this node (`resource-discovery=never`).
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.applications import BrokenAgent, InstalledAgents
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.installed_agents import BrokenAgent, InstalledAgents
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

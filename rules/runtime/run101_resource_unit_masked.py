@@ -36,12 +36,12 @@ primitive shop systemd:shop op monitor interval=60s timeout=100s
 
 from hadoctor.command import sh
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.services import UnitFiles
+from hadoctor.facts.node.resource_units import UnitFiles
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.model.pacemaker.bans import make_exclusion_test
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import make_exclusion_test
 from hadoctor.model.pacemaker.services import service_units
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources

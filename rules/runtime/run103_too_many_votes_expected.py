@@ -32,7 +32,8 @@ While you add or remove a node.
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.running import QuorumState, RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

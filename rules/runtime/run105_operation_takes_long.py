@@ -31,9 +31,10 @@ If the service always needs that long, as large databases and virtual machines d
 * crm_mon of 2.1.5, with the agent Delay
 """
 
-from hadoctor.facts.logs.events import quote_line
-from hadoctor.facts.logs.failures import advice_for_service_error
-from hadoctor.facts.node.cluster import ClusterState, FailedOn, without_instance_number
+from hadoctor.facts.logs.explanations import advice_for_service_error
+from hadoctor.facts.logs.quoting import quote_line
+from hadoctor.facts.node.action_failures import FailedOn
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Findings, When, rule

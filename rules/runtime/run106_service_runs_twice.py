@@ -32,8 +32,8 @@ If the service may run on several nodes. A clone says so to the cluster.
 
 from hadoctor.command import sh
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.services import UnitFiles
+from hadoctor.facts.node.resource_units import UnitFiles
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.services import UNIT_CLASSES

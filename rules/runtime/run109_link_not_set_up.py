@@ -30,9 +30,9 @@ If you have corrected the link and reloaded corosync since, and the other node i
 * corosync 3.1.7, with SCTP on a kernel without it
 """
 
+from hadoctor.facts.node.absent_nodes import absent_nodes
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.membership import absent_nodes
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

@@ -28,7 +28,8 @@ While you use the local file to bring corosync back. Afterwards make the same ch
 * pve-cluster: dcdb_sync_corosync_conf() in dcdb.c
 """
 
-from hadoctor.facts.node.files import LOCAL_CONF, PROXMOX_CONF, ClusterFiles
+from hadoctor.facts.node.files import ClusterFiles
+from hadoctor.facts.node.proxmox_ve import LOCAL_CONF, PROXMOX_CONF
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

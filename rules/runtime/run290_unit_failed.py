@@ -34,7 +34,7 @@ If you do not use that service. `systemctl reset-failed` forgets the failure.
 * systemctl(1)
 """
 
-from hadoctor.facts.node.services import Daemons
+from hadoctor.facts.node.daemon_status import Daemons
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import daemon, unit

@@ -52,10 +52,10 @@ primitive vip IPaddr2 params ip=10.0.0.100 op monitor interval=10s
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.network import SomeInterfaces
+from hadoctor.facts.node.interface_health import SomeInterfaces
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.pacemaker.agent_info import floating_addresses
+from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import interface, resources

@@ -30,7 +30,7 @@ the guest.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.files import HaStatus
+from hadoctor.facts.node.proxmox_ve import HaStatus
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

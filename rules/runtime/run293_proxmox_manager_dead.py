@@ -30,8 +30,8 @@ While a node is down on purpose, or if no guest uses HA.
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.files import HaStatus
-from hadoctor.facts.node.membership import Quorate
+from hadoctor.facts.node.proxmox_ve import HaStatus
+from hadoctor.facts.node.votequorum import Quorate
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

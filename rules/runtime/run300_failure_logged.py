@@ -36,9 +36,9 @@ If the lines are old, and the cause is gone.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.catalogue import reports_loss_of_quorum, with_system_error
+from hadoctor.facts.logs.explanations import reports_loss_of_quorum, with_system_error
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.membership import Quorate
+from hadoctor.facts.node.votequorum import Quorate
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
 

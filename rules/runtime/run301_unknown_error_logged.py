@@ -35,8 +35,12 @@ If the cluster works. Many warnings, and some errors, are harmless.
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.catalogue import match_line
-from hadoctor.facts.logs.events import MAX_UNRECOGNISED_LINES, UNKNOWN_AGENT_ERROR, is_unrecognised
-from hadoctor.facts.logs.unread import Trouble, is_from_cluster, trouble_in
+from hadoctor.facts.logs.complaints import (
+    MAX_UNRECOGNISED_LINES,
+    UNKNOWN_AGENT_ERROR,
+    is_unrecognised,
+)
+from hadoctor.facts.logs.trouble import Trouble, is_from_cluster, trouble_in
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Finding, Note, Severity, guided

@@ -29,8 +29,8 @@ Never.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.host import OpenFiles
-from hadoctor.facts.node.services import Process
+from hadoctor.facts.node.capacity import OpenFiles
+from hadoctor.facts.node.processes import Process
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

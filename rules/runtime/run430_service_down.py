@@ -33,9 +33,9 @@ If the next monitor is only seconds away. To work on a service by hand, put its 
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.applications import Readiness
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.firewall import RunningService, RunningServices
+from hadoctor.facts.node.readiness import Readiness
+from hadoctor.facts.node.running_services import RunningService, RunningServices
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

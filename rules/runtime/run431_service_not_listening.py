@@ -36,7 +36,7 @@ If a program outside the cluster, or a NAT rule, forwards from the floating IP t
 """
 
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.firewall import WEB_PORTS, RunningService, RunningServices
+from hadoctor.facts.node.running_services import WEB_PORTS, RunningService, RunningServices
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral, parse

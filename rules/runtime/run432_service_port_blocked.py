@@ -51,7 +51,8 @@ COMMIT
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.firewall import FirewallContext, RunningServices, nodelist_addresses
+from hadoctor.facts.node.firewall_context import FirewallContext, nodelist_addresses
+from hadoctor.facts.node.running_services import RunningServices
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync

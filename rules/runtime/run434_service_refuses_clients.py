@@ -36,7 +36,7 @@ If a backend of a proxy is meant to have no server.
 """
 
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.firewall import RunningServices
+from hadoctor.facts.node.running_services import RunningServices
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

@@ -54,9 +54,9 @@ clone dbs db meta promotable=true
 import re
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.failures import first_errors
-from hadoctor.facts.node.applications import Drbd
+from hadoctor.facts.logs.service_errors import first_errors
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.drbd_status import Drbd
 from hadoctor.facts.node.replication import (
     CopyState,
     DataCopy,

@@ -33,7 +33,7 @@ If the resource is not meant to survive the loss of that node.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.applications import OutageCause, Takeovers
+from hadoctor.facts.node.failover import OutageCause, Takeovers
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import quoted

@@ -37,7 +37,7 @@ If something creates what is missing right before the start. A constraint for th
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.applications import Takeovers
+from hadoctor.facts.node.failover import Takeovers
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Severity, Unchecked
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

@@ -37,8 +37,9 @@ While you are editing the configuration.
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.applications import Takeovers
-from hadoctor.facts.node.cluster import ClusterState, Instances, by_resource
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.failover import Takeovers
+from hadoctor.facts.node.instances import Instances, by_resource
 from hadoctor.finding import Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule

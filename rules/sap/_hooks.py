@@ -3,10 +3,10 @@
 from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.applications import HanaDatabase, HanaDatabases, HanaHook
-from hadoctor.model.pacemaker.agent_info import hana_databases
+from hadoctor.facts.node.hana_hooks import HanaDatabase, HanaDatabases, HanaHook
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.sap_hana import hana_databases
 
 CLASSIC, ANGI, RED_HAT = "SAPHanaSR", "susHanaSR", "HanaSR"
 """The provider names of the hooks: of the classic agents, of SAPHanaSR-angi, and of sap-hana-ha."""

@@ -5,11 +5,11 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import is_agent, setting_text
+from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import ConstraintPair
+from hadoctor.model.pacemaker.resource_pairs import ConstraintPair
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.settings import Setting
+from hadoctor.model.pacemaker.settings import Setting, setting_text
 
 _INSTANCE_NAME = re.compile(r"([A-Z][A-Z0-9]{2})_([A-Z]+)([0-9]{2})_[\w.-]+")
 

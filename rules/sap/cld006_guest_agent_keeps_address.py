@@ -49,11 +49,11 @@ import re
 from hadoctor.command import joined, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.network import GuestAgent
+from hadoctor.facts.node.routing import GuestAgent
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, Unchecked, guided
-from hadoctor.model.distributions import GUEST_AGENT_FILE, GUEST_AGENT_SETTINGS
-from hadoctor.model.pacemaker.agent_info import floating_addresses
+from hadoctor.model.cloud_platforms import GUEST_AGENT_FILE, GUEST_AGENT_SETTINGS
+from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources

@@ -47,13 +47,15 @@ from itertools import accumulate
 
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import HANA_AGENTS, is_agent, setting_text
+from hadoctor.model.pacemaker.agent_info import is_agent
+from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import ConstraintPair, colocation_pairs, stickiness
-from hadoctor.model.pacemaker.relations import is_promoted
-from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.resource_pairs import ConstraintPair, colocation_pairs
+from hadoctor.model.pacemaker.resources import Resource, stickiness
+from hadoctor.model.pacemaker.sap_hana import HANA_AGENTS
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 

@@ -36,9 +36,11 @@ clone topologies topology
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_info import HANA_AGENTS, is_agent, setting_text
+from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.sap_hana import HANA_AGENTS
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 

@@ -34,9 +34,9 @@ import re
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import is_agent, setting_text
+from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.settings import Setting
+from hadoctor.model.pacemaker.settings import Setting, setting_text
 from hadoctor.rule import Condition, Findings, rule
 
 from ._instances import Instance, enqueue_pairs, sap_instances

@@ -38,14 +38,11 @@ order ascs-first Optional: ascs:start ers:stop symmetrical=false
 """
 
 from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.model.pacemaker.completeness import has_all_constraints
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import (
-    ColocatedResources,
-    colocation_pairs,
-    has_all_constraints,
-)
+from hadoctor.model.pacemaker.resource_pairs import ColocatedResources, colocation_pairs
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.rule import Condition, Findings, rule
 

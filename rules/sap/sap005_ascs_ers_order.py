@@ -37,10 +37,11 @@ order ascs-first Optional: ascs:start ers:stop symmetrical=false
 """
 
 from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.model.pacemaker.completeness import has_all_constraints
 from hadoctor.model.pacemaker.constraints import Order
 from hadoctor.model.pacemaker.edits import add_attribute, fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import has_all_constraints, order_pairs
+from hadoctor.model.pacemaker.resource_pairs import order_pairs
 from hadoctor.rule import Findings, rule
 
 from ._instances import enqueue_pairs, ties_between

@@ -46,7 +46,7 @@ clone hanas hana meta promotable=true
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.applications import HanaDatabases
+from hadoctor.facts.node.hana_hooks import HanaDatabases
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

@@ -45,7 +45,8 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Severity
-from hadoctor.model.corosync import Corosync, set_key
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import set_key
 from hadoctor.phrase import must_be
 from hadoctor.rule import Condition, Findings, rule
 

@@ -46,7 +46,7 @@ not a real key
 """
 
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.kinds import AuthkeyFile
+from hadoctor.facts.input_facts import AuthkeyFile
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule

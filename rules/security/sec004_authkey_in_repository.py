@@ -50,7 +50,7 @@ authkey
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import AuthkeyFile
+from hadoctor.facts.input_facts import AuthkeyFile
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.rule import Findings, rule

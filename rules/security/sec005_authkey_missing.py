@@ -47,7 +47,7 @@ quorum {
 """
 
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.kinds import AuthkeyFile
+from hadoctor.facts.input_facts import AuthkeyFile
 from hadoctor.facts.node.files import Authkey
 from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync

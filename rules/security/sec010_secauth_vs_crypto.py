@@ -46,7 +46,9 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
-from hadoctor.model.corosync import Corosync, effective_crypto, remove_keys
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.encryption import effective_crypto
+from hadoctor.model.key_edits import remove_keys
 from hadoctor.rule import Findings, rule
 
 

@@ -44,7 +44,8 @@ quorum {
 """
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
-from hadoctor.model.corosync import Corosync, set_key
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import set_key
 from hadoctor.rule import Condition, Findings, rule
 
 

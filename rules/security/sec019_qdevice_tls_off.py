@@ -52,7 +52,8 @@ quorum {
 
 from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Finding, Fix, Severity
-from hadoctor.model.corosync import Corosync, is_qdevice_switch_off
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.qdevice import is_qdevice_switch_off
 from hadoctor.rule import Findings, rule
 
 

@@ -65,8 +65,8 @@ SBD_WATCHDOG_TIMEOUT=35
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import SbdFile, SbdInUse
-from hadoctor.facts.node.fencing import SbdDisks
+from hadoctor.facts.input_facts import SbdFile, SbdInUse
+from hadoctor.facts.node.sbd import SbdDisks
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided

@@ -30,7 +30,7 @@ START=yes
 
 import re
 
-from hadoctor.facts.kinds import DefaultsFile
+from hadoctor.facts.input_facts import DefaultsFile
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 

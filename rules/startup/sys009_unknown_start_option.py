@@ -32,7 +32,7 @@ COROSYNC_OPTIONS="-c /srv/corosync.conf"
 import re
 from collections.abc import Iterator
 
-from hadoctor.facts.kinds import DefaultsFile
+from hadoctor.facts.input_facts import DefaultsFile
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule

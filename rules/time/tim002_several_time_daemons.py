@@ -37,7 +37,7 @@ If one of them only serves the time and does not set the clock (`chronyd -x`).
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.host import Clock, TimeDaemon
+from hadoctor.facts.node.time_sync import Clock, TimeDaemon
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed

@@ -31,7 +31,7 @@ On virtual machines that are suspended and resumed, if the clock should jump aft
 * chrony.conf(5): makestep; ntp.conf(5): tinker panic; ntpdate(8)
 """
 
-from hadoctor.facts.node.host import Clock
+from hadoctor.facts.node.time_sync import Clock
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule

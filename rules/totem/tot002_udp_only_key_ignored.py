@@ -49,8 +49,9 @@ from collections.abc import Iterator
 from hadoctor.defect import Obsolete
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.cmap import Entry
-from hadoctor.model.corosync import Corosync, remove_keys
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import remove_keys
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.rule import Condition, Findings, rule
 
 REPORTED_ELSEWHERE = ("bindnetaddr", "ttl", "memberaddr")

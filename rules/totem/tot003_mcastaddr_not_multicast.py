@@ -60,7 +60,8 @@ nodelist {
 
 from hadoctor.finding import Blocks, Finding, Fix, Severity, guided
 from hadoctor.model import address
-from hadoctor.model.corosync import Corosync, remove_keys
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import remove_keys
 from hadoctor.model.links import Link
 from hadoctor.rule import Condition, Findings, rule
 

@@ -43,8 +43,9 @@ totem {
 
 from hadoctor.finding import Blocks, Finding, Fix, Severity
 from hadoctor.model.cmap import Entry
-from hadoctor.model.corosync import Corosync, remove_keys
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import remove_keys
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.rule import Findings, rule
 
 CRYPTO_KEYS = ("secauth", "crypto_cipher", "crypto_hash", "crypto_model", "key", "keyfile")

@@ -54,8 +54,8 @@ from collections.abc import Iterator
 
 from hadoctor.finding import Blocks, Finding, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.links import Link
-from hadoctor.model.outline import repetition_notes
 from hadoctor.phrase import REJECTED, TO_KNET
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span

@@ -58,8 +58,8 @@ nodelist {
 
 from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import LINKS_MAX
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
+from hadoctor.model.nodelist import LINKS_MAX
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
 

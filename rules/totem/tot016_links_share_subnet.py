@@ -66,9 +66,10 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.address import IpLiteral
-from hadoctor.model.addresses import Network, smallest_common_network
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import LINKS_MAX, Link
+from hadoctor.model.links import Link
+from hadoctor.model.networks import Network, smallest_common_network
+from hadoctor.model.nodelist import LINKS_MAX
 from hadoctor.rule import Findings, rule
 
 USUAL_PREFIX = {4: 24, 6: 64}

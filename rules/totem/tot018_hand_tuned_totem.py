@@ -40,8 +40,9 @@ totem {
 from collections.abc import Iterable, Iterator
 
 from hadoctor.finding import Applicability, Finding, Fix, Severity
-from hadoctor.model.corosync import Corosync, remove_keys
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import remove_keys
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.phrase import use_default
 from hadoctor.rule import Findings, rule
 

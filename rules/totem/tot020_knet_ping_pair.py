@@ -58,7 +58,8 @@ totem {
 """
 
 from hadoctor.finding import Finding, Occurrence, Severity, guided
-from hadoctor.model.corosync import Corosync, ping_timers
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.totem_timers import ping_timers
 from hadoctor.rule import Findings, rule
 
 KEYS = INTERVAL, TIMEOUT = "knet_ping_interval", "knet_ping_timeout"

@@ -43,7 +43,8 @@ from collections.abc import Iterator
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
 from hadoctor.model.cmap import Entry
-from hadoctor.model.corosync import Corosync, remove_keys
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import remove_keys
 from hadoctor.phrase import REJECTED, use_default
 from hadoctor.rule import Findings, rule
 

@@ -42,7 +42,8 @@ totem {
 """
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
-from hadoctor.model.corosync import Corosync, remove_keys
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import remove_keys
 from hadoctor.phrase import use_default
 from hadoctor.rule import Findings, rule
 

@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.inputs import folders
 from hadoctor.collect.probe import local_releases
 
 OLD = """\
@@ -141,7 +140,9 @@ def test_the_file_of_this_node_is_for_its_release(check, monkeypatch, tmp_path):
     monkeypatch.delenv(local_releases.IGNORE_INSTALLED, raising=False)
     monkeypatch.setattr(local_releases, "_installed", lambda: {"corosync": "3.1.7"})
     assert "for corosync 2" in check(OLD).out.splitlines()[0]
-    monkeypatch.setattr(folders, "LOCAL_CONFS", (str(tmp_path / "corosync.conf"),))
+    monkeypatch.setattr(
+        "hadoctor.collect.inputs.local_files.LOCAL_CONFS", (str(tmp_path / "corosync.conf"),)
+    )
     assert check(OLD).out.startswith("corosync will not start")
 
 

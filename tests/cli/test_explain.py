@@ -4,13 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.report.explain import (
-    agent_words,
-    corosync_words,
-    explain_text,
-    pacemaker_words,
-    suggest_word,
-)
+from hadoctor.report.explain import explain_text, suggest_word
+from hadoctor.report.explain.agents import agent_words
+from hadoctor.report.explain.corosync import corosync_words
+from hadoctor.report.explain.pacemaker import pacemaker_words
 
 
 @pytest.mark.parametrize(

@@ -5,7 +5,8 @@ import fnmatch
 import pytest
 
 from hadoctor.model.pacemaker.agents import agent, names
-from hadoctor.report.explain import description_entries, description_of, explain_text
+from hadoctor.report.explain import explain_text
+from hadoctor.report.explain.agent_descriptions import description_entries, description_of
 
 
 def known(name):

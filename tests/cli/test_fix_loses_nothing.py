@@ -17,8 +17,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.inputs.language import SIZE_MAX
-from hadoctor.util.files import replace
+from hadoctor.collect.inputs.size_limits import SIZE_MAX
+from hadoctor.util.safe_write import replace
 from tests.cli.test_check import hadoctor
 from tests.collect.inputs.test_language import CIB, FACTS, FOREIGN
 from tests.daemon.fixtures import CORPUS

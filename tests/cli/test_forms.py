@@ -14,11 +14,12 @@ import pytest
 
 from hadoctor.collect.bundle.layouts import find_nodes
 from hadoctor.collect.bundle.load import load
-from hadoctor.collect.inputs.restore import Alteration, restored_stream
-from hadoctor.collect.logs import read_log_files
-from hadoctor.collect.pasted.part import restored_lines
+from hadoctor.collect.inputs.restore import Alteration
+from hadoctor.collect.inputs.restore_lines import restored_stream
+from hadoctor.collect.logs.files import read_log_files
+from hadoctor.collect.pasted.lines import restored_lines
 from hadoctor.collect.pasted.split import split
-from hadoctor.facts.logs.records import parse_stamp
+from hadoctor.facts.logs.timestamps import parse_stamp
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
 SAMPLES = FIXTURES / "forms"

@@ -11,10 +11,11 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.cli import generate as generate_input
-from hadoctor.collect.inputs.snapshot import node_subjects
+from hadoctor.cli import generate_input
+from hadoctor.cli.generate_input import load_description
+from hadoctor.collect.inputs.node_subjects import node_subjects
 from hadoctor.facts import Missing, Unknown
-from hadoctor.generate.values import DescriptionOptions
+from hadoctor.generate.options import DescriptionOptions
 from hadoctor.target import DEFAULT_TARGETS
 from tests.cli.here import hadoctor
 from tests.cli.test_check import with_closed
@@ -340,5 +341,5 @@ def test_from_a_node_whose_file_may_not_be_read(
     found = node_subjects(snapshot, DEFAULT_TARGETS), DEFAULT_TARGETS
     monkeypatch.setattr(generate_input, "_read_existing", lambda start: found)
     with pytest.raises(SystemExit):
-        generate_input.load_description(None, "node", DescriptionOptions())
+        load_description(None, "node", DescriptionOptions())
     assert capsys.readouterr().err == f"hadoctor: {why}\n"

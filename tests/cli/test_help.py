@@ -11,7 +11,8 @@ from typer.main import get_command
 
 from hadoctor.cli import COMMANDS, COMPLETE_VARIABLE, _full_app
 from hadoctor.cli.exit import Exit
-from hadoctor.cli.help import EXIT_MEANINGS, GUIDES, UNGROUPED, VARIANTS
+from hadoctor.cli.help import UNGROUPED
+from hadoctor.cli.help_guides import EXIT_MEANINGS, GUIDES, VARIANTS
 
 EVERY_PAGE = pytest.mark.parametrize("name", ["", *COMMANDS])
 

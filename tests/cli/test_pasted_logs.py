@@ -5,8 +5,9 @@ from pathlib import Path
 
 import pytest
 
+from hadoctor.collect.pasted.log_facts import pasted_log
 from hadoctor.collect.pasted.part import Part
-from hadoctor.collect.pasted.readers.log import pasted_log, read_log_lines
+from hadoctor.collect.pasted.readers.log import read_log_lines
 from tests.patience import ends
 
 HEALTHY = Path(__file__).parents[2] / "fixtures/logs/clean-stop-and-start.journal"

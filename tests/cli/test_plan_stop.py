@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.cli import main
-from hadoctor.cli.plan_stop import ALL_NODES, THIS_NODE, read_stop_commands
+from hadoctor.cli.stop_commands import ALL_NODES, THIS_NODE, read_stop_commands
 from tests.scheduler.plan.planning import CLUSTER, Planned
 from tests.scheduler.verdict import available
 

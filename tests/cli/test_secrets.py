@@ -7,9 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.logs import fetch_logs, join_live_logs
-from hadoctor.collect.logs.hosts import ALL_TIME
-from hadoctor.collect.probe import tasks
+from hadoctor.collect.logs.live import fetch_logs, join_live_logs
+from hadoctor.collect.logs.period import ALL_TIME
 from hadoctor.collect.probe.machine import Machine
 
 FIXTURES = Path(__file__).parents[2] / "fixtures/secrets"
@@ -251,8 +250,11 @@ def test_a_password_recurs_in_every_source(shown, source, command):
 def test_a_password_recurs_in_the_logs_of_this_node(tmp_path, monkeypatch):
     (tmp_path / "cib.xml").write_text(CONFIGURATION)
     (tmp_path / "pacemaker.log").write_text(LOG)
-    monkeypatch.setattr("hadoctor.collect.logs.CIB_PATH", f"{tmp_path}/cib.xml")
-    monkeypatch.setattr(tasks, "_find_log_files", lambda *_: [f"{tmp_path}/pacemaker.log"])
-    monkeypatch.setattr(tasks, "_journal", lambda *_: iter(()))
+    monkeypatch.setattr("hadoctor.collect.logs.live.CIB_PATH", f"{tmp_path}/cib.xml")
+    monkeypatch.setattr(
+        "hadoctor.collect.probe.tasks.old_logs._find_log_files",
+        lambda *_: [f"{tmp_path}/pacemaker.log"],
+    )
+    monkeypatch.setattr("hadoctor.collect.probe.tasks.old_logs._journal", lambda *_: iter(()))
     logs = repr(join_live_logs({"node1": fetch_logs(ALL_TIME, Machine())}))
     assert ("no *********" in logs, KNOWN in logs) == (True, False)

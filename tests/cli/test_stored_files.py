@@ -7,13 +7,15 @@ from typing import NamedTuple
 
 import pytest
 
-from hadoctor.cli import generate_folder
-from hadoctor.collect.inputs import snapshot
+from hadoctor.cli.generate_questions import SavedAnswers
+from hadoctor.collect.inputs import saved_facts
+from hadoctor.collect.inputs.saved_facts import dump_facts, load_facts
 from hadoctor.engine.site_trust import trust_list_path
 from hadoctor.facts import Missing
 from tests.cli.test_settings import CONF, put
 from tests.cli.test_site_rules import FILE, RULE
 from tests.facts.test_released import lost
+from tests.stored_fields import stored_fields
 
 RELEASED = Path(__file__).parents[2] / "fixtures" / "released"
 SECOND = RELEASED / "5dcbf26"
@@ -63,21 +65,21 @@ def with_new_fields(kept, value):
 
 
 def test_unknown_fields_of_facts_are_ignored():
-    node = snapshot.load_facts((SECOND / "facts" / "n1.json").read_bytes())
-    data = json.loads(snapshot.dump_facts(node))
+    node = load_facts((SECOND / "facts" / "n1.json").read_bytes())
+    data = json.loads(dump_facts(node))
     facts = {
         k.__name__: with_new_fields(v, data["facts"][k.__name__]) for k, v in node.facts.items()
     }
     later = json.dumps({**data, "added_later": 1, "facts": {**facts, "AddedLater": {}}})
     assert later.count("added_later") > 100
-    assert lost(data, json.loads(snapshot.dump_facts(snapshot.load_facts(later.encode())))) == []
+    assert lost(data, json.loads(dump_facts(load_facts(later.encode())))) == []
 
 
 def test_a_new_word_only_costs_its_fact():
     class Fact(NamedTuple):
         why: Missing | None
 
-    assert "newer hadoctor" in snapshot._load_fact(Fact, {"why": "added later"}).why
+    assert "newer hadoctor" in saved_facts._load_fact(Fact, {"why": "added later"}).why
 
 
 def test_an_unknown_setting_is_named_and_a_misspelt_one_refused(cli):
@@ -109,11 +111,11 @@ def test_newer_files_of_generate_are_named(stored):
 
 def test_newer_answers_are_named(tmp_path, capsys):
     path = str(tmp_path / "answers.toml")
-    generate_folder.SavedAnswers(path)["name"] = "web"
-    assert generate_folder.SavedAnswers(path) == {"name": "web"}
+    SavedAnswers(path)["name"] = "web"
+    assert SavedAnswers(path) == {"name": "web"}
     edit(path, "hadoctor-answers-1", "hadoctor-answers-2")
     with pytest.raises(SystemExit):
-        generate_folder.SavedAnswers(path)
+        SavedAnswers(path)
     assert NEWER in capsys.readouterr().err
 
 
@@ -166,3 +168,9 @@ def test_typographic_quotes_are_named(cli, command, line):
 def test_a_description_keeps_the_names(stored):
     edit("generate/web/corosync.conf", "name: n2", "name: münchen")
     assert 'name = "münchen"' in stored("generate --from generate/web --describe").out
+
+
+def test_stored_fields_keep_their_names():
+    """A field that is renamed in the code needs `@stored_as`."""
+    released = (RELEASED / "e9fa5d6a" / "stored-fields.txt").read_text().split()
+    assert sorted(set(released) - stored_fields()) == []

@@ -7,9 +7,9 @@ import subprocess
 import pytest
 
 import hadoctor
-from hadoctor.cli import options
 from hadoctor.cli.check import run_check
 from hadoctor.cli.options import Options
+from hadoctor.cli.targets import targets_for_files
 from hadoctor.collect.inputs.snapshot import NodeSnapshot, installed_targets
 from hadoctor.collect.probe import local_releases
 from hadoctor.facts.node.identity import Identity
@@ -157,4 +157,4 @@ def test_the_installed_release_is_that_of_the_real_program(status, monkeypatch):
     monkeypatch.delenv(local_releases.IGNORE_INSTALLED)
     monkeypatch.setattr(local_releases, "DPKG_STATUS", status)
     said = subprocess.check_output(["/usr/sbin/corosync", "-v"], text=True)
-    assert f"'{options.targets_for_files(()).corosync.words}'" in said
+    assert f"'{targets_for_files(()).corosync.words}'" in said

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.pasted.readers.log import LARGE_LOG_BYTES
-from hadoctor.facts.logs.unread import TROUBLE_CLUES, Trouble, trouble_in
+from hadoctor.collect.pasted.large_log import LARGE_LOG_BYTES
+from hadoctor.facts.logs.trouble import TROUBLE_CLUES, Trouble, trouble_in
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
 START = "Feb 11 08:00:00 a pacemakerd[5]:  notice: Starting Pacemaker 2.1.5\n"

@@ -8,12 +8,11 @@ from pathlib import Path
 import jsonschema
 import pytest
 
-from hadoctor.cli.observe import Collector
+from hadoctor.cli.collector import Collector
 from hadoctor.cli.options import Options
-from hadoctor.collect.inputs import folders
 from hadoctor.collect.probe import machine
 from hadoctor.engine import fix_files
-from hadoctor.model.pacemaker.agent_history import dropped_features
+from hadoctor.model.pacemaker.dropped_features import dropped_features
 from hadoctor.target import DEFAULT_TARGETS, DISTRIBUTIONS
 from tests.daemon import available
 from tests.daemon.oracle import Oracle
@@ -80,7 +79,7 @@ def test_names_do_not_come_from_another_cluster(cli, sles):
 @pytest.mark.parametrize(("version", "changed"), [("2.4.6", False), (None, False), ("3.1.9", True)])
 def test_the_own_file_is_converted_only_after_the_upgrade(cli, sles, monkeypatch, version, changed):
     installed = DEFAULT_TARGETS.with_found({"corosync": version}, "installed")
-    monkeypatch.setattr(folders, "LOCAL_CONFS", (str(sles),))
+    monkeypatch.setattr("hadoctor.collect.inputs.local_files.LOCAL_CONFS", (str(sles),))
     monkeypatch.setattr(fix_files, "with_installed", lambda _: installed)
     done = cli(CONVERT)
     assert ("knet" in sles.read_text(), "convert a copy" in done.err) == (changed, not changed)

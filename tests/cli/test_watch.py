@@ -12,10 +12,10 @@ from types import SimpleNamespace
 import pytest
 
 import hadoctor
-from hadoctor.cli.diagnose import run_watch
+from hadoctor.cli.diagnose_watch import run_watch
 from hadoctor.cli.options import Options
-from hadoctor.cli.terminal import show_prompt
-from hadoctor.report.terminal import wrap_text
+from hadoctor.cli.prompts import show_prompt
+from hadoctor.report.wrap import wrap_text
 from tests.cli.test_check import BAD, GOOD
 
 
@@ -27,9 +27,9 @@ def test_a_pipe_gets_only_changes(capsys, monkeypatch):
             raise event
         return SimpleNamespace(report=hadoctor.check(str(event), settings={"select": ["COR006"]}))
 
-    monkeypatch.setattr("hadoctor.cli.diagnose.Collector.poll", poll)
-    monkeypatch.setattr("hadoctor.cli.diagnose.write_report", lambda *_: print("board"))
-    monkeypatch.setattr("hadoctor.cli.diagnose.write_outputs", lambda *_: None)
+    monkeypatch.setattr("hadoctor.cli.diagnose_watch.Collector.poll", poll)
+    monkeypatch.setattr("hadoctor.cli.diagnose_watch.write_report", lambda *_: print("board"))
+    monkeypatch.setattr("hadoctor.cli.diagnose_watch.write_outputs", lambda *_: None)
     with pytest.raises(SystemExit) as ended:
         run_watch(Options(no_config=True), None, 0)
     words = [word for word in capsys.readouterr().out.split() if word in ("board", "new:", "gone:")]
@@ -58,7 +58,7 @@ def read_screen(screen: int) -> bytes:
 def test_progress_goes_on_across_steps_but_not_during_a_question():
     script = """if True:
         import os, signal, time
-        from hadoctor.cli.terminal import progress_paused, showing_progress
+        from hadoctor.cli.progress import progress_paused, showing_progress
         with showing_progress("outer"):
             with showing_progress("inner"):
                 signal.pause()
@@ -96,7 +96,7 @@ def test_a_slow_check_shows_progress(tmp_path):
 def test_progress_takes_text_literally_and_survives_a_lost_terminal():
     script = """if True:
         import sys
-        from hadoctor.cli.terminal import counting_progress
+        from hadoctor.cli.progress import counting_progress
         with counting_progress() as advance:
             advance("[/b] ocf:heartbeat:IPaddr2", 2)
             assert (sys.stdout, sys.stderr) == (sys.__stdout__, sys.__stderr__)

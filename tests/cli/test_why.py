@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 
-from hadoctor.cli import options
+from hadoctor.cli.completion import complete_nodes, complete_resources_and_nodes
 from hadoctor.collect.probe import configuration
 from hadoctor.scheduler import simulate
 from tests.scheduler.verdict import available
@@ -94,5 +94,5 @@ def test_the_answer_ends_with_the_last_incident(cli, tmp_path):
 
 def test_names_are_completed(monkeypatch):
     monkeypatch.setattr(configuration, "CIB_PATH", str(CIB))
-    assert options.complete_resources_and_nodes("") == ["fence", "web", "alpha", "beta"]
-    assert options.complete_nodes("b") == ["beta"]
+    assert complete_resources_and_nodes("") == ["fence", "web", "alpha", "beta"]
+    assert complete_nodes("b") == ["beta"]

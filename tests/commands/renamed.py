@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from functools import cache, partial
 
-from hadoctor.report.text import PROGRAM
+from hadoctor.report.wrap import PROGRAM
 from tests.commands.bash import started
 
 MARK = "zq"

@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from hadoctor.report.text import PROGRAM
+from hadoctor.report.wrap import PROGRAM
 from tests.test_architecture import FILES, ROOT, RULE_FILES, tree_of
 
 _COMMAND = re.compile(rf"(?:{PROGRAM}(?: (?!on |with )[^\s,;:`']+)*? |^\$ .*?)[^\s,;]*\{{\}}")
@@ -15,7 +15,7 @@ NOT_PRINTED = (
     "hadoctor/command.py",
     # Run without being shown, or matched against what a bundle contains.
     "hadoctor/collect/remote/route.py",
-    "hadoctor/repair/apply.py",
+    "hadoctor/repair/install.py",
     "hadoctor/collect/bundle/",
     "hadoctor/collect/probe/tasks.py",
     # Files for /bin/sh, which may not know how sh() spells a character that cannot be printed.

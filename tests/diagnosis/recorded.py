@@ -7,13 +7,14 @@ files only have what differs from it; "-" lists the keys that are missing.
 import json
 from pathlib import Path
 
-from hadoctor.collect.inputs.snapshot import NodeSnapshot, load_facts
+from hadoctor.collect.inputs.saved_facts import load_facts
+from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
 from hadoctor.diagnosis.run import diagnose, explain_report
 from hadoctor.engine import Report
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
-from hadoctor.facts.kinds import ConnectionFailure, Unreachable
+from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 from hadoctor.target import DEFAULT_TARGETS
 
 FOLDER = Path(__file__).parents[2] / "fixtures" / "clusters"

@@ -7,9 +7,10 @@ from pathlib import Path
 import pytest
 
 from hadoctor.cli import main
-from hadoctor.collect.inputs.snapshot import load_facts
-from hadoctor.collect.snapshots import Roster, local_snapshots
-from hadoctor.diagnosis.account import with_incidents
+from hadoctor.collect.inputs.saved_facts import load_facts
+from hadoctor.collect.roster import Roster
+from hadoctor.collect.snapshots import local_snapshots
+from hadoctor.diagnosis.incident_causes import with_incidents
 from hadoctor.engine import Cause
 from hadoctor.facts.logs.incidents import History, Incident, Trigger
 from hadoctor.facts.node.services import Service, Services
@@ -56,7 +57,7 @@ def test_pasted_journals(run, tmp_path, name):
 
 @pytest.mark.real
 def test_all_formats_of_a_bundle(run, monkeypatch):
-    monkeypatch.setattr("hadoctor.scheduler.verdict.survive.verdicts", lambda files: ())
+    monkeypatch.setattr("hadoctor.scheduler.verdict.configurations.verdicts", lambda files: ())
     bundle = FIXTURES / "bundles" / "fenced-crmsh4.tar.xz"
     logged = run("history", bundle)["incidents"][-1]
     first, *others = run("diagnose", bundle)["findings"]

@@ -4,7 +4,8 @@ import io
 
 import pytest
 
-from hadoctor.report.cluster_board import document, grid
+from hadoctor.report.cluster_board import document
+from hadoctor.report.grid import grid
 from hadoctor.report.terminal import write_terminal
 from hadoctor.report.text import width
 

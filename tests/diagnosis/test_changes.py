@@ -7,7 +7,7 @@ import pytest
 from hadoctor import thing
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
-from hadoctor.diagnosis.changes import with_changes
+from hadoctor.diagnosis.hints.changes import with_changes
 from hadoctor.engine import Cause
 from hadoctor.facts.invariants import Breach
 from hadoctor.facts.node.changes import (
@@ -19,8 +19,8 @@ from hadoctor.facts.node.changes import (
     ProblemKind,
     topic_of,
 )
-from hadoctor.facts.node.host import ClockOffset
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.time_sync import ClockOffset
 from hadoctor.target import DEFAULT_TARGETS
 from tests.diagnosis.test_cause import found
 

@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import installed_targets, node_subjects
+from hadoctor.collect.inputs.node_subjects import node_subjects
+from hadoctor.collect.inputs.snapshot import installed_targets
 from hadoctor.collect.probe.corosync import ring_addresses
 from hadoctor.collect.probe.node import probe_node
 from hadoctor.engine.pipeline import run

@@ -6,9 +6,10 @@ from typing import NamedTuple
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import NodeSnapshot, load_facts, saved_kinds
-from hadoctor.diagnosis.changes import MismatchError, compare_with_saved
-from hadoctor.diagnosis.compare import items_of_facts
+from hadoctor.collect.inputs.saved_facts import load_facts, saved_kinds
+from hadoctor.collect.inputs.snapshot import NodeSnapshot
+from hadoctor.diagnosis.comparison.items import items_of_facts
+from hadoctor.diagnosis.comparison.saved_facts import MismatchError, compare_with_saved
 from hadoctor.facts.compared import COMPARISON_SPECS
 from hadoctor.report.fold import fold
 

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import load_facts
+from hadoctor.collect.inputs.saved_facts import load_facts
 from tests.diagnosis.recorded import alone, causes, diagnosed, recorded
 
 NODES = ("n1", "n2", "n3")

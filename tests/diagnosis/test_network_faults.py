@@ -4,7 +4,7 @@
 
 import json
 
-from hadoctor.collect.inputs.snapshot import load_facts
+from hadoctor.collect.inputs.saved_facts import load_facts
 from hadoctor.collect.snapshots import Snapshots, make_member
 from hadoctor.diagnosis.run import diagnose
 from hadoctor.engine.registry import select_rules

@@ -6,10 +6,10 @@ from types import SimpleNamespace
 import pytest
 
 from hadoctor.cli import main
-from hadoctor.cli.observe import Collector
-from hadoctor.collect.inputs.snapshot import load_facts
+from hadoctor.cli.collector import Collector
+from hadoctor.collect.inputs.saved_facts import load_facts
 from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
-from hadoctor.diagnosis.account import describe_recent_incident, main_incident
+from hadoctor.diagnosis.recent_incidents import describe_recent_incident, main_incident
 from hadoctor.facts.logs.events import Event
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.facts.node.log import Log
@@ -124,7 +124,7 @@ def test_a_pasted_symptom_is_not_an_incident(line, tmp_path, capsys):
 @pytest.mark.real
 @pytest.mark.parametrize("name", ["fenced-crmsh4", "differs-crmsh4"])
 def test_pictures_come_before_info_findings(name, monkeypatch):
-    monkeypatch.setattr("hadoctor.scheduler.verdict.survive.verdicts", lambda files: ())
+    monkeypatch.setattr("hadoctor.scheduler.verdict.configurations.verdicts", lambda files: ())
     page = html("diagnose", FIXTURES / "bundles" / f"{name}.tar.xz")
     pictures = page.index('class="lanes"'), page.index('id="pictures"')
     assert max(pictures) < page.index("For information")

@@ -2,7 +2,7 @@
 
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.run import explain_report
-from hadoctor.facts.node.packet_paths import OnPath
+from hadoctor.facts.node.measured_paths import OnPath
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Severity, guided
 from hadoctor.report.cluster_board import document

@@ -7,14 +7,15 @@ from statistics import median
 
 import pytest
 
-from hadoctor.cli.observe import Collector
+from hadoctor.cli.collector import Collector
 from hadoctor.cli.options import Options
-from hadoctor.collect.inputs.snapshot import load_facts
-from hadoctor.diagnosis.graph import is_current_problem
+from hadoctor.collect.inputs.saved_facts import load_facts
+from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.engine import Cause
 from hadoctor.engine.registry import select_rules
-from hadoctor.facts.kinds import ConnectionFailure, Unreachable
-from hadoctor.report.causes import Detail, fold_causes, select_causes
+from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
+from hadoctor.report.causes import fold_causes, select_causes
+from hadoctor.report.detail import Detail
 from hadoctor.report.diagnosis import render_diagnosis
 from hadoctor.source import Evidence
 from hadoctor.thing import address, resources

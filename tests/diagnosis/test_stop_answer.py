@@ -8,20 +8,24 @@ from hadoctor.collect.inputs.pacemaker import from_crm
 from hadoctor.condition import Condition
 from hadoctor.defect import ShortStopTimeout
 from hadoctor.diagnosis import stop
+from hadoctor.diagnosis.examined_nodes import ExaminedNode
 from hadoctor.diagnosis.stop import ExaminedCluster, StopAnswer, StopPlan, plan_stop
-from hadoctor.diagnosis.takeover import ExaminedNode, ResourceChange
+from hadoctor.diagnosis.takeover import ResourceChange
 from hadoctor.facts import Facts
-from hadoctor.facts.node.applications import Drbd, DrbdPeer, DrbdResource, Readiness
 from hadoctor.facts.node.cluster import ResourceState
-from hadoctor.facts.node.fencing import SbdDisk, SbdDisks
+from hadoctor.facts.node.drbd_status import Drbd, DrbdPeer, DrbdResource
+from hadoctor.facts.node.processes import Process, Stack
+from hadoctor.facts.node.readiness import Readiness
 from hadoctor.facts.node.replication import CopyState, ReplicaReport, ReplicaReports
-from hadoctor.facts.node.services import Process, Service, Services, Stack
+from hadoctor.facts.node.sbd import SbdDisk, SbdDisks
+from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.shell import Shell
 from hadoctor.finding import Finding, Reported, Severity
-from hadoctor.scheduler.moves import ActiveNodes, DownResource
+from hadoctor.scheduler.moves import ActiveNodes
 from hadoctor.scheduler.plan import PlanOutcome
 from hadoctor.scheduler.plan.stop import Handover
-from hadoctor.scheduler.preview import Situation
+from hadoctor.scheduler.situation import Situation
+from hadoctor.scheduler.stopped import DownResource
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS
 from tests.scheduler.plan.votes import cluster, conf, device, running, table

@@ -2,7 +2,7 @@
 
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.snapshots import local_snapshots
-from hadoctor.diagnosis.changes import with_changes
+from hadoctor.diagnosis.hints.changes import with_changes
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.changes import Changes
 from hadoctor.target import DEFAULT_TARGETS

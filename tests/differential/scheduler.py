@@ -10,14 +10,14 @@ from functools import cache
 from pathlib import Path
 
 from hadoctor.collect.inputs.files import from_bytes
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import Subject
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
 from hadoctor.model.pacemaker.options import option
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.scheduler.initial_cib import build_initial_cib
 from hadoctor.scheduler.simulate import find_program
-from hadoctor.scheduler.start import build_initial_cib
 from hadoctor.target import Targets
 from tests.patience import ENDLESS
 from tests.required import require

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from hadoctor.model.crm.dump import dump
 from hadoctor.model.crm.load import load
 from hadoctor.source import Source
-from hadoctor.syntax.xml import canonical
+from hadoctor.syntax.xml_output import canonical
 from hadoctor.target import DEFAULT_TARGETS, Targets
 from tests.shell import generate
 from tests.shell.fixtures import CORPUS

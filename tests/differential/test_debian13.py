@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from hadoctor.generate.files import generate
-from hadoctor.generate.read import read_description
-from hadoctor.generate.values import to_toml
+from hadoctor.generate.reading.cluster import read_description
+from hadoctor.generate.toml_text import to_toml
 from hadoctor.target import DEFAULT_TARGETS
 from tests.daemon.addresses import first_local
 from tests.daemon.fixtures import CONFS, HOSTS

@@ -6,7 +6,8 @@ from pathlib import Path, PurePosixPath
 
 import pytest
 
-from hadoctor.engine.examples import rule_examples, run_example
+from hadoctor.engine.examples import rule_examples
+from hadoctor.engine.examples.run import run_example
 from hadoctor.engine.registry import RuleSelection, SiteRule
 from hadoctor.engine.site_rules import load_rule_folders
 

@@ -5,13 +5,14 @@ from __future__ import annotations
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.firewall import cluster_host, unresolved_names
+from hadoctor.facts.node.firewall_context import cluster_host, unresolved_names
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.network import Answer, Names, Route, Routes
+from hadoctor.facts.node.name_resolution import Answer, Names
+from hadoctor.facts.node.routing import Route, Routes
 from hadoctor.facts.subject import Subject
 from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.packets import Host, packets
+from hadoctor.model.firewall.corosync_traffic import Host, packets
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS
 

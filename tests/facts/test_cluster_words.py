@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.facts.node.absent_nodes import absent_nodes
+from hadoctor.facts.node.config_drift import differences
 from hadoctor.facts.node.links import KnetLinks, LinkState, Ring
-from hadoctor.facts.node.membership import absent_nodes
-from hadoctor.facts.node.network import Route, Routes, Sockets, UdpSocket
-from hadoctor.facts.node.running import RunningMap, differences
+from hadoctor.facts.node.routing import Route, Routes
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.udp_sockets import Sockets, UdpSocket
 from hadoctor.model.corosync import Corosync
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse

@@ -3,9 +3,10 @@ third of the packets on its first link."""
 
 from __future__ import annotations
 
-from hadoctor.facts.node.links import KnetLinks, LinkState, flapping
+from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.log import LinkDowns, Log
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.unstable_links import flapping
 
 LOSSY = LinkState(2, 0, True, mtu=1397, ups=16, downs=16, pings=390, pongs=252)
 SOUND = LinkState(2, 1, True, mtu=1397, ups=1, downs=1, pings=390, pongs=390)

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hadoctor.facts.interfaces import Hosts
+from hadoctor.facts.hosts_file import Hosts
 from hadoctor.model.address import IpLiteral
 from hadoctor.source import Source
 from tests.daemon.addresses import names

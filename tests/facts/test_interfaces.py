@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import HostAddress, Interfaces, read_interfaces
 from hadoctor.model.address import IpLiteral, parse
-from hadoctor.model.addresses import ADDRESS_BITS, network
+from hadoctor.model.networks import ADDRESS_BITS, network
 from hadoctor.source import Source
 
 OUTPUT = """[{"ifindex":1,"ifname":"lo","flags":["LOOPBACK","UP","LOWER_UP"],"addr_info":[

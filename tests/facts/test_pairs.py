@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.collect.inputs.files import subjects_at_paths
-from hadoctor.facts.groups import pair_configurations
+from hadoctor.facts.pairing import pair_configurations
 from hadoctor.target import DEFAULT_TARGETS
 from tests.rules.fleets import conf
 

@@ -13,9 +13,9 @@ from hadoctor.engine import Report
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules, selection_of
 from hadoctor.facts import NEEDS_NODE, Unknown
-from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.input_facts import SbdFile
 from hadoctor.facts.node.files import Authkey
-from hadoctor.facts.node.host import Clock
+from hadoctor.facts.node.time_sync import Clock
 from hadoctor.facts.peers import group_peers
 from hadoctor.facts.subject import NODE, Subject
 from hadoctor.finding import Finding, Severity

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import dump_facts, load_facts
+from hadoctor.collect.inputs.saved_facts import dump_facts, load_facts
 
 RELEASED = Path(__file__).parents[2] / "fixtures" / "released"
 FOLDERS = {"9e0c8af": RELEASED / "facts", "5dcbf26": RELEASED / "5dcbf26" / "facts"}

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from hadoctor.facts.node.membership import absent_nodes
-from hadoctor.facts.node.network import Route, Routes
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.absent_nodes import absent_nodes
+from hadoctor.facts.node.routing import Route, Routes
+from hadoctor.facts.node.running_corosync import RunningMap
 
 
 def said(listed: str, written: str) -> str:

@@ -10,7 +10,7 @@ import pytest
 
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.wire import dump_unknown, load_unknown
+from hadoctor.facts.stored_unknown import dump_unknown, load_unknown
 from tests.test_architecture import nodes_of, tree_of
 
 ROOT = Path(__file__).parents[2]

@@ -11,8 +11,8 @@ import pytest
 
 from hadoctor.generate.description import Description
 from hadoctor.generate.files import Generated, generate
-from hadoctor.generate.read import read_description
-from hadoctor.generate.values import to_toml
+from hadoctor.generate.reading.cluster import read_description
+from hadoctor.generate.toml_text import to_toml
 from tests.daemon import available as daemon_available
 from tests.daemon.fixtures import oracle
 from tests.daemon.oracle import Oracle

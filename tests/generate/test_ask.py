@@ -8,8 +8,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from hadoctor.generate.ask import ask_all, upgraded_answers
-from hadoctor.generate.read import read_description
-from hadoctor.generate.values import to_toml
+from hadoctor.generate.reading.cluster import read_description
+from hadoctor.generate.toml_text import to_toml
 from tests.collect.probe.worlds import world
 
 from .test_read import told

@@ -8,9 +8,10 @@ import pytest
 from hadoctor.collect.inputs.files import subjects_at_paths
 from hadoctor.generate.ask import ask_all
 from hadoctor.generate.files import generate
-from hadoctor.generate.read import read_description
-from hadoctor.generate.start_from import describe_existing_cluster
-from hadoctor.generate.values import DescriptionError, to_toml
+from hadoctor.generate.from_existing import describe_existing_cluster
+from hadoctor.generate.reading.cluster import read_description
+from hadoctor.generate.reading.values import DescriptionError
+from hadoctor.generate.toml_text import to_toml
 from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.worlds import world
 from tests.daemon import available

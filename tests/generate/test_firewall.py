@@ -8,13 +8,15 @@ import pytest
 
 from hadoctor.collect.inputs.corosync import corosync_subject
 from hadoctor.generate.files import generate
-from hadoctor.generate.read import read_description
-from hadoctor.generate.values import to_toml
+from hadoctor.generate.reading.cluster import read_description
+from hadoctor.generate.toml_text import to_toml
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall import iptables
-from hadoctor.model.firewall.obstacles import Passage, accepted_from_anywhere, judge
-from hadoctor.model.firewall.packets import Host, other_service_packets, packets
+from hadoctor.model.firewall.corosync_traffic import Host, packets
+from hadoctor.model.firewall.exposed_ports import accepted_from_anywhere
+from hadoctor.model.firewall.passage import Passage, judge
 from hadoctor.model.firewall.ruleset import combine_rulesets
+from hadoctor.model.firewall.service_traffic import other_service_packets
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS
 from tests.generated import rounds

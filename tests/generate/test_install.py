@@ -13,8 +13,8 @@ from typing import Any, NamedTuple
 import pytest
 
 from hadoctor.generate.files import generate
-from hadoctor.generate.read import read_description
-from hadoctor.generate.values import to_toml
+from hadoctor.generate.reading.cluster import read_description
+from hadoctor.generate.toml_text import to_toml
 from tests import required
 from tests.daemon import available as daemon_available
 from tests.lab.persistent import PACKAGES

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor.generate.ask import read_host_defaults
+from hadoctor.generate.host_defaults import read_host_defaults
 from hadoctor.target import DEFAULT_COROSYNC
 from tests.collect.probe.worlds import ADDRESSES, world
 

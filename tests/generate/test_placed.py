@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.generate.files import install_path
+from hadoctor.generate.installed import install_path
 
 from .host import UNITS
 from .test_install import SYSTEMS

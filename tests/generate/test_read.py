@@ -11,8 +11,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from hadoctor.generate.files import generate
-from hadoctor.generate.read import read_description
-from hadoctor.generate.values import DescriptionError, DescriptionProblem, to_toml
+from hadoctor.generate.reading.cluster import read_description
+from hadoctor.generate.reading.values import DescriptionError, DescriptionProblem
+from hadoctor.generate.toml_text import to_toml
 
 from .descriptions import sound
 
@@ -192,7 +193,7 @@ def test_odd_values(seed: int, odd: object, dice: random.Random) -> None:
 
 @given(st.integers(0, 10**6))
 def test_toml_comes_back(seed: int) -> None:
-    from hadoctor.util.compat import tomllib
+    from hadoctor.util.toml import tomllib
 
     data = sound(seed)
     assert tomllib.loads(to_toml(data)) == data

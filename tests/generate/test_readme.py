@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.generate.files import generate
-from hadoctor.generate.read import read_description
+from hadoctor.generate.reading.cluster import read_description
 
 from .test_read import GOOD
 from .workloads import PLATFORMS

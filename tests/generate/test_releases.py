@@ -6,11 +6,11 @@ import re
 
 import pytest
 
-from hadoctor.generate.configuration import properties, resource_defaults
 from hadoctor.generate.files import generate
-from hadoctor.generate.node_files import pcs_steps
-from hadoctor.generate.read import read_description
-from hadoctor.generate.values import to_toml
+from hadoctor.generate.pacemaker_config import properties, resource_defaults
+from hadoctor.generate.pcs_script import pcs_steps
+from hadoctor.generate.reading.cluster import read_description
+from hadoctor.generate.toml_text import to_toml
 from hadoctor.model.pacemaker.option import Place
 from hadoctor.model.pacemaker.options import option
 from hadoctor.target import PACEMAKER_TARGETS, Target, release

@@ -9,8 +9,9 @@ from typing import Any
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hadoctor.generate.values import TomlPath, TomlPositions, to_toml
-from hadoctor.util.compat import tomllib
+from hadoctor.generate.reading.toml_positions import TomlPath, TomlPositions
+from hadoctor.generate.toml_text import to_toml
+from hadoctor.util.toml import tomllib
 
 KEYS = st.sampled_from(["a", "b", "a-b", "with blank", "é", "dot.ted", "1"])
 LEAVES = st.one_of(

@@ -11,10 +11,10 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
+from hadoctor.generate.crm_script import crm_script
 from hadoctor.generate.files import generate
-from hadoctor.generate.node_files import crm_script
-from hadoctor.generate.read import read_description
-from hadoctor.generate.values import to_toml
+from hadoctor.generate.reading.cluster import read_description
+from hadoctor.generate.toml_text import to_toml
 from tests.shell import available
 from tests.shell.fixtures import shell
 from tests.shell.oracle import Shell

@@ -6,11 +6,12 @@ from itertools import product
 
 import pytest
 
+from hadoctor.generate.crm_script import crm_script
 from hadoctor.generate.files import generate
-from hadoctor.generate.node_files import crm_script
-from hadoctor.generate.read import read_description
-from hadoctor.generate.values import DescriptionError, to_toml
-from hadoctor.util.compat import tomllib
+from hadoctor.generate.reading.cluster import read_description
+from hadoctor.generate.reading.values import DescriptionError
+from hadoctor.generate.toml_text import to_toml
+from hadoctor.util.toml import tomllib
 from tests.generated import rounds
 
 from .descriptions import FIREWALLS

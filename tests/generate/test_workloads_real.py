@@ -6,8 +6,9 @@ from itertools import product
 
 import pytest
 
-from hadoctor.generate.configuration import primitives
-from hadoctor.generate.node_files import crm_script, pcs_commands
+from hadoctor.generate.crm_script import crm_script
+from hadoctor.generate.pacemaker_config import primitives
+from hadoctor.generate.pcs_script import pcs_commands
 from hadoctor.model.pacemaker.agents import agent
 from tests.pcs.oracle import CIB, Pcs
 from tests.pcs.round_trip import commands_of

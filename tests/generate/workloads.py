@@ -2,9 +2,9 @@
 
 from pathlib import Path
 
-from hadoctor.generate.read import read_description
-from hadoctor.generate.values import to_toml
-from hadoctor.util.compat import tomllib
+from hadoctor.generate.reading.cluster import read_description
+from hadoctor.generate.toml_text import to_toml
+from hadoctor.util.toml import tomllib
 
 EXAMPLES = Path(__file__).parents[2] / "fixtures" / "descriptions"
 KINDS = ("hana", "hana-classic", "s4hana", "sqlserver", "drbd_postgresql")

@@ -7,19 +7,20 @@ import json
 import sys
 from pathlib import Path
 
-from hadoctor.cli.observe import Collector
+from hadoctor.cli.collector import Collector
 from hadoctor.cli.options import Options
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.collect.probe.node import probe_node
 from hadoctor.collect.remote import route
+from hadoctor.collect.remote.agent_source import PROBE_AGENT
 from hadoctor.collect.remote.connection import connect
-from hadoctor.collect.remote.route import PROBE_AGENT, READY, SshRoute
+from hadoctor.collect.remote.route import READY, SshRoute
 from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.collect.snapshots import local_snapshots
 from hadoctor.diagnosis.run import diagnose
-from hadoctor.repair.plan import plan_node
+from hadoctor.repair.node_plan import plan_node
+from hadoctor.repair.reversibility import planned_reversibility
 from hadoctor.repair.sessions import NodeSession
-from hadoctor.repair.step import planned_reversibility
 
 from .codes import group
 

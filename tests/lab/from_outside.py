@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any, NamedTuple
 
-from hadoctor.facts.node.links import MIN_FLAPS
+from hadoctor.facts.node.unstable_links import MIN_FLAPS
 
 from . import faults, repairs, repairs_cluster, repairs_network
 from .cluster import Cluster

@@ -12,7 +12,7 @@ from collections.abc import Collection
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from hadoctor.cli.observe import Collector
+from hadoctor.cli.collector import Collector
 from hadoctor.cli.options import Options
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.finding import Reported

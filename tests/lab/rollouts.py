@@ -10,11 +10,11 @@ from collections.abc import Callable
 
 from hadoctor.collect.probe.node import probe_configurations
 from hadoctor.collect.remote.survey import NodeResult, survey
-from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import Approval
 from hadoctor.repair.planners.conf_change import conf_test
 from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.refusal import RefusedError, refuse_any
 from hadoctor.repair.rollout import run
 from hadoctor.repair.rollout.actions import (
     Action,
@@ -26,14 +26,12 @@ from hadoctor.repair.rollout.actions import (
     Reload,
     Require,
     Rollout,
-    RunOutcome,
-    RunState,
     SetProperty,
     TextEdit,
     WhileStopped,
 )
+from hadoctor.repair.rollout.record import RunOutcome, RunState
 from hadoctor.repair.sessions import Sessions
-from hadoctor.repair.status import refuse_any
 from hadoctor.repair.step import FILE_ARG, Disruption
 from hadoctor.target import DEFAULT_TARGETS
 

@@ -7,9 +7,10 @@ from functools import partial
 
 import pytest
 
-from hadoctor.collect.inputs import snapshot
+from hadoctor.collect.inputs.saved_facts import load_facts
 from hadoctor.collect.snapshots import make_member
-from hadoctor.diagnosis.compare import differences_between_nodes, flatten, make_anonymizer
+from hadoctor.diagnosis.comparison.differences import differences_between_nodes, make_anonymizer
+from hadoctor.diagnosis.comparison.items import flatten
 from hadoctor.target import DEFAULT_TARGETS
 from tests.lab.fixtures import lab
 from tests.lab.polling import until
@@ -42,9 +43,7 @@ def save(node):
 
 def between(node):
     """All that differs between the saved facts of n1 and n2."""
-    nodes = [
-        snapshot.load_facts(node.read(f"{GOOD}/{name}.json").encode()) for name in ("n1", "n2")
-    ]
+    nodes = [load_facts(node.read(f"{GOOD}/{name}.json").encode()) for name in ("n1", "n2")]
     facts = [make_member(one.name, one, DEFAULT_TARGETS).facts for one in nodes]
     return differences_between_nodes(*map(flatten, facts), make_anonymizer(facts))
 

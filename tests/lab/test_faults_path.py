@@ -8,7 +8,7 @@ from functools import partial
 
 import pytest
 
-from hadoctor.facts.node.links import MIN_FLAPS
+from hadoctor.facts.node.unstable_links import MIN_FLAPS
 
 from . import pasting
 from .cluster import Cluster

@@ -18,9 +18,9 @@ import pytest
 
 from hadoctor.collect.inputs.files import subjects_at_paths
 from hadoctor.generate.files import generate
-from hadoctor.generate.read import read_description
-from hadoctor.generate.start_from import ImportedCluster, describe_existing_cluster
-from hadoctor.generate.values import to_toml
+from hadoctor.generate.from_existing import ImportedCluster, describe_existing_cluster
+from hadoctor.generate.reading.cluster import read_description
+from hadoctor.generate.toml_text import to_toml
 from hadoctor.target import DEFAULT_TARGETS
 from tests.tiers import exhaustive
 

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 import pytest
 
-from hadoctor.cli.observe import run_diagnose
+from hadoctor.cli.diagnose_once import run_diagnose
 from hadoctor.cli.options import Options
 from tests.diagnosis.history.test_corpus import seconds
 

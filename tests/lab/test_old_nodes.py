@@ -24,7 +24,7 @@ from hadoctor.repair.sessions import NodeSession
 from hadoctor.repair.step import Access, Repair, SetAccess
 step = SetAccess({KEY!r}, Access(0o644), Access(0o400))
 with NodeSession(SshRoute("n2")) as node:
-    print(node.begin(Repair("close the key", (), (step,), cuts_off=True)).status.value, flush=True)
+    print(node.begin(Repair("close the key", (), (step,), may_disconnect=True)).status.value, flush=True)
     if sys.stdin.readline():
         print(node.decide("").status.value)
 """

@@ -10,10 +10,11 @@ import pytest
 
 from hadoctor.facts.node.shell import Shell
 from hadoctor.model.reload import Requires
+from hadoctor.repair.planners.authkey import KEY_MODE
+from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.conf_change import ConfChange
-from hadoctor.repair.planners.corosync_conf import KEY_MODE
-from hadoctor.repair.planners.script import activate, restart_each, script
-from hadoctor.repair.planners.site import ClusterContext
+from hadoctor.repair.planners.restarts import activate, restart_each
+from hadoctor.repair.planners.script import script
 from hadoctor.repair.rollout.actions import Action, Install, NewKey
 from hadoctor.target import DEFAULT_COROSYNC
 

@@ -5,7 +5,7 @@ import shlex
 
 import pytest
 
-from hadoctor.facts.node.files import PROXMOX_CONF as SHARED
+from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF as SHARED
 from tests.disks import show
 
 from .cluster_files import corosync_conf

@@ -11,14 +11,14 @@ import pytest
 
 from hadoctor.cli.exit import Exit
 from hadoctor.collect.inputs.files import subjects_at_paths
-from hadoctor.collect.inputs.snapshot import load_facts
-from hadoctor.collect.probe.routes import read_networks
+from hadoctor.collect.inputs.saved_facts import load_facts
+from hadoctor.collect.probe.routes.ip_route import read_networks
 from hadoctor.engine import Report
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts.interfaces import Interfaces, read_interfaces
-from hadoctor.facts.node.network import NetworkRoutes
-from hadoctor.model.pacemaker.agent_info import floating_addresses
+from hadoctor.facts.node.routing import NetworkRoutes
+from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source
 from hadoctor.syntax.xml import parse

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from hadoctor.report.text import PROGRAM
+from hadoctor.report.wrap import PROGRAM
 from tests.tiers import by_tier
 
 from . import by_hand, service_faults

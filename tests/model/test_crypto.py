@@ -11,7 +11,8 @@ import pytest
 
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
-from hadoctor.model.corosync import Corosync, effective_crypto
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.encryption import effective_crypto
 from hadoctor.target import COROSYNC_TARGETS, Targets
 from tests.daemon.fixtures import CORPUS, pool
 from tests.daemon.pool import Pool

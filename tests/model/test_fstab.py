@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.model.host_files import (
+from hadoctor.model.boot_mounts import (
     BootMount,
     add_noauto,
     is_same_device,

@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from hadoctor.model.address import IpLiteral, parse
-from hadoctor.model.addresses import smallest_common_network
+from hadoctor.model.networks import smallest_common_network
 
 
 @given(st.lists(st.ip_addresses(v=4), min_size=1, max_size=5))

@@ -3,12 +3,13 @@
 import pytest
 
 import hadoctor
-from hadoctor.facts.node.cluster import Failure, summarize_failure
+from hadoctor.facts.node.action_failures import summarize_failure
+from hadoctor.facts.node.cluster import Failure
 from hadoctor.model.crm.load import load
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.options import Place, option
 from hadoctor.source import Source
-from hadoctor.syntax.xml import render
+from hadoctor.syntax.xml_output import render
 from hadoctor.target import DEFAULT_TARGETS
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.model.host_files import read_binds
+from hadoctor.model.listen_addresses import read_binds
 
 NEEDS = (
     ("haproxy", "bind 10.0.0.100:8080"),

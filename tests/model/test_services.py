@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
+from hadoctor.collect.inputs.node_subjects import pacemaker_of
+from hadoctor.collect.inputs.snapshot import NodeText
 from hadoctor.engine.config import FOUND_ABOVE_CWD, Config
 from hadoctor.engine.site_rules import load_site_rules
 from hadoctor.model.pacemaker import agents

@@ -11,12 +11,8 @@ import pytest
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
 from hadoctor.model import address
-from hadoctor.model.corosync import (
-    DEFAULT_TOKEN_COEFFICIENT,
-    Corosync,
-    effective_timers,
-    ping_timers,
-)
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.totem_timers import DEFAULT_TOKEN_COEFFICIENT, effective_timers, ping_timers
 from hadoctor.target import COROSYNC_TARGETS, Targets
 from tests.daemon.fixtures import CORPUS
 

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.model.corosync import UNKNOWN_NODE_ID, count_votes, qnetd_node
+from hadoctor.model.qdevice import qnetd_node
+from hadoctor.model.vote_counting import UNKNOWN_NODE_ID, count_votes
 from hadoctor.model.votes import tie_breaker_ids
 from hadoctor.target import COROSYNC_TARGETS
 from tests.scheduler.plan.votes import conf, device, read, table

@@ -10,7 +10,7 @@ import pexpect
 import pytest
 
 from hadoctor.cli import COMMANDS
-from hadoctor.cli.help import GUIDES
+from hadoctor.cli.help_guides import GUIDES
 from tests.required import require
 from tests.stacks.stack import CHECKOUT
 

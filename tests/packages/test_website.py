@@ -5,7 +5,7 @@ import re
 import pytest
 
 from hadoctor.engine.registry import rule_files
-from hadoctor.report.text import page_url
+from hadoctor.report.rule_urls import page_url
 from hadoctor.rule import RELEASED
 from tests.browser import emulate, errors, scrolls_sideways
 

@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 from hadoctor import check_text
 from hadoctor.collect.inputs.pacemaker import from_output
 from hadoctor.source import Source
-from hadoctor.syntax.xml import canonical
+from hadoctor.syntax.xml_output import canonical
 from hadoctor.target import DEFAULT_TARGETS
 from tests.pcs.oracle import NAMED
 

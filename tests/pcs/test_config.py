@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor import check_text
-from hadoctor.collect.inputs.language import recognise
+from hadoctor.collect.inputs.notations import recognise
 from hadoctor.util.secrets import mask_secrets
 from tests.generated import rounds
 from tests.pcs.printed import findings, model, read, statements

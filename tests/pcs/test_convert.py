@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.generate.convert import configurations, convert
+from hadoctor.generate.conversion.convert import configurations, convert
 from hadoctor.source import Source, TooLargeError
 from hadoctor.target import Targets
 

@@ -10,7 +10,7 @@ from hadoctor.engine.examples import FILE_NAMES, rule_examples
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import rule_of, select_rules
 from hadoctor.facts.subject import COROSYNC
-from hadoctor.generate.convert import configurations, convert
+from hadoctor.generate.conversion.convert import configurations, convert
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS

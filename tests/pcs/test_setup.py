@@ -11,7 +11,7 @@ from hadoctor.model.pcs.commands import HANDLERS
 from hadoctor.model.pcs.load import load
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
-from hadoctor.syntax.tree import Pair
+from hadoctor.syntax.corosync_tree import Pair
 from tests.generated import rounds
 
 TOTEM = "token=5000", "consensus=7000", "join=60", "max_messages=20", "token_coefficient=0"

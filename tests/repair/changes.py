@@ -17,8 +17,8 @@ from hadoctor.repair.rollout.actions import (
     Start,
     TextEdit,
     WhileStopped,
-    tasks_of,
 )
+from hadoctor.repair.rollout.tasks import tasks_of
 from hadoctor.repair.step import CuredSymptom, Disruption, Repair, Run
 from tests.repair.fake_cluster import conf, names
 

@@ -7,7 +7,7 @@ from collections.abc import Callable
 import pytest
 
 from hadoctor.collect.probe import outage
-from hadoctor.repair import drill, health, status
+from hadoctor.repair import drill, drill_wait, status, verification, waiting
 
 SHORTEST_SLEEP = 5.0
 """With longer pauses, a wait of minutes needs few polls."""
@@ -38,7 +38,7 @@ class Clock:
 def fake_clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
     """A module that imports this never sleeps. It also polls without threads, which take most of the time."""
     fake = Clock()
-    for module in (status, health, drill, outage):
+    for module in (waiting, verification, drill, drill_wait, outage):
         monkeypatch.setattr(module, "time", fake)
     monkeypatch.setattr(
         status, "in_parallel", lambda ask, names: {name: ask(name) for name in names}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollout.actions import CONF, COROSYNC, PACEMAKER
 from hadoctor.repair.rollout.store import backup_of, staged_path
 from hadoctor.repair.sessions import CALL_LIMIT, Sessions

@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 
 from hadoctor.facts import Facts
-from hadoctor.repair.plan import plan_node
-from hadoctor.repair.planners.site import ClusterContext
-from hadoctor.repair.rollout.actions import violations
-from hadoctor.report.text import PROGRAM
+from hadoctor.repair.node_plan import plan_node
+from hadoctor.repair.planners.cluster_context import ClusterContext
+from hadoctor.repair.rollout.allowlist import violations
+from hadoctor.report.wrap import PROGRAM
 from tests.commands.renamed import check_names, commands_in
 
 _SEEN = set()

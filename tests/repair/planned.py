@@ -16,7 +16,7 @@ from hadoctor.collect.inputs.snapshot import (
     NodeText,
 )
 from hadoctor.collect.probe.world import World
-from hadoctor.repair.plan import Plan, plan_node
+from hadoctor.repair.node_plan import Plan, plan_node
 from hadoctor.repair.step import Argv, Repair, Run
 from hadoctor.report.repairs import plan_object
 from hadoctor.target import Targets

@@ -12,11 +12,12 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.remote.route import standalone_script
+from hadoctor.collect.remote.agent_source import standalone_script
 from hadoctor.repair.apply import apply
-from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.executor import TIMER_MODULE, recover, undo, undo_or_stuck
 from hadoctor.repair.journal import EntryState, Journal
+from hadoctor.repair.refusal import RefusedError
+from hadoctor.repair.rollback import recover, undo, undo_or_stuck
+from hadoctor.repair.rollback_timer import TIMER_MODULE
 from hadoctor.repair.step import Access, Repair, Run, SetAccess, WriteFile
 from tests.generated import rounds
 

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from hadoctor.collect.probe.world import World
 from hadoctor.facts.node.firewall import BootFirewall, Firewall, FirewallUnit, FirewallUnits
-from hadoctor.facts.node.host import BootMounts
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.network import Names, Routes
-from hadoctor.facts.node.services import Restarting, Restarts
-from hadoctor.model.host_files import FSTAB, mount_of_unit, read_fstab
-from hadoctor.repair.plan import Plan
+from hadoctor.facts.node.name_resolution import Names
+from hadoctor.facts.node.next_boot import BootMounts
+from hadoctor.facts.node.resource_units import Restarting, Restarts
+from hadoctor.facts.node.routing import Routes
+from hadoctor.model.boot_mounts import FSTAB, mount_of_unit, read_fstab
+from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.planners.systemd import RELOAD, and_reload, disable
 from hadoctor.repair.step import Disruption, MakeFolder, WriteFile
 from tests.collect.probe.test_clock import SYSTEMD

@@ -5,16 +5,16 @@ from functools import partial
 
 import pytest
 
-from hadoctor.cli.options import parse_targets
+from hadoctor.cli.targets import parse_targets
 from hadoctor.collect.inputs.snapshot import installed_targets
 from hadoctor.collect.probe import node
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.engine.upgrade import with_upgrade
-from hadoctor.repair.health import why_unresolved
-from hadoctor.repair.plan import plan_node
+from hadoctor.repair.node_plan import plan_node
 from hadoctor.repair.step import Disruption
+from hadoctor.repair.verification import why_unresolved
 from tests.collect.probe.frozen import Frozen
 from tests.diagnosis.recorded import alone
 from tests.distributions import Constructed, differences

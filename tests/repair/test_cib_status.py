@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor.scheduler.status import attributes, configuration, with_standby
+from hadoctor.scheduler.cib_xml import attributes, configuration, with_standby
 
 CIB = (
     b'<cib admin_epoch="0" epoch="7" num_updates="3"><configuration><crm_config/></configuration>'

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.collect.probe.clock import UNITS
-from hadoctor.facts.node.host import Clock, ClockStep, Synchronization, TimeDaemon
+from hadoctor.collect.probe.clock.time_services import UNITS
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.services import Process, Stack
+from hadoctor.facts.node.processes import Process, Stack
+from hadoctor.facts.node.time_sync import Clock, ClockStep, Synchronization, TimeDaemon
 from hadoctor.repair.planners.systemd import disable, enable, start, stop
 from hadoctor.repair.step import Disruption, Run, WriteFile
 from tests.collect.probe.frozen import Frozen

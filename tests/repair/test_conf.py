@@ -7,9 +7,9 @@ from collections import Counter
 import pytest
 
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.services import Process, Stack
-from hadoctor.repair.plan import Plan
+from hadoctor.facts.node.processes import Process, Stack
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.step import Disruption, Repair, Run
 from tests.collect.probe.worlds import ADDRESSES, world

@@ -7,10 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.repair import plan
+from hadoctor.repair import failed_before
 from hadoctor.repair.apply import apply
+from hadoctor.repair.failed_before import defer_failed_here
 from hadoctor.repair.journal import Journal
-from hadoctor.repair.plan import Plan, defer_failed_here
+from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.step import Repair
 
 from .conftest import steps
@@ -21,8 +22,8 @@ def settings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """A file whose changes count."""
     folder = tmp_path / "settings"
     folder.mkdir()
-    monkeypatch.setattr(plan, "CONFIG_FOLDERS", (str(folder),))
-    monkeypatch.setattr(plan, "_AFTERMATH", 0.0)
+    monkeypatch.setattr(failed_before, "CONFIG_FOLDERS", (str(folder),))
+    monkeypatch.setattr(failed_before, "_AFTERMATH", 0.0)
     file = folder / "limits.conf"
     file.write_text("LimitNOFILE=12\n")
     time.sleep(0.02)  # the timestamps of a file system are coarse

@@ -6,7 +6,7 @@ import pytest
 
 from hadoctor.facts.node.cluster import ClusterState, Failure, NodeState, ResourceState
 from hadoctor.facts.node.identity import Identity
-from hadoctor.repair.plan import Plan
+from hadoctor.repair.node_plan import Plan
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 from tests.scheduler.verdict import available
 

@@ -10,11 +10,12 @@ import pytest
 from hadoctor.collect.probe.world import World
 from hadoctor.facts.node.firewall import Firewall, FirewallUnit, FirewallUnits
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.network import Names, Routes
+from hadoctor.facts.node.name_resolution import Names
+from hadoctor.facts.node.routing import Routes
 from hadoctor.facts.node.services import Service, Services
-from hadoctor.model.firewall.managers import Zone
-from hadoctor.repair.plan import Plan
-from hadoctor.repair.planners.firewall import extra_ports
+from hadoctor.model.firewall.firewalld_zones import Zone
+from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.planners.firewall_procedures import extra_ports
 from hadoctor.repair.step import NftRule, Run, WriteFile
 from hadoctor.thing import port
 from tests.collect.probe.worlds import ADDRESSES, CONF, world

@@ -7,9 +7,9 @@ import pytest
 from hadoctor.engine import Change, Report, Upgrade
 from hadoctor.facts import Facts
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
-from hadoctor.repair import plan as module
-from hadoctor.repair.plan import Plan, all_planners, plan_node
-from hadoctor.repair.procedure import KEYS, Context, Planner, Repairs
+from hadoctor.repair import node_plan as module
+from hadoctor.repair.node_plan import KEYS, Plan, all_planners, plan_node
+from hadoctor.repair.planners.context import Context, Planner, Repairs
 from hadoctor.repair.rollout.actions import CONF
 from hadoctor.repair.step import Access, Run, SetAccess, Step, WriteFile
 from hadoctor.source import Source

@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.collect.probe.tasks import RedisReplication
+from hadoctor.collect.probe.tasks.redis import RedisReplication
 from hadoctor.repair.health import (
-    RECOVERY_TIMEOUT,
     SYNC_TIME,
     Approval,
-    Baseline,
     LiveLoss,
     LossKind,
     describe_losses,
@@ -17,6 +15,7 @@ from hadoctor.repair.health import (
     read_health,
 )
 from hadoctor.repair.step import Disruption
+from hadoctor.repair.verification import RECOVERY_TIMEOUT, Baseline
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.fake_cluster import APP, DATABASE, POWER, QDEVICE, Cluster, corosync_only
 from tests.repair.tables import table

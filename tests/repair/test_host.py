@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.facts.node.automatic_upgrades import Upgrades
+from hadoctor.facts.node.capacity import Room, Storage
 from hadoctor.facts.node.files import ClusterFiles, FileState
-from hadoctor.facts.node.host import Room, Storage, Upgrades
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.log import LogStorage
+from hadoctor.facts.node.log_storage import LogStorage
 from hadoctor.repair.step import Access, Disruption, MakeFolder, SetAccess, WriteFile
 from tests.collect.probe.worlds import CONF, world
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.network import Answer, Names
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.repair.plan import Plan
+from hadoctor.facts.node.name_resolution import Answer, Names
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.step import WriteFile
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 

@@ -9,10 +9,11 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText
-from hadoctor.collect.probe import changes
 from hadoctor.collect.probe.changes import cib, logged
+from hadoctor.collect.probe.changes.origins import attribute_origins, stop_origins
+from hadoctor.collect.probe.changes.search import find_setting_origins
 from hadoctor.collect.probe.machine import Machine
-from hadoctor.collect.probe.node import has_hidden_setting
+from hadoctor.collect.probe.trouble import has_hidden_setting
 from hadoctor.collect.snapshots import Snapshots, make_member
 from hadoctor.diagnosis.run import diagnose
 from hadoctor.engine.registry import select_rules
@@ -23,9 +24,10 @@ from hadoctor.facts.logs.records import Record
 from hadoctor.facts.node.changes import Changes, Origin
 from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.services import Process, Service, Services, Stack
-from hadoctor.finding import HintKind
-from hadoctor.repair.plan import intent_of_finding, intent_of_stop
+from hadoctor.facts.node.processes import Process, Stack
+from hadoctor.facts.node.services import Service, Services
+from hadoctor.hint import HintKind
+from hadoctor.repair.intents import intent_of_finding, intent_of_stop
 from hadoctor.target import DEFAULT_TARGETS
 from tests.diagnosis.recorded import alone
 
@@ -53,7 +55,7 @@ def stored(folder, *ages, live=None):
         else:
             os.utime(folder / name, (NOW - age, NOW - age))
     node = NodeSnapshot("n1", NOW, {CIB: NodeText("cibadmin --query", live)}, {})
-    return node._replace(facts={Changes: changes.find_setting_origins(Machine(), node)})
+    return node._replace(facts={Changes: find_setting_origins(Machine(), node)})
 
 
 def phrases(node, codes=CODES):
@@ -159,7 +161,7 @@ def from_log(lines, age):
 )
 def test_a_transient_standby_is_never_left_over(values, age, expected):
     lines = [f"pacemaker-attrd:  notice: Setting standby[b]: x -> {value}" for value in values]
-    changes = Changes(now=NOW, origins=tuple(cib.attribute_origins(from_log(lines, age), NOW)))
+    changes = Changes(now=NOW, origins=tuple(attribute_origins(from_log(lines, age), NOW)))
     cluster = ClusterState("a", nodes=(NodeState("a", True), NodeState("b", True, standby=True)))
     node = NodeSnapshot("a", NOW, {}, {ClusterState: cluster, Changes: changes})
     assert phrases(node, ["RUN064"]) == [expected]
@@ -178,7 +180,7 @@ ORDERLY = "corosync was stopped in an orderly way 2 min ago"
 def stopped(lines, *units, age=120, boot=0.0, processes=()):
     facts = {Stack: Stack(processes), Services: Services(units)}
     node = NodeSnapshot("n1", NOW, {}, facts)
-    dated = tuple(cib.stop_origins(node, from_log(lines, age), boot))
+    dated = tuple(stop_origins(node, from_log(lines, age), boot))
     return alone(node._replace(facts={**facts, Changes: Changes(now=NOW, origins=dated)}))
 
 

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from hadoctor.facts.node.applications import ServiceBind, ServiceBinds
-from hadoctor.facts.node.host import Sysctls
-from hadoctor.repair.plan import Plan
+from hadoctor.facts.node.kernel_settings import Sysctls
+from hadoctor.facts.node.service_files import ServiceBind, ServiceBinds
+from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.step import Disruption, MakeFolder, WriteFile
 from tests.collect.probe.worlds import world
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.collect.probe import changes as run
-from hadoctor.collect.probe import node
+from hadoctor.collect.probe import node, trouble
 from hadoctor.facts.node.changes import Changes, Origin
-from hadoctor.repair.plan import Plan
+from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.step import Disruption, Repair, Run
 from hadoctor.report.repairs import plan_document
 from tests.scheduler.verdict import available
@@ -148,7 +148,8 @@ def set_for(monkeypatch: pytest.MonkeyPatch, hours: float) -> None:
     changes = Changes(now=hours * 3600, origins=(Origin("o9", 0.0),))
     for name in ("find_changes", "find_setting_origins"):
         monkeypatch.setattr(run, name, lambda *_: changes)
-    monkeypatch.setattr(node, "shows_trouble", lambda _: True)
+    for module in (node, trouble):
+        monkeypatch.setattr(module, "shows_trouble", lambda _: True)
 
 
 @pytest.mark.parametrize(("hours", "level"), [(23, Disruption.FAILOVER), (25, Disruption.RESTART)])

@@ -9,9 +9,10 @@ import pytest
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.log import Log, Symptom
-from hadoctor.facts.node.network import Route, Routes
-from hadoctor.facts.node.running import QuorumState, RunningMap, Voter
-from hadoctor.repair.plan import Plan
+from hadoctor.facts.node.routing import Route, Routes
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.votequorum import QuorumState, Voter
+from hadoctor.repair.node_plan import Plan
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 from tests.diagnosis.recorded import alone
 

@@ -8,7 +8,9 @@ from typing import Any
 import pytest
 
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.network import Answer, Names, Route, Routes, Sockets, UdpSocket
+from hadoctor.facts.node.name_resolution import Answer, Names
+from hadoctor.facts.node.routing import Route, Routes
+from hadoctor.facts.node.udp_sockets import Sockets, UdpSocket
 from hadoctor.repair.procedure import Procedure
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 

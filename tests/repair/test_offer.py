@@ -6,10 +6,10 @@ import pytest
 
 from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Applicability, Fix
-from hadoctor.repair.plan import Plan
-from hadoctor.repair.procedure import symptoms_of
+from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.planners.context import symptoms_of
 from hadoctor.repair.step import Repair
-from hadoctor.report.causes import FIX_COMMAND, with_next_step
+from hadoctor.report.next_step import FIX_COMMAND, with_next_step
 from hadoctor.report.repairs import describe_repairs
 
 from .test_urgency import procedure, reported

@@ -2,11 +2,11 @@
 
 import pytest
 
-from hadoctor.repair.cib_patch import predict_cib
+from hadoctor.repair.cib_prediction import predict_cib
 from hadoctor.repair.step import Disruption
+from hadoctor.scheduler.cib_xml import with_standby
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
-from hadoctor.scheduler.status import with_standby
 from tests.repair.drill.test_preview import STAY, cluster
 from tests.scheduler.verdict.available import each_scheduler  # noqa: F401 a fixture
 from tests.scheduler.verdict.clusters import DATABASE, FENCED, GROUP, TWO, UNFENCED

@@ -22,20 +22,20 @@ CASES = (
     *devices.DISK,
 )
 ELSEWHERE = {
-    "planners.fencing.softdog_at_boot": "test_softdog_on_the_blacklist",
-    "planners.fencing.set_up_watchdog": "test_a_watchdog_without_its_driver",
-    "planners.corosync_conf.get_key": "test_a_key_that_is_cut_off",
-    "planners.corosync_conf.replace_weak_key": "test_a_weak_key",
+    "planners.sbd.softdog_at_boot": "test_softdog_on_the_blacklist",
+    "planners.sbd.set_up_watchdog": "test_a_watchdog_without_its_driver",
+    "planners.authkey.get_key": "test_a_key_that_is_cut_off",
+    "planners.authkey.replace_weak_key": "test_a_weak_key",
     "planners.corosync_conf.correct_errors": "test_no_node_starts_with_the_file",
     "planners.corosync_conf.change_procedure": "test_improvements",
-    "planners.firewall.restrict_to_peers": "test_a_rule_for_more_than_the_cluster",
+    "planners.firewall_procedures.restrict_to_peers": "test_a_rule_for_more_than_the_cluster",
 }
 """Procedures that have a lab test of their own."""
 NOT_TYPED = {
-    "jobs._plan_remotely": "it has no command: it only says to run --fix on the node",
+    "remote_plan._plan_remotely": "it has no command: it only says to run --fix on the node",
     "jobs._node_job": "it has the steps of a repair that the gate has refused",
-    "wanted._procedure": "it has no lines, only a rollout",
-    "procedure.manual_edit": "a safeguard against planners that write a shared file; none does",
+    "cluster_plan._procedure": "it has no lines, only a rollout",
+    "node_plan.manual_edit": "a safeguard against planners that write a shared file; none does",
 }
 """One procedure of each of these functions cannot be followed in the lab."""
 

@@ -8,21 +8,23 @@ import subprocess
 
 import pytest
 
-from hadoctor.facts.node.running import QuorumState
-from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.shell import Shell
+from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
-from hadoctor.repair.planners import corosync_conf
+from hadoctor.repair.planners.authkey import get_key, replace_weak_key
+from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.conf_change import (
     ConfChange,
     change_offline,
     change_online,
     parse_conf,
 )
-from hadoctor.repair.planners.script import restart_all, script
-from hadoctor.repair.planners.site import ClusterContext
-from hadoctor.repair.procedure import Context, Procedure
+from hadoctor.repair.planners.context import Context
+from hadoctor.repair.planners.restarts import restart_all
+from hadoctor.repair.planners.script import script
+from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.rollout.actions import Need, Require
 from hadoctor.target import COROSYNC_TARGETS, DEFAULT_COROSYNC, DEFAULT_TARGETS
 from tests.collect.probe.frozen import Frozen
@@ -114,7 +116,7 @@ def test_names_are_no_commands(needs: Requires) -> None:
 
 
 @pytest.mark.real
-@pytest.mark.parametrize("maker", [corosync_conf.get_key, corosync_conf.replace_weak_key])
+@pytest.mark.parametrize("maker", [get_key, replace_weak_key])
 def test_the_path_of_the_key_is_no_command(maker) -> None:
     def renamed(rename):
         text = f"totem {{\n keyfile: {rename('/srv/key')}\n}}\n".encode()

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.facts.node.files import PROXMOX_CONF as SHARED
 from hadoctor.facts.node.files import ClusterFiles, FileState
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.services import Process, Stack
+from hadoctor.facts.node.processes import Process, Stack
+from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF as SHARED
+from hadoctor.facts.node.running_corosync import RunningMap
 from tests.collect.probe.worlds import CONF, world
 
 from .planned import planned

@@ -6,7 +6,7 @@ import pytest
 
 from hadoctor.facts import Facts
 from hadoctor.facts.node.links import KnetLinks, LinkState
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.repair.status import is_reacting
 from hadoctor.repair.step import Repair
 from tests.collect.probe.frozen import Frozen

@@ -5,16 +5,20 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.collect.inputs.pacemaker import pacemaker_subject
-from hadoctor.facts.node.fencing import SbdDisk, SbdDisks, SbdSlot
-from hadoctor.facts.node.running import QuorumState, RunningMap, Voter
-from hadoctor.facts.node.services import Process, Service, Services, Stack
-from hadoctor.model.pacemaker.fencing import read_sbd_config
+from hadoctor.facts.node.processes import Process, Stack
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.sbd import SbdDisk, SbdDisks, SbdSlot
+from hadoctor.facts.node.services import Service, Services
+from hadoctor.facts.node.votequorum import QuorumState, Voter
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.sbd_config import read_sbd_config
 from hadoctor.model.reload import Requires
+from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.conf_change import ConfChange
-from hadoctor.repair.planners.fencing import align_timeouts, in_stored_cib
-from hadoctor.repair.planners.script import activate, script
-from hadoctor.repair.planners.site import ClusterContext
+from hadoctor.repair.planners.restarts import activate
+from hadoctor.repair.planners.sbd import in_stored_cib
+from hadoctor.repair.planners.sbd_timeouts import align_timeouts
+from hadoctor.repair.planners.script import script
 from hadoctor.repair.rollout.actions import (
     SBD_DROP_IN,
     Execute,
@@ -24,10 +28,10 @@ from hadoctor.repair.rollout.actions import (
     SetProperty,
     TextEdit,
     flatten,
-    violations,
 )
+from hadoctor.repair.rollout.allowlist import violations
 from hadoctor.repair.step import Disruption
-from hadoctor.report.repairs import rollout_steps
+from hadoctor.report.rollout import rollout_steps
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_COROSYNC, DEFAULT_TARGETS
 from tests.collect.probe.worlds import ADDRESSES, CONF, world

@@ -4,17 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.facts.node.fencing import (
-    PowerKey,
-    SbdDisk,
-    SbdDisks,
-    SbdSlot,
-    Softdog,
-    Watchdog,
-    Watchdogs,
-)
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.services import Process, Service, Services, Stack
+from hadoctor.facts.node.power_button import PowerKey
+from hadoctor.facts.node.processes import Process, Stack
+from hadoctor.facts.node.sbd import SbdDisk, SbdDisks, SbdSlot
+from hadoctor.facts.node.services import Service, Services
+from hadoctor.facts.node.watchdog import Softdog, Watchdog, Watchdogs
 from hadoctor.repair.planners.systemd import RELOAD, and_reload, enable
 from hadoctor.repair.step import Disruption, MakeFolder, Run, WriteFile
 from tests.collect.probe.worlds import CONF, world

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.cli.observe import Collector
+from hadoctor.cli.collector import Collector
 from hadoctor.cli.options import Options
 from hadoctor.cli.repair import make_planner
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.collect.inputs.snapshot import CONF, NodeSnapshot, NodeText
-from hadoctor.facts.node.services import Services, Stack
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.services import Services
 from hadoctor.repair.jobs import Scope
 from tests.diagnosis.recorded import alone
 

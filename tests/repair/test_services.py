@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.facts.node.network import LinkSetup, NetworkSetup
-from hadoctor.facts.node.services import Service, Services, UnitFiles
+from hadoctor.facts.node.network_setup import LinkSetup, NetworkSetup
+from hadoctor.facts.node.resource_units import UnitFiles
+from hadoctor.facts.node.services import Service, Services
 from hadoctor.repair.planners.systemd import RELOAD, and_reload, disable, enable
 from hadoctor.repair.step import Disruption, MakeFolder, Run, WriteFile
 from tests.collect.probe.test_clock import SYSTEMD

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor.repair.plan import Plan
+from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.planners.systemd import RELOAD, and_reload
 from hadoctor.repair.procedure import repair_lines
 from hadoctor.repair.step import Access, Repair, SetAccess

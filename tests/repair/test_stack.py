@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.facts.node.services import Process, Service, Services, Stack
+from hadoctor.facts.node.processes import Process, Stack
+from hadoctor.facts.node.services import Service, Services
 from hadoctor.repair.planners import conf_change
 from hadoctor.repair.step import Disruption
 from hadoctor.target import DEFAULT_TARGETS

@@ -6,10 +6,11 @@ import pytest
 
 from hadoctor.engine import Change, Upgrade
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
-from hadoctor.repair import plan as urgency
-from hadoctor.repair.plan import Plan
-from hadoctor.repair.procedure import Procedure, Urgency, symptoms_of
+from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.planners.context import symptoms_of
+from hadoctor.repair.procedure import Procedure, Urgency
 from hadoctor.repair.step import Repair
+from hadoctor.repair.urgency import sort_by_urgency
 from hadoctor.report.repairs import plan_document
 from hadoctor.source import Source
 from hadoctor.thing import Thing
@@ -29,7 +30,7 @@ def procedure(found: Reported) -> Procedure:
 
 
 def by_urgency(plan, findings, **options):
-    return urgency.sort_by_urgency(plan, with_causes(*findings), **options)
+    return sort_by_urgency(plan, with_causes(*findings), **options)
 
 
 def text(plan: Plan) -> str:
@@ -84,7 +85,7 @@ def test_a_choice_does_not_wait_if_it_must_change_for_an_upgrade() -> None:
     change = Change(old._replace(finding=old.finding._replace(fix=fix)), can_precede_upgrade=True)
     made, today = Plan((), (procedure(old),)), with_causes(old)
     target = today._replace(upgrade=Upgrade("debian13", (change,), (), (), False, 0))
-    turns = [urgency.sort_by_urgency(made, one).procedures[0].urgency for one in (today, target)]
+    turns = [sort_by_urgency(made, one).procedures[0].urgency for one in (today, target)]
     assert turns == [Urgency.LATER, Urgency.AFTER]
 
 

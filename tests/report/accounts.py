@@ -4,7 +4,7 @@ from io import StringIO
 
 from hadoctor.facts.logs.incidents import History, Incident, Line, Outage, Skew, Step, Trigger
 from hadoctor.report.history import render_history
-from hadoctor.report.history.words import HistoryReport
+from hadoctor.report.history.report import HistoryReport
 
 NIGHT = 1798077600
 """Thursday, 2026-12-24 02:00 UTC."""

@@ -12,31 +12,27 @@ import pytest
 from hadoctor.cli import main
 from hadoctor.cli.exit_code import exit_code
 from hadoctor.cli.options import Options
-from hadoctor.collect.inputs.snapshot import (
-    CIB,
-    CONF,
-    NodeSnapshot,
-    NodeText,
-    dump_facts,
-    load_facts,
-    node_subjects,
-)
+from hadoctor.collect.inputs.node_subjects import node_subjects
+from hadoctor.collect.inputs.saved_facts import dump_facts, load_facts
+from hadoctor.collect.inputs.snapshot import CIB, CONF, NodeSnapshot, NodeText
 from hadoctor.engine import Report, Skipped
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory
-from hadoctor.facts.node.running import QuorumState, RunningMap
-from hadoctor.facts.node.services import Process, Stack
-from hadoctor.repair.plan import Plan
-from hadoctor.repair.procedure import symptoms_of
+from hadoctor.facts.node.processes import Process, Stack
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.planners.context import symptoms_of
 from hadoctor.repair.step import Repair
 from hadoctor.report.board import COLUMNS, BoardInfo, document
-from hadoctor.report.cluster_board import describe_state, unused_layers
+from hadoctor.report.cluster_state import describe_state, unused_layers
 from hadoctor.report.json import document as machine
-from hadoctor.report.terminal import wrapped, write_terminal
+from hadoctor.report.terminal import write_terminal
 from hadoctor.report.text import shortened, width
+from hadoctor.report.wrap import wrapped
 from hadoctor.rule import LAYERS
 from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.test_cluster_worlds import FOUND

@@ -7,7 +7,8 @@ import jsonschema
 import pytest
 
 from hadoctor.facts.logs.incidents import Outage
-from hadoctor.report.history.words import describe_pattern, format_downtime
+from hadoctor.report.history.series import describe_pattern
+from hadoctor.report.history.words import format_downtime
 from tests.report.accounts import DAY, NIGHT, PAUSE, account, fencing, told
 
 SCHEMA = json.loads(

@@ -6,9 +6,10 @@ import json
 import pytest
 from jsonschema import Draft202012Validator
 
-from hadoctor.finding import Hint, HintKind
+from hadoctor.hint import Hint, HintKind
 from hadoctor.report import diagnosis, html
 from hadoctor.report import json as json_format
+from hadoctor.report.json_lines import render_json_lines
 from tests.diagnosis.recorded import diagnosed, recorded
 from tests.diagnosis.test_cause import found
 from tests.report.test_json import SCHEMA
@@ -63,10 +64,7 @@ def test_json_has_the_leads_at_their_cause():
     first, *others = document["findings"]
     assert first["leads"] == [EDIT._asdict() | {"kind": "change", "details": list(DIFF)}]
     assert not any("leads" in one for one in others)
-    assert (
-        json.loads(written(json_format.render_json_lines, made).splitlines()[0])["leads"]
-        == first["leads"]
-    )
+    assert json.loads(written(render_json_lines, made).splitlines()[0])["leads"] == first["leads"]
 
 
 @pytest.mark.parametrize(("code", "start"), [("RUN029", "<details open>"), ("FW001", "<details>")])

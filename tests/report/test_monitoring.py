@@ -13,24 +13,24 @@ from jsonschema import Draft202012Validator
 
 from hadoctor.cli import main
 from hadoctor.cli.all_nodes import NoNodeAnswers
-from hadoctor.collect.inputs.snapshot import load_facts
-from hadoctor.diagnosis.monitoring import survival
+from hadoctor.collect.inputs.saved_facts import load_facts
+from hadoctor.diagnosis.survival import survival
 from hadoctor.engine import PlannedState
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import ConnectionFailure, Unreachable
 from hadoctor.facts.node.cluster import Attribute, ClusterState
 from hadoctor.facts.node.fencing import FenceDevices, FenceHistory
-from hadoctor.facts.node.firewall import RunningService, RunningServices
+from hadoctor.facts.node.listeners import Listener
 from hadoctor.facts.node.replication import (
     CopyState,
     ReplicaReport,
     ReplicaReports,
     RequiredReplicas,
 )
-from hadoctor.facts.node.running import QuorumState
-from hadoctor.facts.node.traffic import Listener
+from hadoctor.facts.node.running_services import RunningService, RunningServices
+from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 from hadoctor.report import FORMATS
-from hadoctor.report.monitoring import render_prometheus
+from hadoctor.report.prometheus import render_prometheus
 from tests.diagnosis.recorded import alone
 from tests.scheduler.verdict import available
 
@@ -77,8 +77,8 @@ def wait(monkeypatch, capsys):
             return result
 
         clock = SimpleNamespace(monotonic=lambda: sum(pauses), sleep=pauses.append)
-        monkeypatch.setattr("hadoctor.cli.diagnose.time", clock)
-        monkeypatch.setattr("hadoctor.cli.diagnose.Collector.poll", poll)
+        monkeypatch.setattr("hadoctor.cli.diagnose_wait.time", clock)
+        monkeypatch.setattr("hadoctor.cli.diagnose_wait.Collector.poll", poll)
         with pytest.raises(SystemExit) as ended:
             main(["diagnose", "--no-config", "--wait=30", f"--format={form}"])
         out, err = capsys.readouterr()

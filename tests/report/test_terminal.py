@@ -8,8 +8,9 @@ import pty
 
 import pytest
 
-from hadoctor.report.terminal import TO_ASCII, wrapped, write_terminal
+from hadoctor.report.terminal import TO_ASCII, write_terminal
 from hadoctor.report.text import HANG
+from hadoctor.report.wrap import wrapped
 
 
 @pytest.mark.parametrize("columns", [0, 12, 20, 80])

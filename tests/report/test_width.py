@@ -6,15 +6,16 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.cli.observe import run_diagnose
+from hadoctor.cli.diagnose_once import run_diagnose
 from hadoctor.cli.options import Options
 from hadoctor.command import sh
 from hadoctor.engine.examples.run import run_example
 from hadoctor.engine.registry import all_rules, select_rules
 from hadoctor.report import diagnosis
 from hadoctor.report.board import BoardInfo, document
-from hadoctor.report.terminal import PAGE_WIDTH, wrapped, write_terminal
+from hadoctor.report.terminal import PAGE_WIDTH, write_terminal
 from hadoctor.report.text import HANG, width
+from hadoctor.report.wrap import wrapped
 from tests.diagnosis.recorded import FOLDER, diagnosed, recorded, with_causes
 from tests.rules.cases import examples
 

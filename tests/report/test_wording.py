@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.cli.observe import run_diagnose
+from hadoctor.cli.diagnose_once import run_diagnose
 from hadoctor.cli.options import Options
 from hadoctor.finding import Severity
 from hadoctor.report.board import BoardInfo, document

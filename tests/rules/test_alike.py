@@ -9,7 +9,7 @@ from hadoctor.engine.apply_rule import apply_rule
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Finding
-from hadoctor.model.crm.objects import deep_copy
+from hadoctor.model.cib.element_copies import deep_copy
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.syntax.element import Element, Value
 from hadoctor.target import DEFAULT_TARGETS

@@ -2,11 +2,11 @@
 
 import pytest
 
-from hadoctor.diagnosis.graph import layer_of
+from hadoctor.diagnosis.urgency import layer_of
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.facts.node.log import LinkDowns, Log, Symptom
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.services import Process, Stack
+from hadoctor.facts.node.processes import Process, Stack
+from hadoctor.facts.node.running_corosync import RunningMap
 
 from .test_runtime import RUNNING, WHOLE, found
 

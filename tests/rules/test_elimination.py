@@ -9,12 +9,12 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.absent_nodes import Absent, without_old_answers
 from hadoctor.facts.node.log import LinkDowns, Log
-from hadoctor.facts.node.membership import Absent, without_old_answers
-from hadoctor.facts.node.network import Route, Routes
 from hadoctor.facts.node.packet_paths import PacketPaths, Trail
 from hadoctor.facts.node.pings import Ping, Pings
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.routing import Route, Routes
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.traffic import CLOSED, Flow, Refusal
 from rules.runtime.run004_membership_incomplete._elimination import MissingNodeFacts
 from tests.generated import rounds

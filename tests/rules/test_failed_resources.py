@@ -3,9 +3,12 @@
 import pytest
 
 from hadoctor.collect.inputs.pacemaker import pacemaker_subject
-from hadoctor.facts.node.applications import Need, NeedKind, StartObstacle, Takeovers
-from hadoctor.facts.node.cluster import INFINITY, FailCount, Failure
+from hadoctor.facts.node.cluster import FailCount, Failure
+from hadoctor.facts.node.failover import Takeovers
 from hadoctor.facts.node.fencing import Coverage, FenceDevices, FenceEvent, FenceHistory
+from hadoctor.facts.node.instances import INFINITY
+from hadoctor.facts.node.readiness import Need, NeedKind
+from hadoctor.facts.node.start_obstacles import StartObstacle
 from hadoctor.finding import Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source

@@ -15,7 +15,7 @@ from hadoctor.collect.inputs.files import subjects_at_paths
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
-from hadoctor.facts.kinds import Fleet
+from hadoctor.facts.conf_fleet import Fleet
 from hadoctor.facts.subject import COROSYNC, FLEET
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync

@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.finding import Severity
-from hadoctor.model.clusters import derived_mcastaddr, is_globally_unique, multicast_groups
+from hadoctor.model.address_claims import derived_mcastaddr, multicast_groups
+from hadoctor.model.address_clashes import is_globally_unique
 from hadoctor.model.corosync import Corosync
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse

@@ -3,8 +3,9 @@
 from hadoctor.facts.logs.events import read_events
 from hadoctor.facts.logs.records import Record
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.running import QdeviceState
-from hadoctor.facts.node.services import Blocker, Process, Service, Services, Stack
+from hadoctor.facts.node.processes import Process, Stack
+from hadoctor.facts.node.services import Blocker, Service, Services
+from hadoctor.facts.node.votequorum import QdeviceState
 
 from .test_runtime import RUNNING, WHOLE, found
 

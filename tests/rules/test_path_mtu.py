@@ -9,8 +9,8 @@ from hadoctor.rules.host._path_mtu import find_narrow_links
 from hadoctor.facts.interfaces import Interfaces, read_interfaces
 from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.log import LinkDowns, Log, Symptom
-from hadoctor.facts.node.network import Route, Routes
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.routing import Route, Routes
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.source import Source
 
 MEMBERS = {

@@ -7,7 +7,8 @@ import pytest
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Facts
-from hadoctor.facts.node.files import PROXMOX_CONF, ClusterFiles, FileState, Proxmox
+from hadoctor.facts.node.files import ClusterFiles, FileState
+from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF, Proxmox
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Finding
 from hadoctor.model.corosync import Corosync

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.engine.registry import load, rule_files, rule_files_in, select_rules
-from hadoctor.facts.kinds import Fleet
+from hadoctor.facts.conf_fleet import Fleet
 from hadoctor.facts.peers import Peers
 from hadoctor.facts.subject import FLEET, NODE, PEERS
 

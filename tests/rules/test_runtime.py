@@ -7,11 +7,13 @@ from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.interfaces import read_interfaces
-from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.node.cluster import ClusterState, FailCount, Failure, NodeState, ResourceState
 from hadoctor.facts.node.fencing import Coverage, FenceDevices, FenceEvent, FenceHistory
-from hadoctor.facts.node.running import QdeviceState, QuorumState, RunningMap, Voter
-from hadoctor.facts.node.services import Process, Service, Services, Stack
+from hadoctor.facts.node.processes import Process, Stack
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.services import Service, Services
+from hadoctor.facts.node.votequorum import QdeviceState, QuorumState, Voter
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import NODE, Input, Subject
 from hadoctor.finding import Reported
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

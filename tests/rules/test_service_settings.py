@@ -5,12 +5,13 @@ from pathlib import Path
 import pytest
 
 from hadoctor.cli.cluster_input import read_cluster
-from hadoctor.collect.probe import isolation, takeover
-from hadoctor.collect.probe.applications import LocalCluster
+from hadoctor.collect.probe import takeover
+from hadoctor.collect.probe.local_cluster import LocalCluster
 from hadoctor.collect.probe.system import System
+from hadoctor.collect.probe.tasks.setting_digests import digest_settings
 from hadoctor.facts import Unknown, serialize
-from hadoctor.facts.node.applications import Readiness
 from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.readiness import Readiness
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding
 from rules.many_nodes import clu011_service_config_differs as clu011
@@ -155,7 +156,7 @@ def test_the_environment_of_a_unit(tmp_path: Path) -> None:
     drop_in.write_text('[Service]\nDescription=a\nEnvironment="CONFIG=/a.cfg"\nLimitNOFILE=9\n')
     defaults.write_text(f'NODE_ID=1\nexport CONFIG="/b.cfg"\nDB_PASS={SECRET}\n{SECRET}\n')
     service = ((), (str(drop_in), str(defaults)), (), (), ())
-    ((settings, unread),) = isolation.digest_settings(System(), [service], [], [])
+    ((settings, unread),) = digest_settings(System(), [service], [], [])
     lines = [(setting.name, Path(setting.place).name) for setting in settings]
     assert lines == [
         ("CONFIG", "haproxy:2"),
@@ -164,4 +165,4 @@ def test_the_environment_of_a_unit(tmp_path: Path) -> None:
     ]
     assert not unread
     defaults.write_text(defaults.read_text().replace(SECRET, "other"))
-    assert isolation.digest_settings(System(), [service], [], []) == ((settings, ()),)
+    assert digest_settings(System(), [service], [], []) == ((settings, ()),)

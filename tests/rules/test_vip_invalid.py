@@ -10,7 +10,7 @@ import pytest
 
 from hadoctor.engine.registry import find_rule
 from hadoctor.finding import Severity
-from hadoctor.model.pacemaker.agent_info import dotted_mask_length
+from hadoctor.model.pacemaker.floating_addresses import dotted_mask_length
 from tests.examples import check
 
 AGENT = Path("/usr/lib/ocf/resource.d/heartbeat/IPaddr2")

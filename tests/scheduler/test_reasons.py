@@ -7,12 +7,12 @@ import sys
 import pytest
 
 from hadoctor.diagnosis import pasted, pasted_nodes
+from hadoctor.diagnosis.input_files import read_inputs
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.scheduler import simulate
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
-from hadoctor.scheduler.why import search
 from tests.collect.remote.standin import hadoctor
 from tests.repair.drill.test_preview import cluster
 from tests.report.html.pages import html, parsed, words
@@ -50,7 +50,7 @@ def diagnosed(cib):
     """The findings on resources, by their first resource."""
     rules = select_rules(["RUN006", "RUN104", "RUN108", "RES022"])
     found = pasted.diagnose(
-        pasted_nodes.read_inputs(["-"], cib).parts, (), lambda t: t, rules, Settings()
+        read_inputs(["-"], cib).parts, (), lambda t: t, rules, Settings()
     ).report
     assert not found.broken
     return {(one.code, one.finding.about[0].name): one for one in found.findings}
@@ -218,13 +218,14 @@ def test_the_scheduler_is_not_even_loaded_while_all_resources_run():
     code = """import sys
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.pipeline import run
-from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText, subjects
+from hadoctor.collect.inputs.node_subjects import node_subjects
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
-from hadoctor.target import DEFAULTS
+from hadoctor.target import DEFAULT_TARGETS
 web = ResourceState("web", "", *eval(sys.argv[1]))
 state = ClusterState("alice", nodes=(NodeState("alice", True),), resources=(web,))
 node = NodeSnapshot("alice", 0, {CIB: NodeText("cib", sys.stdin.buffer.read())}, {ClusterState: state})
-run(subjects(node, DEFAULTS), select_rules(["RUN", "RES"]))
+run(node_subjects(node, DEFAULT_TARGETS), select_rules(["RUN", "RES"]))
 print("hadoctor.scheduler" in sys.modules)"""
     cib = settled(written(NOWHERE))
     for state, loaded in (("'Started', ('alice',)", b"False"), ("'Stopped', ()", b"True")):
@@ -233,7 +234,7 @@ print("hadoctor.scheduler" in sys.modules)"""
 
 
 def test_it_says_what_it_left_out(monkeypatch):
-    monkeypatch.setattr(search, "RUN_LIMIT_RANGE", range(8, 9))
+    monkeypatch.setattr("hadoctor.scheduler.why.down_reasons.RUN_LIMIT_RANGE", range(8, 9))
     more = "".join(f"primitive p{n} Dummy; " for n in range(9))
     found = diagnosed(settled(written(more + "location l /./ rule -inf: defined site")))
     assert len(found) == 10

@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.scheduler.transition import read_transition, text_to_xml
+from hadoctor.scheduler.text_output import text_to_xml
+from hadoctor.scheduler.transition import read_transition
 
 RECORDED = Path(__file__).parents[2] / "fixtures" / "pacemaker-2.0"
 """Printed by Pacemaker 2.0.5 of Debian 11 for the loss of alice, which ran a group and a database."""

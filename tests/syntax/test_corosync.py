@@ -13,7 +13,15 @@ from hadoctor.model.cmap import load
 from hadoctor.source import Source
 from hadoctor.syntax import parser_for, tokenize
 from hadoctor.syntax.corosync import parse
-from hadoctor.syntax.tree import Comment, Document, Junk, Node, Pair, Section, SyntaxProblemKind
+from hadoctor.syntax.corosync_tree import (
+    Comment,
+    Document,
+    Junk,
+    Node,
+    Pair,
+    Section,
+    SyntaxProblemKind,
+)
 from hadoctor.target import COROSYNC_TARGETS, DEFAULT_COROSYNC, Target
 
 GRAMMAR = parser_for("corosync")

@@ -2,7 +2,7 @@
 
 import pytest
 
-from hadoctor.util.secrets import Masks
+from hadoctor.util.masks import Masks
 from tests.util.marked import masked, plain, table
 
 PASSWORD = "Zq7Xw9Kv4Jm8"

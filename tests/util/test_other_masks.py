@@ -4,14 +4,15 @@ from typing import NamedTuple
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import configuration_masks, without_passwords
-from hadoctor.collect.probe.file_history import diff_with_copy, is_public, redact_line
+from hadoctor.collect.inputs.snapshot_secrets import configuration_masks, without_passwords
+from hadoctor.collect.probe.tasks.changed_files import diff_with_copy, is_public
+from hadoctor.collect.probe.tasks.redaction import redact_line
 from hadoctor.collect.probe.world import FileStat
 from hadoctor.collect.remote.agent.simulations import SandboxResult, Secrets
 from hadoctor.engine.diff import masked_diff
 from hadoctor.facts import Unknown
-from hadoctor.generate.values import without_secrets
-from hadoctor.util.compat import tomllib
+from hadoctor.generate.toml_text import without_secrets
+from hadoctor.util.toml import tomllib
 
 PUBLIC = FileStat("file", 0o644, "root", "root", 100, 0.0, 0.0)
 PRIVATE = PUBLIC._replace(mode=0o660)

@@ -14,10 +14,12 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.probe import system
-from hadoctor.collect.probe.gather import Probe, gather
+from hadoctor.collect.probe import programs, system
+from hadoctor.collect.probe.declarations import Probe
+from hadoctor.collect.probe.gather import gather
+from hadoctor.collect.probe.programs import run_program, stream_output
 from hadoctor.collect.remote.agent.questions import Node
-from hadoctor.repair import executor
+from hadoctor.repair.rollback_timer import RollbackTimer
 from hadoctor.util import processes
 from hadoctor.util.processes import end_programs
 from hadoctor.util.sandbox import Sandbox, SandboxJob
@@ -157,22 +159,24 @@ TIMEOUT = subprocess.TimeoutExpired("sh", 1)
 
 def test_a_command_at_its_time_limit(program, monkeypatch):
     slow = program()
-    monkeypatch.setattr(system, "_wait", failing_wait(slow, TIMEOUT))
-    assert "did not answer" in system.run_program(slow.command, 1).why
+    monkeypatch.setattr("hadoctor.collect.probe.programs._wait", failing_wait(slow, TIMEOUT))
+    assert "did not answer" in run_program(slow.command, 1).why
     assert slow.received() == "TERM"
 
 
 def test_a_command_at_ctrl_c(program, monkeypatch):
     slow = program()
-    monkeypatch.setattr(system, "_wait", failing_wait(slow, KeyboardInterrupt()))
+    monkeypatch.setattr(
+        "hadoctor.collect.probe.programs._wait", failing_wait(slow, KeyboardInterrupt())
+    )
     with pytest.raises(KeyboardInterrupt):
-        system.run_program(slow.command, PATIENCE)
+        run_program(slow.command, PATIENCE)
     assert slow.received() == "TERM"
 
 
 def test_a_command_whose_output_is_no_longer_read(program):
     endless = program()
-    pieces = system.stream_output(endless.command, PATIENCE)
+    pieces = stream_output(endless.command, PATIENCE)
     next(pieces)
     pieces.close()
     assert endless.received() == "TERM"
@@ -183,10 +187,10 @@ def test_the_probes_at_ctrl_c(program):
 
     def interrupt():
         slow.ready()
-        wait_until(lambda: system._running)
+        wait_until(lambda: programs._running)
         raise KeyboardInterrupt
 
-    probe = Probe(str, "slow", lambda _: system.run_program(slow.command, 2 * PATIENCE))
+    probe = Probe(str, "slow", lambda _: run_program(slow.command, 2 * PATIENCE))
     with pytest.raises(KeyboardInterrupt):
         gather(system.System(), [probe], while_waiting=interrupt)
     assert slow.received() == "TERM"
@@ -197,11 +201,12 @@ def test_the_probes_when_a_signal_ends_hadoctor(program, number):
     slow = program()
     script = (
         "import sys\n"
-        "from hadoctor.collect.probe import system\n"
-        "from hadoctor.collect.probe.gather import Probe, gather\n"
-        "probe = Probe(str, 'slow', lambda _: system.run_program(tuple(sys.argv[1:]), 600))\n"
+        "from hadoctor.collect.probe import programs, system\n"
+        "from hadoctor.collect.probe.declarations import Probe\n"
+        "from hadoctor.collect.probe.gather import gather\n"
+        "probe = Probe(str, 'slow', lambda _: programs.run_program(tuple(sys.argv[1:]), 600))\n"
         "def report():\n"
-        "    while not system._running: pass\n"
+        "    while not programs._running: pass\n"
         "    print(flush=True)\n"
         "gather(system.System(), [probe], timeout=600, while_waiting=report)\n"
     )
@@ -229,7 +234,7 @@ def job(running):
 
 def test_a_simulation_at_its_time_limit(program, monkeypatch):
     slow = program()
-    monkeypatch.setattr("hadoctor.util.sandbox._wait", failing_wait(slow, TIMEOUT))
+    monkeypatch.setattr("hadoctor.collect.probe.programs._wait", failing_wait(slow, TIMEOUT))
     assert "did not answer" in Sandbox(os.environ, ()).run(job(slow))
     assert slow.received() == "TERM"
 
@@ -256,7 +261,7 @@ def test_a_configuration_test_whose_caller_is_gone(program, on_term, grace, rece
     """The process that waits for the test has its own alarm, which the test rings early."""
     slow = program(on_term)
     code = (
-        "import os; from hadoctor.collect.probe import isolation as i;"
+        "import os; from hadoctor.collect.probe.tasks import sandbox as i;"
         f"i.TEST_TIMEOUT, i.GRACE_SECONDS = {2 * PATIENCE}, {grace};"
         f"i._continue_in_child(); os.execv('/bin/sh', {slow.command})"
     )
@@ -272,7 +277,7 @@ def test_a_configuration_test_whose_caller_is_gone(program, on_term, grace, rece
 
 
 def test_the_rollback_timer(program):
-    waiting, timer = program(), executor.RollbackTimer("id", None, b"")
+    waiting, timer = program(), RollbackTimer("id", None, b"")
     timer._process = waiting.start()
     timer.stop()
     assert waiting.received() == "TERM"

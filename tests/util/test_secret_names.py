@@ -2,7 +2,7 @@
 
 import pytest
 
-from hadoctor.util.secrets import is_secret, is_secret_name, mentions_secret
+from hadoctor.util.secret_names import is_secret, is_secret_name, mentions_secret
 
 # Each name of a secret, and the nearest name that is not one.
 NAMES = {

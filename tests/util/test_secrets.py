@@ -11,7 +11,8 @@ from hadoctor.engine.fix import fix
 from hadoctor.finding import Applicability
 from hadoctor.report import FORMATS, renderer
 from hadoctor.report.text import difference
-from hadoctor.util.secrets import is_secret_name, mask_secrets
+from hadoctor.util.secret_names import is_secret_name
+from hadoctor.util.secrets import mask_secrets
 from tests.cli.conftest import cli
 from tests.examples import check
 from tests.generated import rounds

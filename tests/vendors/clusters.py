@@ -6,7 +6,7 @@ from pathlib import Path
 
 import hadoctor
 from hadoctor.finding import Severity
-from hadoctor.scheduler.start import build_initial_cib
+from hadoctor.scheduler.initial_cib import build_initial_cib
 from hadoctor.target import DEFAULT_TARGETS
 from tests.differential.scheduler import Text
 

@@ -11,23 +11,22 @@ from collections.abc import Iterator
 from itertools import count
 
 from hadoctor.collect.bundle import layouts
-from hadoctor.collect.bundle.tree import LINKS_MAX, BundleFile, FileTree, condense_log
+from hadoctor.collect.bundle.logs import condense_log
+from hadoctor.collect.bundle.supportconfig import SUPPORTCONFIG_FILES, condense_topic_file
+from hadoctor.collect.bundle.tree import LINKS_MAX, BundleFile, FileTree
 from hadoctor.collect.inputs.archive import (
-    MIB,
     SUFFIXES,
     ArchiveEntry,
-    TruncatedError,
     UnpackBudget,
-    UnpackError,
     entries,
     folder_entries,
     is_archive,
-    is_compressed,
     safe_entry_name,
     tar_entries,
 )
+from hadoctor.collect.inputs.compression import MIB, TruncatedError, UnpackError, is_compressed
 from hadoctor.collect.inputs.restore import Alteration
-from hadoctor.collect.probe.file_history import SCHEDULER_INPUT_NAME
+from hadoctor.collect.probe.tasks.cib_backups import SCHEDULER_INPUT_NAME
 from hadoctor.collect.probe.world import FileStat
 
 FILE_MAX = 64 * MIB
@@ -48,7 +47,7 @@ _SCHEDULER_INPUT = re.compile(f"/pengine/{SCHEDULER_INPUT_NAME}$")
 _SAVED_FACTS = re.compile(r"(?:[^/]+/)?[^/]+\.json")
 _FILES, _LOGS, _SUPPORTCONFIG_FILES = (
     re.compile(f"/(?:{'|'.join(patterns)})$")
-    for patterns in (layouts.FILE_PATTERNS, layouts.LOG_PATTERNS, layouts.SUPPORTCONFIG_FILES)
+    for patterns in (layouts.FILE_PATTERNS, layouts.LOG_PATTERNS, SUPPORTCONFIG_FILES)
 )
 
 
@@ -180,7 +179,7 @@ def _read_content(entry: ArchiveEntry, alterations: set[Alteration]) -> bytes | 
     if not _SUPPORTCONFIG_FILES.search(f"/{entry.name}"):
         return b"".join(entry.content) if entry.size <= FILE_MAX else None
     data = bytearray()
-    for piece in layouts.condense_topic_file(entry.content, alterations):
+    for piece in condense_topic_file(entry.content, alterations):
         data += piece
         if len(data) > FILE_MAX:
             return None

@@ -2,108 +2,24 @@
 
 from __future__ import annotations
 
-import bz2
 import io
-import lzma
 import os
-import re
 import stat
 import tarfile
 import zipfile
 import zlib
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
-from itertools import chain, islice
 from typing import IO, Any, NamedTuple, cast
 
-MIB = 1024 * 1024
-CHUNK = 256 * 1024
-XZ_MEMORY = 160 * MIB
-"""The memory limit for decompressing xz. `xz -9` needs 65 MiB, but a crafted header can ask for gigabytes."""
-DECOMPRESSORS: dict[bytes, Callable[[], Any]] = {
-    # Adding 16 makes zlib expect the header of gzip.
-    rb"\x1f\x8b\x08": lambda: zlib.decompressobj(zlib.MAX_WBITS | 16),
-    rb"BZh[1-9](?:1AY&SY|\x17rE8P)": bz2.BZ2Decompressor,
-    rb"\xfd7zXZ\x00": lambda: lzma.LZMADecompressor(memlimit=XZ_MEMORY),
-}
-"""The decompressor for each format, by a pattern for the first bytes of the data."""
-MAGIC_MAX = 10
-"""The number of bytes that the longest of these patterns needs."""
-
-
-class UnpackError(Exception):
-    """The data is damaged or exceeds a limit. The text is for the user."""
-
-
-class TruncatedError(UnpackError):
-    """The data ends too early. Everything read before this error is valid."""
-
-    def __init__(self) -> None:
-        super().__init__("the file is truncated: copy or download it again")
-
-
-def is_compressed(head: bytes) -> bool:
-    return any(re.match(magic, head) for magic in DECOMPRESSORS)
-
-
-def decompress(data: bytes, limit: int) -> bytes:
-    """Returns the content of a gzip, bzip2 or xz file, or of a zip archive with a single file, up to `limit`
-    bytes. Other data is returned as it is."""
-    content, source = io.BytesIO(), decompressed_chunks(chunks(io.BytesIO(data).read))
-    if _is_zipped_file(data):
-        source = chain.from_iterable(entry.content for entry in _zipped_files(data))
-    for chunk in source:
-        if content.tell() + len(chunk) > limit:
-            raise UnpackError(f"larger than {limit // MIB} MiB when decompressed")
-        content.write(chunk)
-    return content.getvalue()
-
-
-def _is_zipped_file(data: bytes) -> bool:
-    return data.startswith(ZIP_MAGIC) and len(list(islice(_zipped_files(data), 2))) == 1
-
-
-def _zipped_files(data: bytes) -> Iterator[ArchiveEntry]:
-    """Yields the files in a zip archive, without the metadata that macOS adds."""
-    for entry in zip_entries(io.BytesIO(data), UnpackBudget(len(data))):
-        if entry.kind == "file" and not entry.name.startswith("__MACOSX/"):
-            yield entry
-
-
-def chunks(read: Callable[[int], bytes]) -> Iterator[bytes]:
-    return iter(lambda: read(CHUNK), b"")
-
-
-def decompressed_chunks(source: Iterator[bytes]) -> Iterator[bytes]:
-    """Yields the decompressed data in small chunks, without a size limit. Other data passes through."""
-    data = next(source, b"")
-    if not is_compressed(data):
-        yield from chain((data,), source)
-        return
-    # Parallel compressors write several streams in a row.
-    while factory := next(
-        (create for magic, create in DECOMPRESSORS.items() if re.match(magic, data)), None
-    ):
-        decompressor = factory()
-        yield from _decompress_stream(decompressor, data, source)
-        data = decompressor.unused_data
-        if len(data) < MAGIC_MAX:
-            data += next(source, b"")
-
-
-def _decompress_stream(decompressor: Any, data: bytes, source: Iterator[bytes]) -> Iterator[bytes]:
-    while not decompressor.eof:
-        try:
-            chunk = decompressor.decompress(data, CHUNK)
-        except (OSError, zlib.error, lzma.LZMAError) as error:
-            raise UnpackError(f"cannot be decompressed: {str(error).lower()}") from error
-        # Only zlib hands back the input that it has not used yet.
-        data = getattr(decompressor, "unconsumed_tail", b"")
-        if chunk:
-            yield chunk
-        elif not decompressor.eof and not (data := data or next(source, b"")):
-            raise TruncatedError
-
+from hadoctor.collect.inputs.compression import (
+    CHUNK,
+    MIB,
+    TruncatedError,
+    UnpackError,
+    chunks,
+    decompressed_chunks,
+)
 
 PACKED_MAX = 4096 * MIB
 """The maximum size of an archive. `UNPACKED_MAX` limits the total size of its content."""
@@ -367,35 +283,3 @@ def _zip_content(archive: zipfile.ZipFile, info: zipfile.ZipInfo) -> Iterator[by
         raise UnpackError("the compression method is not supported: unpack the archive first")
     with _reporting_damage(), archive.open(info) as member:
         yield from chunks(member.read)
-
-
-ARCHIVE_MESSAGE = "an archive; if it is a support bundle, run: hadoctor diagnose FILE"
-_BACKUP_FILES = ("corosync.conf", "cib.xml")
-_MAX_BACKUP_ENTRIES = 100
-
-
-def unpack(data: bytes, limit: int) -> bytes | dict[str, bytes] | str:
-    """Returns the content of a compressed file, the configurations of a backup by name, or the reason why
-    the data cannot be unpacked."""
-    try:
-        if is_archive(data[:MIB]) and not _is_zipped_file(data):
-            return _read_backup(data, limit) or ARCHIVE_MESSAGE
-        return decompress(data, limit)
-    except UnpackError as error:
-        return str(error)
-
-
-def _read_backup(data: bytes, limit: int) -> dict[str, bytes]:
-    """Returns the configurations in a pcs backup by name; empty for any other archive.
-
-    A backup has its files at the top level, except those in uidgid.d. A support bundle has them in a
-    folder, so reading stops at the first entry in any other folder."""
-    contents = {}
-    for entry in islice(entries(io.BytesIO(data), UnpackBudget(len(data))), _MAX_BACKUP_ENTRIES):
-        if "/" in entry.name and not entry.name.startswith("uidgid.d/"):
-            return {}
-        if entry.kind == "file" and entry.name in _BACKUP_FILES:
-            if entry.size > limit:
-                raise UnpackError(f"{entry.name} in it is larger than {limit // MIB} MiB")
-            contents[entry.name] = b"".join(entry.content)
-    return contents

@@ -7,9 +7,9 @@ import re
 from functools import partial
 
 from hadoctor.collect.inputs import embedded
-from hadoctor.collect.inputs.certainty import GAP, certainty_of, unknown_text
+from hadoctor.collect.inputs.certainty import GAP, certainty_of
 from hadoctor.collect.inputs.embedded import EmbeddedPart
-from hadoctor.collect.inputs.language import (
+from hadoctor.collect.inputs.notations import (
     CONF,
     NOTATIONS,
     PCS,
@@ -17,23 +17,19 @@ from hadoctor.collect.inputs.language import (
     Recognised,
     may_be_typeset,
     may_have_placeholders,
-    too_large,
 )
 from hadoctor.collect.inputs.restore import Alteration
+from hadoctor.collect.inputs.size_limits import too_large
+from hadoctor.collect.inputs.unknown_text import unknown_text
 from hadoctor.facts import Facts
-from hadoctor.facts.kinds import PacemakerFile
-from hadoctor.facts.subject import (
-    Certainty,
-    Input,
-    Subject,
-    Template,
-    allow_no_edit,
-    with_parts,
-)
+from hadoctor.facts.pacemaker_file import PacemakerFile
+from hadoctor.facts.subject import Certainty, Input, Subject, allow_no_edit
+from hadoctor.facts.subject_streams import with_parts
+from hadoctor.facts.templates import Template
 from hadoctor.finding import Finding, Unchecked
 from hadoctor.source import Source, TooLargeError
 from hadoctor.target import Targets
-from hadoctor.util.secrets import mentions_secret
+from hadoctor.util.secret_names import mentions_secret
 
 _BREAK_A_SCRIPT = {
     *(Alteration.UTF16, Alteration.UTF32, Alteration.CR, Alteration.SEPARATORS),
@@ -84,7 +80,7 @@ def read_pasted(source: Source, kind: str, targets: Targets) -> Subject | Input:
     )
     if isinstance(subject, Input) or subject.source is None or not may_be_blanked(source.data):
         return subject
-    from hadoctor.collect.inputs.templates import subject_of_template
+    from hadoctor.collect.inputs.templates.readings import subject_of_template
 
     def read(text: Source) -> Subject | Input:
         return _read_plain(text, subject.input.kind, targets, None)
@@ -124,11 +120,11 @@ def _read_restored(
     search_root: str | None,
 ) -> Subject | Input:
     """Reads a text that was altered by copying, after restoring it."""
-    from hadoctor.collect.inputs.altered import (
+    from hadoctor.collect.inputs.alteration_finding import (
         is_rejected_by_corosync,
         with_alteration_finding,
-        without_look_alikes,
     )
+    from hadoctor.collect.inputs.look_alikes import without_look_alikes
 
     file, data, look_alike_names = Source(name, recognised.data), recognised.restored, ""
     if recognised.kind == CONF:
@@ -223,7 +219,7 @@ def _read_with_parts(
         # repair the damage are allowed.
         members = [member._replace(allows_edit=repairs.__contains__) for member in members]
     if certainty is Certainty.EXAMPLE and parts[0].source is source and re.search(GAP, source.text):
-        from hadoctor.collect.inputs.pacemaker import as_partial
+        from hadoctor.collect.inputs.partial_configs import as_partial
 
         first = as_partial(first, hides_statements=True)
         members = [first._replace(excerpt=kind == CONF, allows_edit=allow_no_edit)]
@@ -263,7 +259,7 @@ def _read_embedded(
         return subject
     # Later steps of a guide may add to a configuration that it shows.
     if part.example_key and part.kind != CONF:
-        from hadoctor.collect.inputs.pacemaker import as_partial
+        from hadoctor.collect.inputs.partial_configs import as_partial
 
         subject = as_partial(subject, hides_statements=part.kind != PCS)
     first, *others = (
@@ -298,7 +294,7 @@ def _read_part(
         or may_have_placeholders(source.data, kind)
         or (not NOTATIONS[kind].is_program_output and may_be_blanked(source.data))
     ):
-        from hadoctor.collect.inputs.templates import subject_of_template
+        from hadoctor.collect.inputs.templates.readings import subject_of_template
 
         template = subject_of_template(source, kind, targets, read, unknown_ranges)
     subject = template or read(source)
@@ -307,7 +303,7 @@ def _read_part(
     is_extracted = source.file is not source
     if isinstance(subject, Input) or not (is_extracted or template):
         return subject
-    from hadoctor.syntax.derived import relocate_suppression_comment
+    from hadoctor.syntax.suppression_comments import relocate_suppression_comment
 
     return subject._replace(
         suppression_comments=tuple(
@@ -330,7 +326,7 @@ def _read_plain(
         # COR024 proposes to add.
         if conf_folder is None or not targets.distribution:
             return conf
-        from hadoctor.collect.inputs.pacemaker import with_cib_names_beside
+        from hadoctor.collect.inputs.cib_names import with_cib_names_beside
 
         return with_cib_names_beside(conf, conf_folder)
     from hadoctor.collect.inputs import pacemaker
@@ -341,18 +337,18 @@ def _read_plain(
 
 def _with_folder_facts(subject: Subject | Input, folder: str) -> Subject | Input:
     """Returns a Pacemaker subject with the facts that depend on its folder, such as the SBD settings."""
-    from hadoctor.collect.inputs.corosync import sbd_beside
+    from hadoctor.collect.inputs.companions import sbd_beside
 
     if isinstance(subject, Input):
         return subject
     if subject.input.kind == PCS:
-        from hadoctor.collect.inputs.pacemaker import partial_if_continued
+        from hadoctor.collect.inputs.partial_configs import partial_if_continued
 
         subject = partial_if_continued(subject, folder)
     known = sbd_beside(folder)
     if subject.source is not None and mentions_secret(subject.source.data):
-        from hadoctor.collect.inputs.corosync import would_git_add
-        from hadoctor.facts.kinds import SecretsFile
+        from hadoctor.collect.inputs.git_ignore import would_git_add
+        from hadoctor.facts.input_facts import SecretsFile
 
         path = os.path.join(folder, os.path.basename(subject.source.name))
         known[SecretsFile] = SecretsFile(not os.path.islink(path) and would_git_add(path))

@@ -3,37 +3,31 @@ config`."""
 
 from __future__ import annotations
 
-import os
 import re
 from collections.abc import Iterable, Iterator
-from glob import escape
 from itertools import islice
 
-from hadoctor.collect.inputs.certainty import other_scripts
 from hadoctor.collect.inputs.embedded import is_script
-from hadoctor.collect.inputs.language import CIB, CRM, NOTATIONS, PCS, PCS_CONFIG, read_bytes
-from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.kinds import CibNames, PacemakerFile
-from hadoctor.facts.subject import PACEMAKER, Input, Subject, Template, allow_no_edit
-from hadoctor.model.cib.load import newest_schema, schema_version_text
+from hadoctor.collect.inputs.notations import CIB, CRM, NOTATIONS, PCS, PCS_CONFIG
+from hadoctor.collect.inputs.partial_configs import as_fragment
+from hadoctor.facts import Facts
+from hadoctor.facts.pacemaker_file import PacemakerFile
+from hadoctor.facts.subject import PACEMAKER, Input, Subject, allow_no_edit
+from hadoctor.model.cib.releases import newest_schema, schema_version_text
 from hadoctor.model.cib.schema import validate
-from hadoctor.model.pacemaker.node_names import cib_nodeid
-from hadoctor.model.pacemaker.pacemaker import (
-    HiddenParts,
-    Pacemaker,
-    targets_for_cib,
-    targets_for_crm,
-)
-from hadoctor.model.pacemaker.placement import has_properties, is_numbered_step
+from hadoctor.model.pacemaker.completeness import has_properties, is_numbered_step
+from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
+from hadoctor.model.pacemaker.release_detection import targets_for_cib, targets_for_crm
 from hadoctor.model.pcs.load import LoadedPcs
 from hadoctor.model.pcs.load import load as load_pcs_commands
-from hadoctor.model.pcs.output import load as load_pcs_output
+from hadoctor.model.pcs.output.paste import load as load_pcs_output
 from hadoctor.model.refusal import MAX_REFUSALS
 from hadoctor.source import Source, TooLargeError
-from hadoctor.syntax.derived import SUPPRESSION_PREFIX, SuppressionComment, changes_only_words
+from hadoctor.syntax.derived import changes_only_words
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Invocation
-from hadoctor.target import DEFAULT_TARGETS, Targets
+from hadoctor.syntax.suppression_comments import SUPPRESSION_PREFIX, SuppressionComment
+from hadoctor.target import Targets
 
 ReadResult = tuple[PacemakerFile, Pacemaker | None, Iterable[SuppressionComment]]
 """What the reader of a notation returns: the text with its errors (`refusals`), the configuration if there is
@@ -126,61 +120,6 @@ def from_crm(source: Source, targets: Targets) -> ReadResult:
     return file, pacemaker, suppression_comments
 
 
-def as_fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
-    """Returns `file` without the errors that arise only if the text is loaded into an empty cluster:
-    references to names that may be defined there."""
-    elsewhere = tuple(refusal.at for refusal in file.refusals if refusal.may_exist_in_cluster)
-    if not elsewhere:
-        return file
-    # A group or clone whose members are all defined elsewhere is empty here, which is no error either.
-    emptied = {
-        element.span
-        for element in configuration.walk()
-        if NOTATIONS[file.notation].is_commands
-        and element.tag in ("group", "clone", "master")
-        and not any(element.all("primitive", "group"))
-    }
-    remaining = tuple(
-        refusal
-        for refusal in file.refusals
-        if not refusal.may_exist_in_cluster and refusal.at not in emptied
-    )
-    accepted = not any(refusal.rejects_configuration for refusal in remaining)
-    return file._replace(refusals=remaining, accepted=accepted, undefined_names=elsewhere)
-
-
-def as_partial(subject: Subject, *, hides_statements: bool = False) -> Subject:
-    """Returns the subject with its configuration marked as partial, so that what is missing may be added
-    later, as in a guide that shows the state after some steps. `hides_statements` says that not even
-    its constraints need be complete."""
-    # A template has several readings, each filled in with sample values, and perhaps a subject in which its
-    # placeholders are taken literally. All of them are marked.
-    if isinstance(template := subject.facts.get(Template), Template):
-        readings = tuple(
-            reading._replace(subject=as_partial(reading.subject, hides_statements=hides_statements))
-            for reading in template.readings
-        )
-        template = template._replace(
-            readings=readings,
-            literal_subject=template.literal_subject and as_partial(template.literal_subject),
-        )
-        return subject._replace(facts=subject.facts.with_({Template: template}))
-    pacemaker = subject.facts.get(Pacemaker)
-    if not isinstance(pacemaker, Pacemaker) or (pacemaker.is_partial and not hides_statements):
-        return subject
-    hidden = pacemaker.hidden_parts
-    part = Pacemaker(
-        pacemaker.configuration,
-        pacemaker.target,
-        notation=pacemaker.notation,
-        is_partial=True,
-        is_fully_parsed=pacemaker.is_fully_parsed,
-        has_legacy_schema=pacemaker.has_legacy_schema,
-        hidden_parts=hidden | HiddenParts.STATEMENTS if hides_statements else hidden,
-    )
-    return subject._replace(facts=subject.facts.with_({Pacemaker: part}))
-
-
 def _is_partial(configuration: Element) -> bool:
     """Returns whether the text is probably only a part of a configuration: a complete one has cluster
     properties (Pacemaker writes some itself) and nodes or resources."""
@@ -189,7 +128,8 @@ def _is_partial(configuration: Element) -> bool:
 
 
 def from_xml(source: Source, requested: Targets) -> ReadResult | str:
-    from hadoctor.model.cib.load import is_translated_schema, load, schema_version_of_cib
+    from hadoctor.model.cib.load import load, schema_version_of_cib
+    from hadoctor.model.cib.releases import is_translated_schema
 
     loaded = load(source, requested)
     targets = targets_for_cib(loaded.cib, loaded.configuration, requested)
@@ -245,31 +185,8 @@ def _cib_suppression_comments(root: Element) -> Iterator[SuppressionComment]:
                 yield SuppressionComment(comment.text.strip(), at, first, last)
 
 
-def with_cib_names(conf: Subject, *others: Subject) -> Subject:
-    """Returns a corosync.conf subject with the node names from the first CIB among `others`."""
-    for other in others:
-        if isinstance(pacemaker := other.facts.get(Pacemaker), Pacemaker):
-            names = CibNames({cib_nodeid(node): node.name for node in pacemaker.members})
-            return conf._replace(facts=conf.facts.with_({CibNames: names}))
-    return conf
-
-
-def with_cib_names_beside(conf: Subject, folder: str) -> Subject:
-    path = os.path.join(folder, "cib.xml")
-    data = read_bytes(path) if os.path.isfile(path) else None
-    cib = (
-        pacemaker_subject(Source(path, data), "cib", DEFAULT_TARGETS)
-        if isinstance(data, bytes)
-        else None
-    )
-    return with_cib_names(conf, cib) if isinstance(cib, Subject) else conf
-
-
 _OTHER_LINE = rb"(?m)(?<!\\\n)(?<!\\\r\n)^[ \t]*(?:#[ \t]*pcs\s|(?!pcs\s)[^#\s])"
 """A line that is not a plain pcs command. A prompt can look like a comment."""
-_DEFINES = r"\bpcs (?:-f \S+ )?(?:(?:resource|stonith) create|constraint (?:order|colocation) \w)"
-_SCRIPTS = (".sh", ".bash", ".pcs")
-_MAX_SCRIPTS = 100
 
 
 def from_commands(source: Source, targets: Targets) -> ReadResult:
@@ -321,34 +238,6 @@ def _is_whole(file: Source, loaded: LoadedPcs) -> bool:
     # Without the setup, only the nodes that get attributes are known. Such a list of nodes may be
     # incomplete, and so is the configuration.
     return plain and "nodes" not in filled
-
-
-def partial_if_continued(subject: Subject, folder: str) -> Subject:
-    """Returns the subject of a script, marked as partial if another script in its folder adds to a
-    cluster."""
-    pacemaker, file = subject.facts.get(Pacemaker), subject.facts.get(PacemakerFile)
-    if isinstance(pacemaker, Unknown) or isinstance(file, Unknown) or pacemaker.is_partial:
-        return subject
-    others = other_scripts(os.path.join(escape(folder), "*"), file.source, _SCRIPTS, _MAX_SCRIPTS)
-    if not any(_adds_to_cluster(code, has_own_setup=bool(file.written_confs)) for code in others):
-        return subject
-    part = as_fragment(file, pacemaker.configuration)
-    return as_partial(
-        subject._replace(facts=subject.facts.with_({PacemakerFile: part})), hides_statements=True
-    )
-
-
-def _adds_to_cluster(code: str, *, has_own_setup: bool) -> bool:
-    """Returns whether a script defines something, but is not the configuration of another cluster.
-
-    It is for another cluster if it sets one up. If the script being checked has no `cluster setup`,
-    the script in `code` also counts as another cluster's if it has both properties and
-    resources."""
-    if "cluster setup" in code or (
-        not has_own_setup and "property set" in code and "resource create" in code
-    ):
-        return False
-    return re.search(_DEFINES, code) is not None
 
 
 def _pcs_suppression_comments(commands: Iterable[Invocation]) -> Iterator[SuppressionComment]:

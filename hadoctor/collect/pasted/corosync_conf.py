@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hadoctor.collect.inputs.files import subjects_in_text
-from hadoctor.collect.inputs.language import CONF
+from hadoctor.collect.inputs.notations import CONF
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.target import Targets
 
@@ -16,7 +16,7 @@ def pasted_corosync_confs(name: str, data: bytes, targets: Targets) -> Iterator[
     if b"totem" not in data:
         return
     # The readers of pasted text take long to load.
-    from hadoctor.collect.pasted.part import plain_lines
+    from hadoctor.collect.pasted.lines import plain_lines
     from hadoctor.collect.pasted.split import split
 
     for reader, part in split(plain_lines(data)):

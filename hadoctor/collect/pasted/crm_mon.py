@@ -9,12 +9,12 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.collect.bundle.world import FENCE_EVENT_PATTERN
-from hadoctor.collect.probe.pacemaker import seconds_between
+from hadoctor.collect.bundle.fence_history import FENCE_EVENT_PATTERN
+from hadoctor.collect.probe.crm_mon_xml import seconds_between
 from hadoctor.facts.logs.events import shorten_and_mask
 from hadoctor.facts.logs.records import LINE_MAX
+from hadoctor.facts.node.action_failures import EXIT_CODE_NAMES
 from hadoctor.facts.node.cluster import (
-    EXIT_CODE_NAMES,
     Attribute,
     Ban,
     ClusterState,
@@ -25,7 +25,7 @@ from hadoctor.facts.node.cluster import (
     relevant_attributes,
     without_instance_number,
 )
-from hadoctor.facts.node.running import parse_unsigned
+from hadoctor.facts.node.running_corosync import parse_unsigned
 from hadoctor.model.pacemaker.values import score
 
 _CAPTURED_TIME = r"(\w{3} \w{3} \d\d? \d\d:\d\d:\d\d \d{4})"

@@ -8,7 +8,9 @@ from functools import cache, lru_cache
 from textwrap import dedent
 from typing import NamedTuple
 
-from hadoctor.collect.pasted.part import FENCE, GAP, PROSE, Part, Prompt, Reader, parse_prompt
+from hadoctor.collect.pasted.lines import FENCE, GAP, PROSE
+from hadoctor.collect.pasted.part import Part, Reader
+from hadoctor.collect.pasted.prompts import Prompt, parse_prompt
 from hadoctor.collect.pasted.readers import READERS
 
 PREFIX_LENGTH = 400

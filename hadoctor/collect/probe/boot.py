@@ -5,20 +5,21 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.probe.configuration import read_corosync_conf
-from hadoctor.collect.probe.files import pacemaker_variable
-from hadoctor.collect.probe.gather import Probe, best_effort
-from hadoctor.collect.probe.identity import runs_systemd
-from hadoctor.collect.probe.network import sockets
-from hadoctor.collect.probe.query import drop_in_files
-from hadoctor.collect.probe.routes import IFUPDOWN_CONF, own_interfaces
-from hadoctor.collect.probe.tasks import file_excerpts
+from hadoctor.collect.probe.config_files import drop_in_files
+from hadoctor.collect.probe.configuration import pacemaker_variable, read_corosync_conf
+from hadoctor.collect.probe.declarations import Probe
+from hadoctor.collect.probe.identity.host import runs_systemd
+from hadoctor.collect.probe.network.udp import sockets
+from hadoctor.collect.probe.routes.boot_setup import IFUPDOWN_CONF
+from hadoctor.collect.probe.routes.interfaces import own_interfaces
+from hadoctor.collect.probe.tasks.excerpts import file_excerpts
+from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import Mounts, World, is_absent
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.facts.node.host import BootMounts, NextBoot
-from hadoctor.facts.node.network import Sockets
-from hadoctor.model import host_files
+from hadoctor.facts.node.next_boot import BootMounts, NextBoot
+from hadoctor.facts.node.udp_sockets import Sockets
+from hadoctor.model import boot_mounts as host_files
 from hadoctor.model.address import parse
 from hadoctor.model.distributions import IFCFG_FOLDERS
 

@@ -3,6 +3,7 @@ probes that need its names, files or ports."""
 
 from __future__ import annotations
 
+import re
 import threading
 from functools import lru_cache
 from typing import NamedTuple
@@ -17,9 +18,11 @@ from hadoctor.collect.inputs.snapshot import (
     SERVICES,
     NodeText,
 )
-from hadoctor.collect.probe.gather import Probe, best_effort, is_unanswered
+from hadoctor.collect.probe.commands import run_checked
+from hadoctor.collect.probe.config_files import decode_lines
+from hadoctor.collect.probe.declarations import Probe
 from hadoctor.collect.probe.pacemaker import live_cib
-from hadoctor.collect.probe.query import run_checked
+from hadoctor.collect.probe.watched_world import best_effort, is_unanswered
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.model.corosync import Corosync
@@ -120,25 +123,6 @@ def _parse_cached(data: bytes) -> Corosync | Unknown:
     return subject.facts.get(Corosync)
 
 
-def decode_lines(data: bytes | Unknown) -> list[str]:
-    """Returns the lines of a small text, or no lines if it is unknown."""
-    return [] if isinstance(data, Unknown) else data.decode("utf-8", "replace").splitlines()
-
-
-def parse_ini(text: list[str]) -> dict[str, dict[str, str]]:
-    """Returns the values of an INI file by section and key, both in lower case. The last value of a key
-    counts."""
-    sections: dict[str, dict[str, str]] = {}
-    section: dict[str, str] = {}
-    for line in map(str.strip, text):
-        key, equals, value = line.partition("=")
-        if line.startswith("["):
-            section = sections.setdefault(line[1:].partition("]")[0].strip().lower(), {})
-        elif equals and not line.startswith(("#", ";")):
-            section[key.strip().lower()] = value.strip()
-    return sections
-
-
 PROBES = TEXTS_PROBES
 
 
@@ -149,3 +133,14 @@ READS = (
     *SBD_PATHS,
 )
 """The commands and files that these probes may read: see `declarations`."""
+
+
+def pacemaker_variable(world: World, name: str) -> str:
+    """Returns a value from Pacemaker's settings file, or an empty string. The file is read like a shell
+    script, so the last assignment counts."""
+    value = ""
+    for path in settings_files("pacemaker"):
+        for line in decode_lines(world.read(path, 65536)):
+            setting = re.match(rf"\s*(?:export\s+)?{name}=[\"']?([^\s\"'#]+)", line)
+            value = setting[1] if setting else value
+    return value

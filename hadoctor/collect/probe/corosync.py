@@ -6,18 +6,15 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.probe.gather import BundledCommand, Probe, best_effort
-from hadoctor.collect.probe.query import (
-    command_failure,
-    counter_increases,
-    error_line,
-    run_checked,
-    sample_twice,
-)
+from hadoctor.collect.probe.commands import command_failure, error_line, run_checked
+from hadoctor.collect.probe.counters import counter_increases, sample_twice
+from hadoctor.collect.probe.declarations import BundledCommand, Probe
+from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.links import KnetLinks, LinkState, Ring, RingAddress, RingAddresses
-from hadoctor.facts.node.running import QdeviceState, QuorumState, RunningMap, Voter, parse_unsigned
+from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
+from hadoctor.facts.node.votequorum import QdeviceState, QuorumState, Voter
 
 IGNORED_PREFIXES = (
     "internal_configuration.",

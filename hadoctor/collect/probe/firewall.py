@@ -6,14 +6,16 @@ import json
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.probe.gather import BundledCommand, Probe, best_effort, note_failure
-from hadoctor.collect.probe.query import error_line, run_checked, running_programs
-from hadoctor.collect.probe.systemd import show_units, starts_at_boot
-from hadoctor.collect.probe.world import World
+from hadoctor.collect.probe.commands import error_line, run_checked
+from hadoctor.collect.probe.declarations import BundledCommand, Probe
+from hadoctor.collect.probe.systemd.show import show_units, starts_at_boot
+from hadoctor.collect.probe.watched_world import best_effort, note_failure
+from hadoctor.collect.probe.world import World, running_programs
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.firewall import BootFirewall, Firewall, FirewallUnit, FirewallUnits
 from hadoctor.model.distributions import BOOT_FILES, FIREWALL_UNITS
-from hadoctor.model.firewall.managers import mentions_path, parse_zones
+from hadoctor.model.firewall.boot_rules import mentions_path
+from hadoctor.model.firewall.firewalld_zones import parse_zones
 
 _COMMANDS = {
     "nft": ("nft", "-j", "list", "ruleset"),

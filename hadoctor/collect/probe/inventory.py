@@ -7,28 +7,25 @@ import re
 from collections.abc import Callable, Iterator
 from typing import Any, cast
 
-from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText, pacemaker_of
-from hadoctor.collect.probe.applications import SERVICE_CONFIGS_SIZE_MAX
-from hadoctor.collect.probe.configuration import decode_lines
-from hadoctor.collect.probe.file_history import is_public, redact_line
-from hadoctor.collect.probe.gather import (
-    Probe,
-    WatchedWorld,
-    best_effort,
-    call_or_unknown,
-    gather,
-    is_unanswered,
-)
-from hadoctor.collect.probe.isolation import is_below
-from hadoctor.collect.probe.query import run_checked
-from hadoctor.collect.probe.tasks import file_digests
+from hadoctor.collect.inputs.node_subjects import pacemaker_of
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText
+from hadoctor.collect.probe.applications.config_digests import SERVICE_CONFIGS_SIZE_MAX
+from hadoctor.collect.probe.commands import run_checked
+from hadoctor.collect.probe.config_files import decode_lines
+from hadoctor.collect.probe.declarations import Probe
+from hadoctor.collect.probe.gather import call_or_unknown, gather
+from hadoctor.collect.probe.tasks.changed_files import is_public
+from hadoctor.collect.probe.tasks.digests import file_digests
+from hadoctor.collect.probe.tasks.paths import is_below
+from hadoctor.collect.probe.tasks.redaction import redact_line
+from hadoctor.collect.probe.watched_world import WatchedWorld, best_effort, is_unanswered
 from hadoctor.collect.probe.world import FileStat, Mounts, World
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.node.host import Inventory, UsedFile
+from hadoctor.facts.node.inventory import Inventory, UsedFile
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.services import mount_points, parameter_values, used_paths
+from hadoctor.model.pacemaker.resource_paths import mount_points, parameter_values, used_paths
 from hadoctor.target import DEFAULT_TARGETS
-from hadoctor.util.secrets import mentions_secret
+from hadoctor.util.secret_names import mentions_secret
 
 INVENTORY_TIMEOUT = 5.0
 """Seconds for the whole inventory."""

@@ -31,7 +31,7 @@ def _installed() -> dict[str, str]:
         versions = {}
     if versions:
         return versions
-    from hadoctor.collect.probe.identity import package_versions
+    from hadoctor.collect.probe.identity.host import package_versions
     from hadoctor.collect.probe.machine import Machine
 
     return package_versions(Machine(), tuple(PROGRAMS))

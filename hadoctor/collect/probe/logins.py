@@ -10,9 +10,10 @@ from typing import NamedTuple
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
-from hadoctor.model.pacemaker.agent_info import is_agent, setting_text
+from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.services import service_of
+from hadoctor.model.pacemaker.settings import setting_text
 
 PATH = r"/[\w./+-]{1,250}"
 PSQL_VALUES = {

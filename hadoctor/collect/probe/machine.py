@@ -5,21 +5,22 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import TypeVar
 
-from hadoctor.collect.probe.system import ProcessList, System
+from hadoctor.collect.probe.process_list import ProcessList
+from hadoctor.collect.probe.system import System
 from hadoctor.collect.probe.world import PacketReplies, ProcessInfo
 from hadoctor.facts import Unknown
 
 T = TypeVar("T")
 
 try:
-    from hadoctor.collect.probe.local import add_process_details, measure
+    from hadoctor.collect.probe.psutil_queries import add_process_details, measure
 except ImportError:
     # psutil is compiled, so hadoctor.pyz cannot contain it.
-    from hadoctor.collect.probe import system
-    from hadoctor.collect.probe.system import add_process_details
+    from hadoctor.collect.probe import procfs
+    from hadoctor.collect.probe.procfs import add_process_details
 
     def measure(kind: type[T]) -> T | Unknown:
-        value = system.measure(kind.__name__)
+        value = procfs.measure(kind.__name__)
         return kind(**value) if isinstance(value, dict) else value
 
 

@@ -2,36 +2,26 @@
 
 from __future__ import annotations
 
-import re
 import time
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from typing import Any, NamedTuple
 
-from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText, mask_messages
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText
+from hadoctor.collect.inputs.snapshot_secrets import mask_messages
 from hadoctor.collect.probe import configuration, identity
 from hadoctor.collect.probe.configuration import Texts
-from hadoctor.collect.probe.gather import (
-    Probe,
-    SharedAnswers,
-    WatchedWorld,
-    best_effort,
-    call_or_unknown,
-    declared,
-    gather,
-)
-from hadoctor.collect.probe.log import cluster_state
-from hadoctor.collect.probe.pacemaker import IDLE, dc_state, initial_state, recheck_state
+from hadoctor.collect.probe.declarations import Probe, declared
+from hadoctor.collect.probe.gather import call_or_unknown, gather
+from hadoctor.collect.probe.log.failed_actions import cluster_state
+from hadoctor.collect.probe.pacemaker import initial_state, recheck_state
+from hadoctor.collect.probe.trouble import has_hidden_setting, shows_trouble
+from hadoctor.collect.probe.watched_world import SharedAnswers, WatchedWorld, best_effort
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.catalogue import kind_of_symptom
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.firewall import RunningServices
 from hadoctor.facts.node.gaps import Gaps, timed_out
-from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.running import QuorumState, RunningMap, parse_unsigned
-from hadoctor.facts.node.services import Services, Stack
+from hadoctor.facts.node.services import Services
 
 HEAD_START = 0.2
 """The probes that pause between two readings start first. The others are held back for at most this many
@@ -98,7 +88,7 @@ def probe_node(
 def _explained_services(world: World, facts: Mapping[type, Any]) -> Any:
     """Returns the fact `Services`, with the reasons why daemons are not up. If finding the reasons takes too
     long, the fact is returned unchanged."""
-    from hadoctor.collect.probe.systemd import explain_services
+    from hadoctor.collect.probe.systemd.unit_failures import explain_services
 
     probe = Probe(
         Services,
@@ -110,7 +100,7 @@ def _explained_services(world: World, facts: Mapping[type, Any]) -> Any:
 
 
 def _with_changes(world: World, node: NodeSnapshot, *, trouble: bool) -> NodeSnapshot:
-    from hadoctor.collect.probe.changes import find_changes, find_setting_origins
+    from hadoctor.collect.probe.changes.search import find_changes, find_setting_origins
     from hadoctor.facts.node.changes import Changes
 
     def ask_for_changes(watched: World) -> Changes:
@@ -168,44 +158,6 @@ def _host_name(world: World) -> str:
     return "this node" if isinstance(data, Unknown) else data.decode("utf-8", "replace").strip()
 
 
-def with_settled_state(
-    world: World, node: NodeSnapshot, *, for_planned_work: bool = True
-) -> NodeSnapshot:
-    """Returns the node with what its databases say about their replicas now. For planned work, MySQL is asked
-    too, and the cluster counts as in transition unless its controller says that it is idle."""
-    from hadoctor.collect.probe.replicas import with_planned_work, with_requirements
-    from hadoctor.facts.node.replication import ReplicaReports
-
-    cluster, replicas = node.facts.get(ClusterState), node.facts.get(ReplicaReports)
-    if not isinstance(cluster, ClusterState):
-        return node
-    probes = []
-    if for_planned_work:
-        probes.append(Probe(ClusterState, "controller", partial(_with_controller, cluster)))
-    if isinstance(replicas, ReplicaReports) and replicas.node:
-        ask = with_planned_work if for_planned_work else with_requirements
-        probes.append(Probe(ReplicaReports, "replication", partial(ask, replicas)))
-    watched = (
-        probe._replace(ask=partial(WatchedWorld(world).run_probe, probe.ask)) for probe in probes
-    )
-    return node._replace(facts={**node.facts, **gather(world, watched).facts})
-
-
-def _with_controller(cluster: ClusterState, world: World) -> ClusterState:
-    if cluster.in_transition or not cluster.dc:
-        return cluster
-    is_idle = dc_state(best_effort(world), cluster) == IDLE
-    # A transition may have ended since the state was read.
-    return recheck_state(world, cluster._replace(in_transition=not is_idle), cluster)
-
-
-_HIDDEN_SETTING = re.compile(
-    rb'<rsc_location [^>]*?id="cli-[^>]*(?:/>|>(?:(?!date_expression)[\s\S]){0,2000}?</rsc_location>)'
-    rb'|<nvpair [^>]*?value="(?:Slave|Unpromoted)"'
-)
-"""A move or ban without an end, or a role that prevents promotion."""
-
-
 def _final_state(world: World, state: ClusterState, before: ClusterState | Unknown) -> ClusterState:
     """Returns the state after the last probe. If an action has failed meanwhile, the state is read anew, as
     other nodes may report that failure, but only this one has its logs."""
@@ -214,69 +166,3 @@ def _final_state(world: World, state: ClusterState, before: ClusterState | Unkno
     if isinstance(latest, Unknown) or latest.failures in ((), state.failures):
         return state
     return latest._replace(in_transition=True, changed_while_probing=True)
-
-
-def shows_trouble(facts: Mapping[type, Any]) -> bool:
-    """Returns whether the facts show any problem.
-
-    All nodes see a missing node, a broken link or a failed resource. So a node on which a change was made
-    counts as troubled even if the harm is on another one."""
-    stack, quorum, cluster = facts.get(Stack), facts.get(QuorumState), facts.get(ClusterState)
-    services, log, running = facts.get(Services), facts.get(Log), facts.get(RunningServices)
-    if not isinstance(stack, Stack) or not (stack.has_corosync_conf or stack.corosync):
-        return False
-    # If the quorum cannot be queried, that is trouble. So is a Pacemaker that has been used but does not
-    # answer.
-    return (
-        (quorum.total < quorum.expected if isinstance(quorum, QuorumState) else True)
-        or (_is_unhealthy(cluster) if isinstance(cluster, ClusterState) else stack.pacemaker_used)
-        or is_ring_troubled(facts)
-        or (
-            isinstance(running, RunningServices)
-            and any(service.is_down or service.why_refusing for service in running.services)
-        )
-        or (
-            isinstance(services, Services)
-            and any(service.active_state == "failed" for service in services.services)
-        )
-        or (isinstance(log, Log) and _has_symptoms(log))
-    )
-
-
-def has_hidden_setting(cib: bytes) -> bool:
-    """Returns whether the CIB has a temporary setting with which the cluster still looks healthy."""
-    # Searching for plain text is much faster, and most CIBs have none of these.
-    suspect = any(text in cib for text in (b'id="cli-', b'value="Slave"', b'value="Unpromoted"'))
-    return suspect and _HIDDEN_SETTING.search(cib) is not None
-
-
-def is_ring_troubled(facts: Mapping[type, Any]) -> bool:
-    """Returns whether corosync itself reports a problem: a missing node, a broken link or a late token."""
-    running, links, ring = facts.get(RunningMap), facts.get(KnetLinks), facts.get(Ring)
-    running = running if isinstance(running, RunningMap) else RunningMap({})
-    listed = {node.nodeid for node in running.nodes if node.nodeid}
-    token = parse_unsigned(running.keys.get("runtime.config.totem.token"))
-    # A token is late after half of its timeout, if that is known.
-    return (
-        (bool(listed) and listed != running.member_ids)
-        or any(running.faulty_by_ring.values())
-        or (isinstance(links, KnetLinks) and not all(link.connected for link in links.links))
-        or (isinstance(ring, Ring) and (ring.gather_in_a_row > 0 or ring.token_age > token / 2 > 0))
-    )
-
-
-def _is_unhealthy(cluster: ClusterState) -> bool:
-    return (
-        bool(cluster.failures or cluster.failed_probes or cluster.maintenance or not cluster.dc)
-        or any(
-            not node.is_steady_member or node.standby or node.maintenance for node in cluster.nodes
-        )
-        or any(not resource.active or not resource.managed for resource in cluster.resources)
-    )
-
-
-def _has_symptoms(log: Log) -> bool:
-    return any(
-        (kind := kind_of_symptom(symptom.kind)) and symptom.times >= kind.min_count
-        for symptom in log.symptoms
-    )

@@ -8,8 +8,8 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
-from hadoctor.collect.probe.applications import LocalCluster, local_cluster
-from hadoctor.collect.probe.gather import Probe, best_effort, ignoring_failures
+from hadoctor.collect.probe.declarations import Probe
+from hadoctor.collect.probe.local_cluster import LocalCluster, local_cluster
 from hadoctor.collect.probe.logins import (
     PSQL_VALUES,
     PostgresqlLogin,
@@ -17,13 +17,14 @@ from hadoctor.collect.probe.logins import (
     postgresql_login,
     redis_paths,
 )
-from hadoctor.collect.probe.mysql import REPLICA_QUERY, mysql_replica_status
-from hadoctor.collect.probe.tasks import (
+from hadoctor.collect.probe.tasks.mysql import REPLICA_QUERY, mysql_replica_status
+from hadoctor.collect.probe.tasks.recent_logs import read_log_file
+from hadoctor.collect.probe.tasks.redis import (
     RedisReplication,
-    read_log_file,
     redis_min_replicas,
     redis_replication,
 )
+from hadoctor.collect.probe.watched_world import best_effort, ignoring_failures
 from hadoctor.collect.probe.world import World, is_absent
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.events import shorten_and_mask

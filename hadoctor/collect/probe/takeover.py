@@ -14,40 +14,38 @@ from functools import cached_property
 from ipaddress import ip_address
 from typing import Any, NamedTuple, TypeVar
 
-from hadoctor.collect.probe.applications import (
-    OCF_FOLDER,
-    LocalCluster,
-    host_names_and_addresses,
-    local_cluster,
-)
-from hadoctor.collect.probe.gather import Probe, best_effort
-from hadoctor.collect.probe.isolation import (
+from hadoctor.collect.probe.applications.agents import OCF_FOLDER
+from hadoctor.collect.probe.applications.config_digests import host_names_and_addresses
+from hadoctor.collect.probe.commands import run_checked
+from hadoctor.collect.probe.config_tests import CONFIG_ERROR, judge_config_test
+from hadoctor.collect.probe.declarations import Probe
+from hadoctor.collect.probe.local_cluster import LocalCluster, local_cluster
+from hadoctor.collect.probe.routes.interfaces import own_interfaces
+from hadoctor.collect.probe.tasks.config_settings import ConfigSetting, read_settings
+from hadoctor.collect.probe.tasks.excerpts import file_excerpts
+from hadoctor.collect.probe.tasks.paths import (
     FOLDER,
     HIDDEN,
     MISSING,
-    REQUIRED_BY_UNIT,
-    ComparedFiles,
-    ConfigSetting,
-    ConfigTest,
     PathState,
     account_ids,
-    digest_settings,
     foreign_users,
     inspect_paths,
     is_below,
-    read_settings,
-    read_units,
-    run_isolated,
+)
+from hadoctor.collect.probe.tasks.sandbox import run_isolated
+from hadoctor.collect.probe.tasks.setting_digests import (
+    ComparedFiles,
+    digest_settings,
     short_digest,
 )
-from hadoctor.collect.probe.query import run_checked
-from hadoctor.collect.probe.routes import own_interfaces
-from hadoctor.collect.probe.tasks import file_excerpts
+from hadoctor.collect.probe.tasks.units import REQUIRED_BY_UNIT, read_units
+from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import PROCESS_NAME_MAX, PROGRAM_FOLDERS, Mounts, World
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.logs.failures import first_errors
-from hadoctor.facts.node.applications import (
+from hadoctor.facts.node.instances import by_resource
+from hadoctor.facts.node.readiness import (
     BoundPort,
     ComparedSetting,
     Need,
@@ -55,26 +53,17 @@ from hadoctor.facts.node.applications import (
     Readiness,
     ServiceSettings,
 )
-from hadoctor.facts.node.cluster import by_resource
-from hadoctor.model.pacemaker.agent_info import is_address, is_agent, setting_text
+from hadoctor.model.pacemaker.agent_info import is_address, is_agent
+from hadoctor.model.pacemaker.dependencies import prerequisites
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.relations import prerequisites
+from hadoctor.model.pacemaker.resource_paths import ABSOLUTE_PATH, mount_points
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.services import (
-    ABSOLUTE_PATH,
-    ServiceEntry,
-    catalogue_entry,
-    mount_points,
-    service_of,
-    unit_name,
-)
+from hadoctor.model.pacemaker.services import ServiceEntry, catalogue_entry, service_of, unit_name
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.model.pacemaker.values import boolean
 
 T = TypeVar("T")
 RESOURCES_MAX, TESTS_MAX = 300, 8
-END_OF_TEST = "end-of-configuration"
-"""A program that has no option to test its configuration is started with this invalid setting as its last
-one. If it rejects that setting, it has accepted all the others."""
 _GROUP_PARAMETER = "the parameter group"
 _LOG = re.compile(r"log(?!in)")
 _CREATED = re.compile(
@@ -92,18 +81,6 @@ _STATE_FILE = re.compile(
     r"/var/(?:lib|spool|cache)/.*\.(?!(?:pem|crt|key|c\w*f\w*|sh|py|xml|[jw]ar|d)$)[a-z]+"
 )
 _LISTENER = re.compile(r'\[?(\S*?)\]?(?:%\S+)?:(\d+) +\S+ *(?:users:\(\("([^"]*)".*)?$')
-_SANDBOX_ERROR = re.compile(
-    r"(?i)host not found|(?:not|to) (?:resolve|connect)|name or service|getaddrinfo|network is"
-    r"|invalid address|cannot assign|address family|connection refused|not permitted"
-    r"|(?:unknown|bad) (?:user|group)"
-    r"|read-only file|no space left|no such device|(?<![\w.-])/(?:var/run|run|sys|dev|tmp)/"
-)
-"""Matches the errors that the sandbox itself can cause."""
-CONFIG_ERROR = re.compile(
-    r"(?i)\b(?:unknown|unrecognized|invalid|unexpected|duplicate|bad directive|syntax error,? (?:in|near)"
-    r"|not allowed|not terminated|contains errors|without preceding group|argument must|couldn't be parsed)"
-)
-"""Matches the errors that only the text of a configuration can cause."""
 
 
 class _Path(NamedTuple):
@@ -560,41 +537,6 @@ class _NodeInspector:
         if config in entry.from_cib and user in ("", "root") and not file.is_trusted:
             return f"the CIB names {config}, which others than root can change"
         return ""
-
-
-def judge_config_test(need: Need, result: ConfigTest, needs: list[Need]) -> Need:
-    """Returns the need for a test with its result, without the errors that are due to the sandbox."""
-    if not result.code or any(END_OF_TEST in line for line in result.errors):
-        return need
-    # The `value` of a file's need is set if the file is on shared storage, which the sandbox lacks.
-    # The list of its mounts alone would miss a path that leads there by way of a link.
-    absent = [
-        *result.absent_mounts,
-        *(
-            file_need.name
-            for file_need in needs
-            if file_need.kind is NeedKind.FILE and file_need.value
-        ),
-    ]
-    pattern = "|".join(rf"(?<![\w.-]){re.escape(path)}(?![\w.-])" for path in absent) or "(?!)"
-    real = tuple(
-        line
-        for line in result.errors
-        if not (_SANDBOX_ERROR.search(line) or re.search(pattern, line))
-    )
-    broken = [
-        file_need.name
-        for file_need in needs
-        if file_need.kind is NeedKind.FILE and file_need.problem
-    ]
-    certain = any(
-        CONFIG_ERROR.search(line) or any(name in line for name in broken) for line in real
-    )
-    if not certain and real != result.errors:
-        return need._replace(
-            why_unchecked="it needs the network or shared storage, which its sandbox lacks"
-        )
-    return need._replace(problem="fails", prevents_start=certain, lines=first_errors(real) or real)
 
 
 def _named_path(name: str, path: str, origin: str, user: str) -> Iterator[_Path]:

@@ -243,3 +243,12 @@ def is_absent(world: World, path: str) -> bool:
     """Returns whether a path certainly does not exist. Returns False without permission to check."""
     state = world.stat(path)
     return isinstance(state, Unknown) and state.kind is Missing.NO_FILE
+
+
+def running_programs(world: World, names: Iterable[str]) -> dict[str, ProcessInfo] | Unknown:
+    """Returns the first process of each of these programs that is running, by name."""
+    full_names = {name[:PROCESS_NAME_MAX]: name for name in names}
+    processes = world.processes(full_names)
+    if isinstance(processes, Unknown):
+        return processes
+    return {full_names[process.name]: process for process in reversed(processes)}

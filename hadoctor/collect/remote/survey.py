@@ -14,17 +14,19 @@ from functools import cache, partial
 from queue import SimpleQueue
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
-from hadoctor.collect.remote.connection import ConnectionLostError, printable_last_line
-from hadoctor.collect.remote.reach import MAX_NODES, Connections
-from hadoctor.collect.remote.route import PROBE_AGENT, SshRoute
+from hadoctor.collect.remote.agent_source import PROBE_AGENT
+from hadoctor.collect.remote.errors import ConnectionLostError, printable_last_line
+from hadoctor.collect.remote.nodelist import MAX_NODES
+from hadoctor.collect.remote.reach import Connections
+from hadoctor.collect.remote.route import SshRoute
 from hadoctor.command import is_host
-from hadoctor.facts.kinds import ConnectionFailure, Unreachable
-from hadoctor.facts.node.host import ClockOffset
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.time_sync import ClockOffset
+from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 
 if TYPE_CHECKING:
     from hadoctor.collect.inputs.snapshot import NodeSnapshot
-    from hadoctor.collect.remote.reach import NodelistEntry, ReachedHost
+    from hadoctor.collect.remote.nodelist import NodelistEntry, ReachedHost
     from hadoctor.collect.remote.world import RemoteWorld
 
 T = TypeVar("T")
@@ -83,7 +85,8 @@ def survey(
 def run_all_probes(world: RemoteWorld, *, thorough: bool = False) -> NodeSnapshot:
     """Runs all probes on a node. With `thorough`, also collects the inventory if nothing is wrong."""
     from hadoctor.collect.probe.inventory import with_inventory
-    from hadoctor.collect.probe.node import probe_node, shows_trouble
+    from hadoctor.collect.probe.node import probe_node
+    from hadoctor.collect.probe.trouble import shows_trouble
 
     node = probe_node(world, intrusive=True).node
     return with_inventory(world, node) if thorough or shows_trouble(node.facts) else node
@@ -225,7 +228,7 @@ class _Surveyor:
     def _probe_first(self, route: SshRoute) -> NodeResult | None:
         """Probes a node that the survey starts with, and reports its nodelist."""
         with self._connections.reach([route]) as connection:
-            from hadoctor.collect.remote.reach import identify_host, read_nodelist
+            from hadoctor.collect.remote.nodelist import identify_host, read_nodelist
             from hadoctor.collect.remote.world import RemoteWorld
 
             world = RemoteWorld(connection)
@@ -245,7 +248,7 @@ class _Surveyor:
         route: SshRoute,
     ) -> NodeResult | None:
         """Probes a node from the nodelist, after checking that ssh has reached the right machine."""
-        from hadoctor.collect.remote.reach import identify_host
+        from hadoctor.collect.remote.nodelist import identify_host
         from hadoctor.collect.remote.world import RemoteWorld
 
         routes = (

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-import threading
 import time
 from collections.abc import Callable, Collection, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, TypeVar, cast, get_type_hints
 
 from hadoctor.collect.probe.configuration import CONF_PATH
-from hadoctor.collect.probe.identity import PROCESS_NAMES
+from hadoctor.collect.probe.identity.daemons import PROCESS_NAMES
 from hadoctor.collect.probe.pacemaker import CRM_MON, INITIAL_TIMEOUT
-from hadoctor.collect.probe.tasks import OLD_LOGS_TIMEOUT, read_old_logs
+from hadoctor.collect.probe.tasks.old_logs import OLD_LOGS_TIMEOUT, read_old_logs
 from hadoctor.collect.probe.world import (
     COMMAND_TIMEOUT,
     SIZE_MAX,
@@ -21,23 +20,20 @@ from hadoctor.collect.probe.world import (
     ProcessInfo,
     Space,
 )
-from hadoctor.collect.remote.connection import (
+from hadoctor.collect.remote.connection import Connection
+from hadoctor.collect.remote.errors import (
     CallTimeoutError,
-    Connection,
     ConnectionLostError,
     RemoteCallError,
-    connect,
     invalid_data_error,
     printable_last_line,
 )
-from hadoctor.collect.remote.route import SshRoute
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.kinds import ConnectionFailure
 from hadoctor.facts.logs.catalogue import vocabulary
-from hadoctor.facts.node.host import ClockOffset
+from hadoctor.facts.node.time_sync import ClockOffset
 from hadoctor.facts.node.traffic import Capture
 from hadoctor.facts.serialize import LoadError, load
-from hadoctor.util.sandbox import SandboxJob, SandboxResult
+from hadoctor.facts.unreachable import ConnectionFailure
 
 T = TypeVar("T")
 Item = TypeVar("Item")
@@ -225,44 +221,3 @@ class RemoteWorld:
         error = invalid_data_error("an invalid answer")
         self.connection.end(error)
         return Unknown(error.why)
-
-
-SIMULATION_AGENT = "hadoctor.collect.remote.agent.simulations"
-
-
-class Simulator:
-    """Runs crm_simulate on a node. Connects at the first run, and does not try again if that fails."""
-
-    def __init__(self, route: SshRoute) -> None:
-        self._route = route
-        self._connection: Connection | ConnectionLostError | None = None
-        self._connecting = threading.Lock()
-
-    def run(self, job: SandboxJob) -> SandboxResult | str:
-        try:
-            answer = self._connected().ask("run", *job, limit=job.limit + EXTRA_TIMEOUT)
-            result: SandboxResult | str = (
-                answer if isinstance(answer, str) else load(SandboxResult, answer)
-            )
-        except (ConnectionLostError, RemoteCallError) as error:
-            result = str(error)
-        except LoadError:
-            result = invalid_data_error("an invalid answer").why
-        host = self._route.host
-        return (
-            f"{host}: {printable_last_line(result)}" if isinstance(result, str) and host else result
-        )
-
-    def close(self) -> None:
-        if isinstance(self._connection, Connection):
-            self._connection.close()
-
-    def _connected(self) -> Connection:
-        with self._connecting:
-            try:
-                self._connection = self._connection or connect(self._route, SIMULATION_AGENT)
-            except ConnectionLostError as error:
-                self._connection = error
-        if isinstance(self._connection, ConnectionLostError):
-            raise self._connection
-        return self._connection

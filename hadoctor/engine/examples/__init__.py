@@ -34,7 +34,7 @@ from typing import Any, NamedTuple
 from hadoctor.engine.rule_page import parse_page
 from hadoctor.rule import Rule
 from hadoctor.target import DEFAULT_TARGETS, Targets
-from hadoctor.util.compat import read_text
+from hadoctor.util.package_files import read_text
 
 BASES = Path(__file__).parent / "bases"
 FILE_NAMES = {

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from hadoctor.collect.inputs.files import from_bytes, subjects_in_text
-from hadoctor.collect.inputs.snapshot import saved_kinds
+from hadoctor.collect.inputs.saved_facts import saved_kinds
 from hadoctor.engine.examples import Example
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import RuleSelection

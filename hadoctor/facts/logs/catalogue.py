@@ -7,23 +7,18 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable, Iterator, Mapping
-from functools import cache, lru_cache, partial, reduce
-from itertools import islice
-from operator import or_
+from collections.abc import Iterator
+from functools import cache, lru_cache
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
-from hadoctor.command import sh
-from hadoctor.condition import Condition
-from hadoctor.facts.logs.records import LINE_MAX
 from hadoctor.facts.logs.scan import SAMPLE
-from hadoctor.facts.logs.unread import CLUSTER_CLUES, TROUBLE_CLUES
+from hadoctor.facts.logs.trouble import CLUSTER_CLUES, TROUBLE_CLUES
 from hadoctor.facts.stored_names import fields_by_stored_name, stored_as
-from hadoctor.phrase import listed
-from hadoctor.util.compat import list_folder, read_text
+from hadoctor.util.package_files import list_folder, read_text
 
 if TYPE_CHECKING:
     from hadoctor.facts.logs.records import SearchKey
+
 
 Use = Literal["node", "cause", "history", "change"]
 """The purpose for which a kind of message is searched for; see `use` in `messages/README.txt`."""
@@ -138,9 +133,7 @@ class MessageKind(NamedTuple):
     @property
     def pattern(self) -> str:
         # The groups lose their names, as a name may occur only once in an expression.
-        return "|".join(
-            re.sub(r"\?P<\w+>", "?:", wording.pattern) for wording in self.wordings
-        )
+        return "|".join(re.sub(r"\?P<\w+>", "?:", wording.pattern) for wording in self.wordings)
 
     def values(self, line: str) -> dict[str, str] | None:
         """Returns the named groups that a line matches; None if the line is not of this kind."""
@@ -274,147 +267,3 @@ def _literal_texts(pattern: str) -> list[str]:
         flattened, replaced = re.subn(r"\([^()]*\)", ".", flattened)
     # Split at everything that is not literal: an optional or repeated character, a dot, `+` or an anchor.
     return re.split(r".[?*]|.\{[\d,]*\}\??|[.+^$]", flattened.lower())
-
-
-_PLACEHOLDER = re.compile(r"\{(\w+)(?::(\w+))?\}")
-_OPTIONAL = re.compile(r"<<(.*?)>>")
-NODE_PLACEHOLDER = "here"
-"""The placeholder for the node, or the nodes, of a message. It is never part of a command."""
-DEFAULT_TOKEN, DEFAULT_TOKEN_COEFFICIENT = 3000, 650
-"""The defaults of corosync 3.1 for token and token_coefficient, in ms."""
-
-
-class MessageExplanation(NamedTuple):
-    """What a log message means, and what to do about it."""
-
-    name: str
-    """The name of the symptom."""
-    sentence: str
-    """What is wrong, as a sentence for a finding."""
-    next_step: str
-    causes: Condition
-    """The conditions for which the message gives the reason; empty if it only reports a symptom, which is
-    then in `shows`."""
-    shows: Condition
-    has_own_rule: bool = False
-    """Whether a specific rule of the family RUN009 reports this kind, instead of the general rule
-    RUN300."""
-
-
-def explain_message(message: str, resource: str = "", node: str = "") -> MessageExplanation | None:
-    """Explains a log line, or a message from the agent of `resource` on `node`. Returns None unless the
-    message names a cause."""
-    message = message[:LINE_MAX]
-    # The messages that nodes are searched for describe the daemons, so they do not apply to an agent.
-    # Otherwise an agent that cannot decrypt something would be taken for a problem with corosync's key.
-    of_daemons = () if resource else match_line(message, "node")
-    for kind, values in (*islice(match_line(message, "cause"), 1), *of_daemons):
-        # A single line cannot show that a second message has followed.
-        if kind.causes and not kind.followed_by:
-            meaning = explain_kind(
-                kind.event, {"resource": resource, NODE_PLACEHOLDER: node, **values}
-            )
-            return meaning and with_system_error(meaning, kind.event, message)
-    return None
-
-
-def explain_kind(
-    name: str, values: Mapping[str, str], nodes: Mapping[str, str] | None = None
-) -> MessageExplanation | None:
-    """Returns the explanation of the kind of message called `name`, with `values` filled in.
-
-    The result is None if the kind has no explanation, or if only another release of hadoctor knows it.
-    `nodes` has the node names by ID."""
-    kind = message_kinds().get(name)
-    if kind is None or not kind.explanation:
-        return None
-    sentence = _fill_template(kind.explanation, values, nodes or {}, quote=False)
-    next_step = _fill_template(kind.next_step, values, {}, quote=True)
-    caused, shown = _parse_conditions(kind.causes), _parse_conditions(kind.shows)
-    return MessageExplanation(kind.name, sentence, next_step, caused, shown, kind.has_own_rule)
-
-
-def reports_loss_of_quorum(name: str) -> bool:
-    """Returns whether a kind of message, or the one that has to follow it, shows that quorum is lost."""
-    kind = message_kinds().get(name)
-    return kind is not None and (
-        kind.shows == "NO_QUORUM" or reports_loss_of_quorum(kind.followed_by)
-    )
-
-
-SYSTEM_ERRORS = {
-    "Read-only file system": "find out why it is read-only (dmesg; findmnt), and mount it writable",
-    "No space left on device": "free space or inodes: df -h; df -i",
-    "Disk quota exceeded": "free space, or raise the quota",
-    "Input/output error": "check the disk and its paths: dmesg",
-    "Too many open files": "raise the limit of open files, or find what keeps them open",
-    "Cannot allocate memory": "free memory, or raise the memory limit",
-}
-"""The errors of the kernel that have the same remedy whichever program logs them, with that remedy."""
-
-
-def with_system_error(meaning: MessageExplanation, name: str, line: str) -> MessageExplanation:
-    """Returns the explanation of a line of the kind `name`, corrected by the kernel's error in that line.
-
-    The advice of a kind is written for the usual reason of the message, so the remedy for the kernel's error
-    replaces it. Nothing changes if the kind itself is about that error."""
-    error = next((text for text in SYSTEM_ERRORS if text in line), "")
-    if not error or error.lower() in f"{meaning.sentence} {message_kinds()[name].pattern}".lower():
-        return meaning
-    return meaning._replace(sentence=f"{meaning.sentence}: {error}", next_step=SYSTEM_ERRORS[error])
-
-
-def _parse_conditions(names: str) -> Condition:
-    return reduce(or_, (Condition[name] for name in names.split()), Condition.NONE)
-
-
-def _fill_template(
-    text: str, values: Mapping[str, str], nodes: Mapping[str, str], *, quote: bool
-) -> str:
-    """Fills the placeholders of a text of the catalogue. With `quote`, values are quoted for the shell."""
-
-    def optional(part: re.Match[str]) -> str:
-        return part[1] if all(values.get(name) for name, _ in _PLACEHOLDER.findall(part[1])) else ""
-
-    def field(match: re.Match[str]) -> str:
-        # A placeholder is `{name}` or `{name:format}`. A missing value is shown as its name in capitals.
-        value = values.get(match[1])
-        if match[1] == NODE_PLACEHOLDER:
-            return value or "this node"
-        if not value:
-            return match[1].upper()
-        if match[2] == "nodes":
-            return _format_nodes(value, nodes)
-        if match[2]:
-            return _FORMATTERS[match[2]](value)
-        return sh("{}", value) if quote else value
-
-    return _PLACEHOLDER.sub(field, _OPTIONAL.sub(optional, text))
-
-
-def _format_token(ms: str) -> str:
-    """Formats a token timeout, and says if it is the default for some number of nodes."""
-    # corosync adds the coefficient for each node beyond the second. Up to 32 nodes are considered.
-    extra_nodes, remainder = divmod(int(ms) - DEFAULT_TOKEN, DEFAULT_TOKEN_COEFFICIENT)
-    is_default = not remainder and 0 <= extra_nodes <= 30
-    return f"{ms} ms" + (f", the default for {extra_nodes + 2} nodes" if is_default else "")
-
-
-def _format_numbers(singular: str, plural: str, numbers: str) -> str:
-    *others, last = numbers.split()
-    return f"{plural} {', '.join(others)} and {last}" if others else f"{singular} {last}"
-
-
-def _format_nodes(numbers: str, names: Mapping[str, str]) -> str:
-    if all(nodeid in names for nodeid in numbers.split()):
-        return listed(names[nodeid] for nodeid in numbers.split())
-    return _format_numbers("the node with ID", "the nodes with IDs", numbers)
-
-
-_FORMATTERS: dict[str, Callable[[str], str]] = {
-    "s": lambda ms: f"{round(int(ms[:12]) / 1000, 1):g} s",
-    "twice": lambda ms: f"{int(ms) / 500:g} s",
-    "token": _format_token,
-    "links": partial(_format_numbers, "link", "links"),
-}
-"""The formats of placeholders. `s` shows milliseconds as seconds, and `twice` also doubles them."""

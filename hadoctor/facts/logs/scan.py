@@ -18,12 +18,11 @@ from typing import TYPE_CHECKING, NamedTuple
 from hadoctor.facts.logs.records import (
     LINE_MAX,
     find_clue_lines,
-    line_time,
     matching_keys,
     parse_record,
-    parse_stamp,
     read_json_log,
 )
+from hadoctor.facts.logs.timestamps import line_time, parse_stamp
 
 if TYPE_CHECKING:
     from hadoctor.facts.logs.records import SearchKey

@@ -11,8 +11,9 @@ from typing import NamedTuple, TypeGuard
 
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.compared import never_compared
-from hadoctor.facts.node.running import QuorumState, RunningMap
-from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.model.corosync import CorosyncFile
 
 
@@ -142,7 +143,8 @@ def _unexamined_core_parts(facts: Facts) -> Iterator[Unseen]:
 
 
 def _unexamined_pacemaker_parts(facts: Facts, down: Unknown | None) -> Iterator[Unseen]:
-    from hadoctor.facts.node.cluster import ClusterState, DiscardedCibs
+    from hadoctor.facts.node.cluster import ClusterState
+    from hadoctor.facts.node.discarded_cibs import DiscardedCibs
     from hadoctor.facts.node.fencing import FenceHistory
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 

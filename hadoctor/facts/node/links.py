@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import never_compared
-from hadoctor.facts.node.log import LinkDowns, Log
-from hadoctor.facts.node.running import RunningMap, parse_unsigned
+from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
 from hadoctor.facts.stored_names import stored_as
 
 
@@ -135,79 +133,3 @@ class LinkHealth(NamedTuple):
             KnetLinks(()) if isinstance(knet, Unknown) else knet,
             rings,
         )
-
-
-MIN_FLAPS = 3
-"""How often a link must go down to count as flapping. Fewer times may be a single network disturbance, or
-somebody reconfiguring an interface."""
-RECENT_SECONDS = 600.0
-"""Seconds after which a link problem counts as over or fixed."""
-
-
-class Flapping(NamedTuple):
-    """A link that keeps going down."""
-
-    state: LinkState
-    name: str
-    """The name of the other node."""
-    times: int
-    """How often the link went down since corosync started, without the times when the node itself left."""
-    log: LinkDowns
-    """The matching messages in the log of the last hour."""
-    seconds_ago: float
-    """Seconds since the link last went down."""
-    lost_pings_text: str = ""
-    """A sentence about the pings that were lost although another link shows that the node was up; may be
-    empty."""
-
-
-def downs_while_member(running: RunningMap, link: LinkState) -> int:
-    """Returns how often a link has gone down since corosync started, although its node stayed a member."""
-    member = running.member(link.nodeid)
-    # A link also goes down whenever its node leaves, and it starts as down. Each of these downs is followed
-    # by a join of the node, so one is subtracted for each join.
-    return link.downs - max(1, member.joins if member else 0)
-
-
-def flapping(running: RunningMap, links: KnetLinks, log: Log) -> Iterator[Flapping]:
-    """Yields the links to members that went down repeatedly, and at least once recently."""
-    for state in links.links:
-        member = running.member(state.nodeid)
-        down = log.down(state.nodeid, state.link)
-        if member is None or member.status != "joined" or down is None or down.last is None:
-            continue
-        times = downs_while_member(running, state)
-        ago = log.now - down.last
-        if times >= MIN_FLAPS and ago <= RECENT_SECONDS:
-            lost = _describe_loss(state, links)
-            yield Flapping(state, running.name(state.nodeid), times, down, ago, lost)
-
-
-def slow_links(running: RunningMap, links: KnetLinks) -> list[LinkState]:
-    """Returns the links to members whose round trip takes more than a tenth of the token timeout."""
-    token, joined = (
-        parse_unsigned(running.keys.get("runtime.config.totem.token")),
-        running.member_ids,
-    )
-    up = (link for link in links.links if link.connected and link.nodeid in joined)
-    # The latency is in microseconds and the token in milliseconds: a tenth of it is `token * 1000 / 10`.
-    return [link for link in up if token and max(link.latency, link.latency_now) > token * 100]
-
-
-def _describe_loss(state: LinkState, links: KnetLinks) -> str:
-    """Describes the unanswered pings on a link, if they are more than twice those on the best other link to
-    the node."""
-    others = [
-        link for link in links.links if link.nodeid == state.nodeid and link.link != state.link
-    ]
-    best = min(others, key=_unanswered_pings, default=None)
-    if best is None or _unanswered_pings(state) <= 2 * _unanswered_pings(best):
-        return ""
-    return (
-        f"{_unanswered_pings(state)} of {state.pings} pings on it were not answered,"
-        f" and {_unanswered_pings(best)} of {best.pings} on link {best.link}"
-    )
-
-
-def _unanswered_pings(state: LinkState) -> int:
-    return max(0, state.pings - state.pongs)

@@ -8,9 +8,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import groupby, pairwise
 from typing import NamedTuple
 
-from hadoctor.facts.compared import NOT_COMPARED, compared, never_compared
+from hadoctor.facts.compared import never_compared
 from hadoctor.facts.logs.catalogue import kind_of_symptom, message_kinds
-from hadoctor.facts.logs.events import STARTS_AND_EXITS, Complaint, CoveredPeriod, Event, NodeLog
+from hadoctor.facts.logs.complaints import Complaint
+from hadoctor.facts.logs.events import STARTS_AND_EXITS, CoveredPeriod, Event, NodeLog
 from hadoctor.facts.stored_names import stored_as
 from hadoctor.host_name import short_name
 
@@ -203,36 +204,6 @@ class RecentLog(NamedTuple):
 
     def of_node(self, node: str) -> NodeLog:
         return NodeLog(short_name(node), self.events, self.covered, self.zone, self.names)
-
-
-@compared(
-    "journal",
-    origin=NOT_COMPARED,
-    line=NOT_COMPARED,
-    has_folder="/var/log/journal exists",
-    other_logs="other log {}",
-)
-@stored_as(other_logs="other", has_folder="folder")
-class LogStorage(NamedTuple):
-    """Where the systemd journal is stored."""
-
-    storage: str = "auto"
-    """Storage of journald.conf: auto, persistent, volatile or none."""
-    origin: str = ""
-    """The file that sets it; empty if none does."""
-    line: str = ""
-    """The line of that file."""
-    has_folder: bool = True
-    """Whether /var/log/journal exists."""
-    other_logs: tuple[str, ...] = ()
-    """Other persistent logs: rsyslogd, syslog-ng, or corosync's log file."""
-
-    @property
-    def is_lost_at_reboot(self) -> bool:
-        """Returns whether a reboot deletes the journal."""
-        return self.storage in ("volatile", "none") or (
-            self.storage == "auto" and not self.has_folder
-        )
 
 
 def _group_by_log(events: Iterable[Event], *wanted: str) -> list[list[Event]]:

@@ -11,19 +11,18 @@ from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import never_compared
-from hadoctor.facts.kinds import CollectionTime, PacemakerFile
-from hadoctor.facts.node.cluster import (
-    ClusterState,
-    Instances,
-    by_resource,
-    without_instance_number,
-)
+from hadoctor.facts.input_facts import CollectionTime
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.instances import Instances, by_resource
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.stored_names import stored_as
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import HANA_AGENTS, is_agent, setting_text
+from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED_ROLES, UNPROMOTED_ROLES, Resource
+from hadoctor.model.pacemaker.sap_hana import HANA_AGENTS
 from hadoctor.model.pacemaker.services import service_of
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.syntax.element import Element
 
 Attributes = Mapping[str, Mapping[str, str]]

@@ -3,23 +3,20 @@ the links of old init scripts in /etc/rc?.d."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection
 from typing import NamedTuple
 
 from hadoctor.command import sh
-from hadoctor.facts import Facts, Unknown
+from hadoctor.facts import Unknown
 from hadoctor.facts.compared import (
     NOT_COMPARED,
-    STATE,
     Field,
     Nature,
     SymptomTopic,
     compared,
     never_compared,
 )
-from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.facts.stored_names import stored_as
-from hadoctor.finding import Finding, Note
 
 
 @compared("line '{line}' in {path}")
@@ -242,38 +239,6 @@ class Service(NamedTuple):
         )
 
 
-def log_note(origin: str, line: str, otherwise: str = "before it exited") -> Note:
-    """Returns a note with a log line of a daemon. The note's text is the meaning of the line if that is
-    known, and else `otherwise`. `origin` is the command that shows the line."""
-    from hadoctor.facts.logs.catalogue import explain_message
-    from hadoctor.facts.logs.events import strip_log_prefix
-
-    meaning = explain_message(line)
-    return Note(
-        evidence(origin, strip_log_prefix(line)),
-        f"{meaning.sentence}; {meaning.next_step}" if meaning else otherwise,
-    )
-
-
-def log_notes(unit: Service) -> Iterator[Note]:
-    """Yields what the kernel, the unit that holds this one up, and its own daemon logged last."""
-    if unit.kernel_line:
-        yield Note(evidence("journalctl -k", unit.kernel_line), "from the kernel")
-    for blocker in unit.blockers[-1:]:
-        for line in blocker.last_lines:
-            yield log_note(sh("journalctl -u {}", blocker.unit), line, f"from {blocker.unit}")
-    age = "" if unit.log_age is None else f", {ago(unit.log_age)}"
-    exited = unit.active_state in ("failed", "inactive") or unit.sub_state == "auto-restart"
-    for line in dict.fromkeys(unit.last_lines):
-        when = "before it exited" if exited else f"among its last lines{age}"
-        yield log_note(sh("journalctl -u {}", unit.name), line, when)
-
-
-def with_last_lines(finding: Finding, unit: Service | None) -> Finding:
-    """Returns a finding about a daemon that runs but does not work, with its last log lines."""
-    return finding._replace(notes=(*log_notes(unit), *finding.notes)) if unit else finding
-
-
 def unit_of(services: Services | Unknown, name: str) -> Service | None:
     return None if isinstance(services, Unknown) else services.get(name)
 
@@ -287,194 +252,3 @@ class Services(NamedTuple):
 
     def get(self, name: str) -> Service | None:
         return next((service for service in self.services if service.name == name), None)
-
-
-@compared("process {name}", other_fields=STATE, pid=NOT_COMPARED, state=NOT_COMPARED)
-@stored_as(config_path="configuration")
-class Process(NamedTuple):
-    """A running daemon. `name` is the kernel's name for it, truncated to 15 characters
-    (`pacemaker-contr`)."""
-
-    name: str
-    pid: int
-    config_path: str = ""
-    """The corosync.conf from its arguments or environment; empty for the default one."""
-    state: str = ""
-    """The kernel's process state, proc_pid_status(5): S (sleeping), R, D (waiting for a disk), T
-    (stopped by a signal)."""
-
-    @property
-    def stopped(self) -> bool:
-        """Returns whether a signal has suspended it: it exists, but does nothing."""
-        return self.state == "T"
-
-    @property
-    def full_name(self) -> str:
-        return PACEMAKER_DAEMONS.get(self.name) or TRUNCATED_NAMES.get(self.name, self.name)
-
-
-@compared(topic=SymptomTopic.DAEMONS, other_fields=NOT_COMPARED, processes=STATE)
-@stored_as(has_corosync_conf="configured", has_qdevice_certificates="device_certified")
-class Stack(NamedTuple):
-    """The running daemons of the cluster stack, and those of other cluster software such as keepalived."""
-
-    processes: tuple[Process, ...] = ()
-    has_corosync_conf: bool = True
-    """Whether /etc/corosync/corosync.conf exists, or may exist."""
-    pacemaker_installed: bool = True
-    pacemaker_used: bool = True
-    """Whether Pacemaker has stored a CIB, and so has run here before."""
-    has_qdevice_certificates: bool = True
-    """Whether there are certificates for the connection to the quorum device's server."""
-
-    def process(self, *names: str) -> Process | None:
-        """Returns the first process with one of these names."""
-        return next((process for process in self.processes if process.name in names), None)
-
-    @property
-    def corosync(self) -> Process | None:
-        return self.process("corosync")
-
-    @property
-    def pacemaker(self) -> Process | None:
-        """Returns pacemakerd, the parent of Pacemaker's daemons."""
-        return self.process("pacemakerd")
-
-    @property
-    def sbd(self) -> Process | None:
-        return self.process("sbd")
-
-    @property
-    def missing_daemons(self) -> tuple[str, ...]:
-        """Returns the daemons that pacemakerd should have started but that are not running. It works only
-        for Pacemaker 2 and later, as the daemons of 1.1 have other names."""
-        running = {process.name for process in self.processes}
-        if self.pacemaker is None or not running & set(PACEMAKER_DAEMONS):
-            return ()
-        return tuple(full for name, full in PACEMAKER_DAEMONS.items() if name not in running)
-
-
-COROSYNC_CONF = "/etc/corosync/corosync.conf"
-NSSDB = "/etc/corosync/qdevice/net/nssdb"
-"""The folder with corosync-qdevice's certificates."""
-PACEMAKER_DAEMONS = {
-    "pacemaker-based": "pacemaker-based",
-    "pacemaker-fence": "pacemaker-fenced",
-    "pacemaker-execd": "pacemaker-execd",
-    "pacemaker-attrd": "pacemaker-attrd",
-    "pacemaker-sched": "pacemaker-schedulerd",
-    "pacemaker-contr": "pacemaker-controld",
-}
-"""The kernel's names of pacemakerd's daemons, and their full names."""
-TRUNCATED_NAMES = {"corosync-qdevic": "corosync-qdevice"}
-"""The full names of other daemons, by the kernel's names for them."""
-OTHER_CLUSTER_PROGRAMS = {
-    "heartbeat": "Heartbeat",
-    "keepalived": "keepalived",
-    "ucarp": "ucarp",
-    "rgmanager": "rgmanager",
-    "cman": "cman",
-}
-"""Other programs that move addresses between hosts or form a cluster."""
-
-
-class Unreachable(NamedTuple):
-    """A tool could not connect to the daemon of this unit."""
-
-    unit: str
-    command: str
-    line: str
-    """The error message of `command`."""
-
-
-class Daemons(NamedTuple):
-    """What is known about the cluster's daemons. Unlike in `Services`, a unit that is not listed may still
-    be installed."""
-
-    stack: Stack | None = None
-    units: tuple[Service, ...] = ()
-    unreachable: tuple[Unreachable, ...] = ()
-
-    @staticmethod
-    def derived(facts: Facts) -> Daemons | Unknown:
-        stack, services = facts.get(Stack), facts.get(Services)
-        if isinstance(stack, Unknown):
-            return stack
-        return Daemons(stack, () if isinstance(services, Unknown) else services.services)
-
-    def merged(self, later: Daemons) -> Daemons:
-        """Returns the units and errors of two pasted texts combined; those of the later one win. The result
-        has no list of processes."""
-        units = {unit.name: unit for unit in (*self.units, *later.units)}
-        errors = {error.unit: error for error in (*self.unreachable, *later.unreachable)}
-        return Daemons(None, tuple(units.values()), tuple(errors.values()))
-
-    @property
-    def services(self) -> Services:
-        return Services(self.units)
-
-    def tool_error(self, name: str) -> Unreachable | None:
-        """Returns the error of a tool that could not connect to the daemon of this unit."""
-        return next((error for error in self.unreachable if error.unit == name), None)
-
-    def failed(self, name: str) -> bool:
-        """Returns whether a daemon should run, but does not. The state in systemd takes precedence over a
-        tool's error."""
-        unit = self.services.get(name)
-        if unit is None:
-            return self.tool_error(name) is not None
-        return unit.active_state == "failed" or unit.sub_state == "auto-restart"
-
-    def stopped(self, name: str) -> bool:
-        """Returns whether a daemon has failed, or was not started."""
-        unit = self.services.get(name)
-        return self.failed(name) or (unit is not None and unit.active_state == "inactive")
-
-
-UNIT_TYPES = ("service", "socket", "timer", "path")
-"""Kinds of units that start a service: the service itself, or another unit with its name."""
-
-
-@compared(
-    topic=SymptomTopic.RESOURCES,
-    states=Field("unit {}, at boot", may_be_incomplete=True),
-    active=NOT_COMPARED,
-)
-class UnitFiles(NamedTuple):
-    """Services, sockets, timers and paths that may belong to a resource, with their states in
-    systemd: enabled, disabled, static, masked, alias, generated …"""
-
-    states: dict[str, str]
-    active: tuple[str, ...] = ()
-    """The services that the CIB names and that are active now."""
-
-    def at_boot(self, unit: str) -> tuple[str, ...]:
-        """Returns the enabled units that start this unit: the unit itself, or the socket, timer or path
-        with its name."""
-        stem = unit.removesuffix(".service")
-        names = [f"{stem}.{kind}" for kind in UNIT_TYPES]
-        return tuple(
-            name for name in names if self.states.get(name) in ("enabled", "enabled-runtime")
-        )
-
-
-class Restarting(NamedTuple):
-    """A unit that systemd restarts automatically."""
-
-    unit: str
-    """The name of the unit, including `.service`."""
-    restart: str
-    """Restart=: always, on-failure …; never `no`."""
-    path: str = ""
-    """The unit's own file."""
-
-
-@never_compared
-class Restarts(NamedTuple):
-    """The units of clustered services that systemd restarts automatically."""
-
-    units: tuple[Restarting, ...] = ()
-    """The units that are running."""
-
-    def get(self, unit: str) -> Restarting | None:
-        return next((entry for entry in self.units if entry.unit == unit), None)

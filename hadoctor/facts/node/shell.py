@@ -9,7 +9,7 @@ from enum import Enum
 from hadoctor.command import Command, is_plain, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
-from hadoctor.syntax.xml import VALUE_ESCAPES
+from hadoctor.syntax.xml_output import VALUE_ESCAPES
 
 
 class Shell(Enum):

@@ -90,12 +90,3 @@ class Traffic(NamedTuple):
     """Whether IPsec may hide outgoing packets."""
     unresolved: tuple[str, ...] = ()
     """The neighbours whose hardware address was unknown at the end."""
-
-
-class Listener(NamedTuple):
-    """A socket on which a service waits for clients."""
-
-    protocol: str
-    """tcp, udp or unix. A unix socket has no address and no port."""
-    address: str
-    port: int

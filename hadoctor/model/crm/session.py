@@ -20,9 +20,10 @@ from collections.abc import Iterator
 from copy import copy
 from typing import NamedTuple
 
-from hadoctor.model.crm.objects import KINDS
+from hadoctor.model.crm.object_kinds import KINDS
 from hadoctor.model.refusal import ConfigRefusal, RefusalStage
-from hadoctor.source import Source, Span, suggest
+from hadoctor.source import Source, Span
+from hadoctor.spelling import suggest
 from hadoctor.syntax.derived import original_span
 
 COMMANDS = frozenset(
@@ -200,9 +201,7 @@ class _MaskedText:
             if continued:
                 # A continued line is blanked out if its first line was. Otherwise only the continuation
                 # prompt `> ` is removed.
-                masked = (
-                    _blank_out(line) if hidden else re.sub(r"\A([ \t]*)> ", r"\1  ", line)
-                )
+                masked = _blank_out(line) if hidden else re.sub(r"\A([ \t]*)> ", r"\1  ", line)
                 if self.at is None:
                     masked = line
             else:

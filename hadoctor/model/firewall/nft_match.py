@@ -5,19 +5,22 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from hadoctor.model.firewall import ruleset
 from hadoctor.model.firewall.ruleset import (
-    PROTOCOLS,
-    Component,
     FieldCondition,
-    NumberSet,
     PacketField,
     RuleCondition,
-    SetElement,
     UncertainCondition,
-    ValueSet,
-    value_set,
 )
+from hadoctor.model.firewall.value_notation import (
+    PROTOCOLS,
+    parse_address,
+    parse_icmpv6_type,
+    parse_network,
+    parse_number,
+    parse_port,
+    parse_protocol,
+)
+from hadoctor.model.firewall.value_sets import Component, NumberSet, SetElement, ValueSet, value_set
 
 _FAMILIES = {"ipv4": 4, "ipv6": 6, "ip": 4, "ip6": 6, "arp": 0, "vlan": 0, "8021q": 0, "8021ad": 0}
 """The IP version for each value of `meta nfproto` and `meta protocol`; 0, which no packet has, for
@@ -222,7 +225,7 @@ def _parse_name(item: Any, field: PacketField) -> str | None:
 def _parse_range(item: dict[str, Any], field: PacketField, family: int) -> Component | None:
     prefix, ends = item.get("prefix"), item.get("range")
     if isinstance(prefix, dict) and field in _ADDRESS_FIELDS:
-        return ruleset.parse_network(prefix.get("addr"), prefix.get("len"), family)
+        return parse_network(prefix.get("addr"), prefix.get("len"), family)
     if isinstance(ends, list) and len(ends) == 2:
         low, high = (_parse_number(end, field, family) for end in ends)
         if low is not None and high is not None:
@@ -232,16 +235,12 @@ def _parse_range(item: dict[str, Any], field: PacketField, family: int) -> Compo
 
 def _parse_number(item: Any, field: PacketField, family: int) -> int | None:
     if field in _ADDRESS_FIELDS:
-        return ruleset.parse_address(item, family)
+        return parse_address(item, family)
     if field is PacketField.PROTOCOL:
-        return ruleset.parse_protocol(item)
+        return parse_protocol(item)
     if field is PacketField.FAMILY:
-        return _FAMILIES.get(item) if isinstance(item, str) else ruleset.parse_number(item)
-    return (
-        ruleset.parse_icmpv6_type(item)
-        if field is PacketField.ICMPV6_TYPE
-        else ruleset.parse_port(item)
-    )
+        return _FAMILIES.get(item) if isinstance(item, str) else parse_number(item)
+    return parse_icmpv6_type(item) if field is PacketField.ICMPV6_TYPE else parse_port(item)
 
 
 class LeftSide(NamedTuple):

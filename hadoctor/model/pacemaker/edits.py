@@ -16,8 +16,9 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from hadoctor.finding import Applicability, Edit, Fix, guided
+from hadoctor.model.pacemaker.configured_operations import ConfiguredOperation
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.settings import ConfiguredOperation, Setting
+from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.model.pacemaker.timing import ActionTimeout
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element

@@ -5,15 +5,13 @@ The scheduler ignores case in these names (lib/pengine of 2.1.5 and 3.0.2)."""
 from __future__ import annotations
 
 import re
-from typing import NamedTuple
 
 from hadoctor.host_name import comparable_name, short_name
-from hadoctor.model import address, links
+from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import NodelistNode
+from hadoctor.model.nodelist import NodelistNode
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.settings import CibNode
 
 REMOTE_AGENT = "ocf:pacemaker:remote"
 _WORD = re.compile(r"[^\W\d_]+")
@@ -75,7 +73,7 @@ class NodeNames:
     def similar_name(self, name: str) -> str | None:
         """Returns the node that was probably meant: `name` is its short or full host name, or has a
         typo."""
-        from hadoctor.source import suggest
+        from hadoctor.spelling import suggest
 
         names = {**self.remote_and_guests, **self.members}
         short = comparable_name(name)
@@ -140,63 +138,3 @@ def corosync_names(corosync: Corosync) -> tuple[dict[str, NodelistNode], list[No
                 continue
         named.setdefault(entry.text.lower(), node)
     return named, unnamed
-
-
-class NodeLists(NamedTuple):
-    """The nodes of the CIB and of corosync.conf, each by their name in lower case."""
-
-    cib: dict[str, CibNode]
-    corosync: dict[str, links.NodelistNode]
-    unidentified_nodes: list[links.NodelistNode]
-    """Nodes in corosync.conf whose name only the node itself knows, and whose ID is not in the CIB."""
-
-    def renamed(self, name: str) -> links.NodelistNode | None:
-        """Returns the node in corosync.conf that has the same ID as the CIB's node `name`, but another
-        name."""
-        cib_id = cib_nodeid(self.cib[name])
-        if name in self.corosync or cib_id is None:
-            return None
-        for other_name, node in self.corosync.items():
-            if node.nodeid == cib_id:
-                return None if other_name in self.cib else node
-        return None
-
-    @property
-    def only_in_cib(self) -> list[CibNode]:
-        """Returns the nodes of the CIB that are certainly not in corosync.conf. The result is empty if that
-        file has an unidentified node, as any node of the CIB could be that one."""
-        return [
-            node
-            for name, node in self.cib.items()
-            if not self.unidentified_nodes
-            and name not in self.corosync
-            and self.renamed(name) is None
-        ]
-
-
-def node_lists(corosync: Corosync, pacemaker: Pacemaker) -> NodeLists | None:
-    """Returns the nodes of both configurations; None if one of them has no list of nodes."""
-    cib: dict[str, CibNode] = {}
-    for node in pacemaker.members:
-        if node.name:
-            cib.setdefault(node.name.lower(), node)
-    if not cib or not corosync.reads_nodelist:
-        return None
-    named, unnamed = corosync_names(corosync)
-    # For a node without a name in corosync.conf, the CIB has the name that the node announced.
-    by_id = {cib_nodeid(node): name for name, node in cib.items() if name not in named}
-    nameless = []
-    for member in unnamed:
-        if member.nodeid is not None and member.nodeid in by_id:
-            named[by_id[member.nodeid]] = member
-        else:
-            nameless.append(member)
-    return NodeLists(cib, named, nameless)
-
-
-def cib_nodeid(node: CibNode) -> int | None:
-    """Returns the node's ID in the CIB if it is a number. Older clusters have UUIDs."""
-    value = node.element.attributes.get("id")
-    text = value.text if value is not None and value.is_in_text else ""
-    # A node ID has 32 bits, so a much longer number cannot be one.
-    return int(text) if text.isascii() and text.isdigit() and len(text) < 12 else None

@@ -8,14 +8,14 @@ Where a docstring says that a rule decides a value, it means a `<rule>` of the c
 from __future__ import annotations
 
 import builtins  # The class has a method called property.
-import re
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator
 from enum import Flag, auto
 from functools import cached_property
-from typing import Annotated, Any, TypeVar
+from typing import Any, TypeVar
 
 from hadoctor import thing
+from hadoctor.model.pacemaker.cib_nodes import CibNode
 from hadoctor.model.pacemaker.constraints import (
     CONSTRAINT_CLASSES,
     Colocation,
@@ -25,20 +25,11 @@ from hadoctor.model.pacemaker.constraints import (
     Ticket,
 )
 from hadoctor.model.pacemaker.resources import RESOURCE_KINDS, Resource
-from hadoctor.model.pacemaker.settings import AttributeSets, CibNode, Setting
+from hadoctor.model.pacemaker.settings import AttributeSets, Setting
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element
 from hadoctor.target import (
-    CRMSH_TARGETS,
-    PACEMAKER_TARGETS,
-    Release,
     Target,
-    Targets,
-    dotted,
-    leading_release,
-    nearest_target,
-    release,
-    supported,
 )
 
 T = TypeVar("T")
@@ -373,183 +364,3 @@ class ResourcesByPosition:
         while index >= 0 and self._ends[index] <= span.start:
             index = self._parents[index]
         return self._names[index] if index >= 0 else ()
-
-
-class Sample(Pacemaker):
-    """A reduced copy of a configuration, which keeps only one of each set of similar resources. Its
-    constraints may name resources that were left out."""
-
-    def __init__(self, original: Pacemaker, configuration: Element) -> None:
-        super().__init__(
-            configuration,
-            original.target,
-            notation=original.notation,
-            is_partial=original.is_partial,
-            is_fully_parsed=original.is_fully_parsed,
-            has_legacy_schema=original.has_legacy_schema,
-            hidden_parts=original.hidden_parts,
-        )
-        self._whole = original
-        """The full configuration. References are resolved there, as their targets may have been left
-        out."""
-
-    def find(self, id_: str) -> Element | None:
-        return self._whole.find(id_)
-
-
-def sample(pacemaker: Pacemaker) -> Pacemaker:
-    """Returns the sample of a configuration; the configuration itself if it has no similar resources."""
-    return pacemaker.cached(_build_sample)
-
-
-PacemakerResources = Annotated[Pacemaker, sample]
-"""The parameter type for a rule that checks each resource only by its agent, the names of its parameters,
-its meta attributes and its operations, regardless of other resources and constraints. Such a rule runs on
-the sample first. If it finds nothing there, it is not run on the full configuration."""
-
-
-def _build_sample(pacemaker: Pacemaker) -> Pacemaker:
-    configuration = _copy_without_children(pacemaker.configuration)
-    left_out = False
-    for section in pacemaker.configuration.children:
-        if section.tag == "resources":
-            representatives: dict[object, Element] = {}
-            for resource in section.children:
-                representatives.setdefault(_similarity_key(resource), resource)
-            left_out = left_out or len(representatives) < len(section.children)
-            section = _copy_without_children(section)
-            section.children = list(representatives.values())
-        configuration.children.append(section)
-    return Sample(pacemaker, configuration) if left_out else pacemaker
-
-
-def _copy_without_children(element: Element) -> Element:
-    copy = Element(element.tag, element.source, element.start, element.end, element.head_end)
-    copy.attributes = element.attributes
-    return copy
-
-
-def _similarity_key(resource: Element) -> object:
-    """Returns a key that is equal for similar resources: primitives that differ only in their ids and the
-    values of their parameters. Groups, clones, bundles, and resources with rules or references get a unique
-    key."""
-    if resource.tag != "primitive":
-        return id(resource)
-    key = _attributes_except_id(resource)
-    for part in resource.children:
-        if "id-ref" in part.attributes:
-            return id(resource)
-        key.append(part.tag)
-        key += _attributes_except_id(part)
-        for child in part.children:
-            attributes = child.attributes
-            # A child with children of its own is a rule, or an operation with sets of attributes.
-            if child.children or "id-ref" in attributes:
-                return id(resource)
-            if part.tag == "instance_attributes" and "name" in attributes:
-                key.append((attributes["name"].text, "value" in attributes))
-            else:
-                key += _attributes_except_id(child)
-    return tuple(key)
-
-
-def _attributes_except_id(element: Element) -> list[object]:
-    return [(name, value.text) for name, value in element.attributes.items() if name != "id"]
-
-
-_DC_VERSION = rb"""(?m)^(?:[^#\n]*[ \t])?dc-version=["']?([0-9.]+)"""
-"""Matches `dc-version=` outside a comment, and captures the numbers of the release."""
-
-
-def targets_for_crm(data: bytes, targets: Targets) -> Targets:
-    """Returns `targets` with the release that dc-version names in crm text, unless the user chose a
-    release.
-
-    This searches the raw bytes, because parsing the text depends on the targets."""
-    match = re.search(_DC_VERSION, data) if b"dc-version=" in data else None
-    written_by = leading_release(match[1].decode()) if match else ()
-    if not targets.pacemaker.assumed or not supported("pacemaker", written_by):
-        return targets
-    pacemaker, crmsh = nearest_target("pacemaker", written_by, "cib"), targets.crmsh
-    if pacemaker.since("3.0") and crmsh.assumed and crmsh.before("5"):
-        # Distributions ship Pacemaker 3 with crmsh 5.
-        # The origin "default" says that this release of crmsh is still only assumed.
-        crmsh = CRMSH_TARGETS["5"]._replace(origin="default")
-    return targets._replace(pacemaker=pacemaker, crmsh=crmsh)
-
-
-def targets_for_cib(
-    cib: Element | None, configuration: Element | None, targets: Targets
-) -> Targets:
-    """Returns `targets` with the release that wrote a CIB, unless the user chose a release.
-
-    The release comes from dc-version, or else from the feature set or the schema."""
-    # Imported late, as a check of a corosync.conf does not need it.
-    from hadoctor.model.cib.load import (
-        SCHEMA_NAMES,
-        first_release_with_feature_set,
-        first_release_with_schema,
-    )
-
-    if not targets.pacemaker.assumed:
-        return targets
-    written_by = _dc_version(configuration)
-    if not written_by and cib is not None:
-        written_by = first_release_with_feature_set(
-            leading_release(cib.get("crm_feature_set") or "")
-        )
-        schema = cib.get("validate-with") or ""
-        # A CIB keeps its schema through upgrades, so the schema only rules out older releases.
-        if schema in SCHEMA_NAMES and first_release_with_schema(schema) > (
-            written_by or targets.pacemaker.release
-        ):
-            written_by = first_release_with_schema(schema)
-    if not supported("pacemaker", written_by):
-        return targets
-    # A feature set or schema may only tell the series, such as 3.0. The release that represents that series
-    # in `PACEMAKER_TARGETS` then applies.
-    series = PACEMAKER_TARGETS.get(dotted(written_by))
-    target = (
-        series._replace(origin="cib") if series else nearest_target("pacemaker", written_by, "cib")
-    )
-    return targets._replace(pacemaker=target)
-
-
-def _dc_version(configuration: Element | None) -> Release:
-    properties = None if configuration is None else configuration.first("crm_config")
-    if properties is None:
-        return ()
-    for pair in properties.walk():
-        if pair.get("name") == "dc-version":
-            return leading_release(pair.get("value") or "")
-    return ()
-
-
-def dc_release(pacemaker: Pacemaker) -> Release | None:
-    """Returns the release that the cluster stored in the property dc-version; None if it is not set.
-
-    The value begins with the numbers, as in `2.1.5+20221208.a3f44794f` and `1.1.18-2b07d5c5a9`."""
-    setting = pacemaker.property("dc-version")
-    return leading_release((setting and setting.value) or "") or None
-
-
-def effective_target(pacemaker: Pacemaker) -> Target:
-    """Returns the release to check the configuration against.
-
-    A target stands for a whole series, e.g. 2.1 for 2.1.5. If a later release of that series wrote the
-    configuration, and the user did not choose an exact release, the later release applies."""
-    target, written_by = pacemaker.target, dc_release(pacemaker)
-    if (
-        written_by
-        and not target.pinned
-        and written_by[:2] == target.release[:2]
-        and written_by > target.release
-    ):
-        return nearest_target("pacemaker", written_by, "cib")
-    return target
-
-
-def is_written_before(pacemaker: Pacemaker, version: str) -> bool:
-    """Returns whether the configuration was certainly written by a release before `version`."""
-    written_by = dc_release(pacemaker)
-    return written_by is not None and written_by < release(version)

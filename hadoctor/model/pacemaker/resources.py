@@ -6,18 +6,19 @@ meta attributes from the resource that contains it."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from functools import cached_property, lru_cache
 from typing import NamedTuple
 
 from hadoctor.model.pacemaker import agents, values
-from hadoctor.model.pacemaker.agents import AgentTraits, traits
+from hadoctor.model.pacemaker.agent_traits import AgentTraits, traits
+from hadoctor.model.pacemaker.configured_operations import ConfiguredOperation
 from hadoctor.model.pacemaker.settings import (
     NO_SETTINGS,
     AttributeSets,
-    ConfiguredOperation,
     FindById,
     Setting,
+    setting_text,
 )
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
@@ -260,3 +261,43 @@ class Resource:
 
 def _is_positive(text: str | None) -> bool:
     return text is not None and text.isdecimal() and int(text) > 0
+
+
+def configured_parameters(resources: Iterable[Resource]) -> Iterator[tuple[Resource, Setting]]:
+    """Yields all configured parameters, each with the first resource that has it. The parameters of a
+    template are yielded only once."""
+    yield from _unique_parameters(
+        (resource, setting) for resource in resources for setting in resource.own_params.all
+    )
+
+
+def _unique_parameters(
+    parameters: Iterable[tuple[Resource, Setting]],
+) -> Iterator[tuple[Resource, Setting]]:
+    seen: set[int] = set()
+    for resource, setting in parameters:
+        if id(setting.pair) not in seen:
+            seen.add(id(setting.pair))
+            yield resource, setting
+
+
+def has_dangling_reference(resource: Resource) -> bool:
+    """Returns whether the resource refers to a template or a set of parameters that does not exist."""
+    sets = list(resource.element.all("instance_attributes"))
+    if resource.template is not None:
+        sets += resource.template.all("instance_attributes")
+    elif resource.element.get("template"):
+        return True
+    # `own_params.sets` leaves out each set whose `id-ref` cannot be resolved.
+    return len(sets) != len(resource.own_params.sets)
+
+
+def stickiness(resource: Resource) -> list[int]:
+    """Returns the stickiness of each primitive in a resource; 0 where it depends on a `<rule>`."""
+    name = "resource-stickiness"
+    return [
+        0
+        if primitive.meta_depends_on_rule(name)
+        else values.score(setting_text(primitive.meta(name)) or "0") or 0
+        for primitive in resource.primitives()
+    ]

@@ -48,7 +48,7 @@ class Setting(NamedTuple):
     @property
     def secret(self) -> bool:
         """Returns whether the value is a secret such as a password, in plain text."""
-        from hadoctor.util.secrets import is_secret
+        from hadoctor.util.secret_names import is_secret
 
         return is_secret(self.name, self.value or "")
 
@@ -152,85 +152,6 @@ NO_SETTINGS = AttributeSets((), lambda _: None)
 """The settings of an owner without any set."""
 
 
-class CibNode:
-    """A `<node>` of the CIB, with its permanent attributes and its capacities."""
-
-    def __init__(self, element: Element, find: FindById) -> None:
-        self.element = element
-        self.attributes = AttributeSets(element.all("instance_attributes"), find)
-        self.utilization = AttributeSets(element.all("utilization"), find)
-
-    def __repr__(self) -> str:
-        return f"Node({self.name})"
-
-    @property
-    def id(self) -> str:
-        return self.element.id
-
-    @property
-    def name(self) -> str:
-        return self.element.get("uname") or ""
-
-    @property
-    def name_at(self) -> Span:
-        return self.element.place("uname")
-
-    @property
-    def type(self) -> str:
-        """Returns member, remote or ping; the default is member."""
-        return self.element.get("type") or "member"
-
-    @property
-    def is_member(self) -> bool:
-        """Returns whether the node is meant to run corosync. `normal` is the old name of the type
-        `member`."""
-        return self.type in ("member", "normal")
-
-    @property
-    def span(self) -> Span:
-        return self.element.span
-
-
-class ConfiguredOperation:
-    """An `op` element. Its attributes have priority over meta attributes of the same name."""
-
-    __slots__ = ("element", "enabled", "interval", "meta", "name", "params", "role")
-
-    def __init__(self, element: Element, meta: AttributeSets, params: AttributeSets) -> None:
-        self.element = element
-        self.meta = meta
-        self.params = params
-        self.name = element.get("name") or ""
-        self.interval = self.get("interval") or "0"
-        """The interval as written; "0" if it is not set, which means that the operation does not recur."""
-        self.role = self.get("role")
-        enabled = self.get("enabled")
-        self.enabled = enabled is None or values.boolean(enabled or "true") is not False
-
-    @property
-    def span(self) -> Span:
-        return self.element.span
-
-    @property
-    def is_added_by_shell(self) -> bool:
-        """Returns whether the cluster shell (pcs or crmsh) added the operation from the agent's meta-data. It
-        is then not in the text, so its span is empty."""
-        return self.element.end <= self.element.start
-
-    def get(self, name: str) -> str | None:
-        """Returns the value of an attribute of the operation, or else of its meta attribute with that
-        name."""
-        attribute = self.element.attributes.get(name)
-        if attribute is not None:
-            return attribute.text
-        if self.meta is NO_SETTINGS:
-            return None
-        setting = self.meta.get(name)
-        return None if setting is None else setting.value
-
-    def place(self, name: str) -> Span:
-        """Returns the span of an attribute, or of the operation if the attribute is not set."""
-        setting = self.meta.get(name)
-        if setting is not None and self.element.get(name) is None:
-            return setting.at
-        return self.element.place(name)
+def setting_text(setting: Setting | None) -> str:
+    """Returns the value of a setting; empty if it is not set."""
+    return (setting.value if setting is not None else None) or ""

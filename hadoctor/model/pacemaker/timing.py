@@ -3,17 +3,16 @@ intervals of monitors."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 from functools import cached_property, lru_cache
 from typing import NamedTuple
 
 from hadoctor.model.pacemaker import agents, values
 from hadoctor.model.pacemaker.agent_info import agent_metadata
+from hadoctor.model.pacemaker.configured_operations import ConfiguredOperation
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import is_complete_configuration
 from hadoctor.model.pacemaker.resources import PROMOTED_ROLES, UNPROMOTED_ROLES, Resource
-from hadoctor.model.pacemaker.settings import ConfiguredOperation, Setting
-from hadoctor.phrase import quoted
+from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.source import Span
 from hadoctor.target import Target
 
@@ -243,130 +242,6 @@ def format_milliseconds(milliseconds: int) -> str:
     if whole_seconds >= 7200 and whole_seconds % 3600 == 0:
         return f"{whole_seconds // 3600}h"
     return f"{whole_seconds}s"
-
-
-class ShortTimeout(NamedTuple):
-    """A timeout that is too short."""
-
-    configured: ActionTimeout
-    """The timeout that the configuration allows the action."""
-    needed_milliseconds: int
-    """The milliseconds that the action needs."""
-    is_systemd_limit: bool = False
-    """Whether `needed_milliseconds` is the time that systemd allows, not the agent's recommendation."""
-
-
-def describe_short_timeouts(
-    group: Sequence[ShortTimeout], worst: ShortTimeout, pacemaker: Pacemaker
-) -> str:
-    """Returns the message for a group of short timeouts, e.g. `'db' and 'fs': stop timeout is '10s', the
-    agent recommends 120s`. The times in it are those of `worst`."""
-    timeout = worst.configured
-    ids = [*dict.fromkeys(short.configured.resource.id for short in (worst, *group))]
-    authority = "systemd allows" if worst.is_systemd_limit else "the agent recommends"
-    recommendation = f"{authority} {format_milliseconds(worst.needed_milliseconds)}"
-    if timeout.configured_text is None:
-        return f"{describe_missing_timeout(ids, timeout.action, pacemaker)}, {recommendation}"
-    where = " (op_defaults)" if timeout.source == "op_defaults" else ""
-    return f"{quoted(ids)}: {timeout.action} timeout is '{timeout.configured_text}'{where}, {recommendation}"
-
-
-def describe_missing_timeout(ids: Sequence[str], action: str, pacemaker: Pacemaker) -> str:
-    """Returns the message for resources without a timeout, e.g. `'db' has no stop timeout: the default is
-    20s`."""
-    have = "have" if len(ids) > 1 else "has"
-    unless = "" if is_complete_configuration(pacemaker) else " unless the cluster has op_defaults"
-    return (
-        f"{quoted(ids)} {have} no {action} timeout: the default is"
-        f" {format_milliseconds(DEFAULT_OP_TIMEOUT)}{unless}"
-    )
-
-
-def group_by_origin(timeouts: Iterable[ShortTimeout]) -> list[list[ShortTimeout]]:
-    """Returns the timeouts grouped by where they are set: on one resource, in op_defaults, or nowhere."""
-    groups: dict[object, list[ShortTimeout]] = {}
-    for short in timeouts:
-        timeout = short.configured
-        # The key is the resource for a timeout on an operation, the span for one in op_defaults, and
-        # otherwise "default".
-        key = (
-            timeout.resource.id
-            if timeout.source == "op"
-            else timeout.at
-            if timeout.configured_text
-            else timeout.source
-        )
-        groups.setdefault(key, []).append(short)
-    return list(groups.values())
-
-
-MIN_FAILURE_TIMEOUT = 120_000
-"""The shortest sensible failure-timeout in milliseconds. After a shorter time, the cluster may not have
-recovered the resource yet."""
-INEFFECTIVE_THRESHOLD = 100
-"""A migration-threshold of this size or more has no practical effect. Guides for SAP set 5000."""
-
-
-class Expiry(NamedTuple):
-    """A `failure-timeout` above 0 and the resources that it applies to."""
-
-    setting: Setting
-    milliseconds: int
-    resources: tuple[Resource, ...]
-
-
-class Threshold(NamedTuple):
-    """An effective `migration-threshold` and the resources that it applies to."""
-
-    setting: Setting
-    failures: int
-    resources: tuple[Resource, ...]
-
-
-def failure_timeout(pacemaker: Pacemaker, resource: Resource) -> int | None:
-    """Returns the failure-timeout of a resource in milliseconds, 0 for never; None if a `<rule>` sets it."""
-    if resource.meta_depends_on_rule("failure-timeout"):
-        return None
-    setting = resource.meta("failure-timeout")
-    return (cached_interval((setting.value if setting else "") or "0", pacemaker.target)) or 0
-
-
-def expiries(pacemaker: Pacemaker) -> Iterator[Expiry]:
-    """Yields each failure-timeout above 0, with the resources that it applies to."""
-    for setting, resources in _meta_settings(pacemaker, "failure-timeout"):
-        milliseconds = cached_interval(setting.value or "", pacemaker.target)
-        if milliseconds:
-            yield Expiry(setting, milliseconds, resources)
-
-
-def thresholds(pacemaker: Pacemaker) -> Iterator[Threshold]:
-    """Yields each migration-threshold that is low enough to have an effect, with the resources that it
-    applies to."""
-    for setting, resources in _meta_settings(pacemaker, "migration-threshold"):
-        failures = values.score(setting.value or "", pacemaker.target)
-        if failures is not None and 0 < failures < INEFFECTIVE_THRESHOLD:
-            yield Threshold(setting, failures, resources)
-
-
-def _meta_settings(
-    pacemaker: Pacemaker, name: str
-) -> Iterator[tuple[Setting, tuple[Resource, ...]]]:
-    """Yields each setting of a meta attribute, with the services that it applies to. Services are the
-    primitives that are not fence devices.
-
-    The setting in rsc_defaults is also yielded if there are no services at all. Settings that depend on a
-    rule are left out."""
-    by_pair: dict[int, tuple[Setting, list[Resource]]] = {}
-    default = pacemaker.rsc_defaults.get(name)
-    if default is not None and not pacemaker.rsc_defaults.depends_on_rule(name):
-        by_pair[id(default.pair)] = (default, [])
-    for resource in pacemaker.services:
-        setting = resource.meta(name)
-        if setting is not None and not resource.meta_depends_on_rule(name):
-            by_pair.setdefault(id(setting.pair), (setting, []))[1].append(resource)
-    for setting, resources in by_pair.values():
-        if resources or not pacemaker.services:
-            yield setting, tuple(resources)
 
 
 def longest_timeout(pacemaker: Pacemaker) -> ActionTimeout | None:

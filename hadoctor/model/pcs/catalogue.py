@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from functools import cache
 from importlib import import_module
 from itertools import product
@@ -16,12 +16,13 @@ from typing import NamedTuple
 from hadoctor.model.pcs import commands
 from hadoctor.model.pcs.arguments import InvalidCommandError, NotUnderstoodError
 from hadoctor.model.pcs.cib import Cib
-from hadoctor.source import suggest
+from hadoctor.model.pcs.form_automaton import parse_form
+from hadoctor.spelling import suggest
 from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.pcs import Invocation, Word
 from hadoctor.target import Target, release
-from hadoctor.util.compat import read_text
-from hadoctor.util.secrets import mentions_secret
+from hadoctor.util.package_files import read_text
+from hadoctor.util.secret_names import mentions_secret
 
 CommandName = tuple[str, ...]
 _MAX_NAME_WORDS = 5
@@ -170,11 +171,6 @@ def _command_tree() -> dict[CommandName, set[str]]:
     return next_words
 
 
-_ANY_WORD = ("ANY", "EXPRESSION", "SUBJECT", "TARGET")
-_KEYWORDS = ("op", "meta", "clone", "promotable", "bundle", "then", "with")
-_START = 0
-
-
 class _Usage(NamedTuple):
     """An entry of forms.txt."""
 
@@ -201,73 +197,6 @@ def _usages() -> dict[CommandName, _Usage]:
         for name in names.split(", "):
             usages |= dict.fromkeys(product(*(word.split("/") for word in name.split())), usage)
     return usages
-
-
-class FormAutomaton:
-    """A form as a finite automaton, so that a command is matched in linear time. A state is the index of a
-    word in `symbols`, and `follows` has the states that can come after each."""
-
-    def __init__(self, text: str) -> None:
-        self.symbols = [""]
-        self.follows: list[set[int]] = [set()]
-        # The tokens are reversed, so that `pop` takes the next one.
-        tokens = re.findall(r"\.\.\.|[][()|]|[\w=-]+", text)[::-1]
-        self.final = self._add_alternatives(tokens, {_START})
-
-    def _add_alternatives(self, tokens: list[str], before: set[int]) -> set[int]:
-        """Adds the tokens up to the closing bracket after the states `before`, and returns the states in
-        which they can end."""
-        ends: set[int] = set()
-        last = before
-        while tokens and (token := tokens.pop()) not in ("]", ")"):
-            if token == "|":
-                ends, last = ends | last, before
-                continue
-            first_new = len(self.symbols)
-            if token in ("[", "("):
-                after = self._add_alternatives(tokens, last)
-            else:
-                self.symbols.append(token)
-                self.follows.append(set())
-                after = {first_new}
-                for state in last:
-                    self.follows[state].add(first_new)
-            if tokens[-1:] == ["..."]:
-                tokens.pop()
-                firsts = {state for state in self.follows[min(last)] if state >= first_new}
-                for state in after - last:
-                    self.follows[state] |= firsts
-            last = after | last if token == "[" else after
-        return ends | last
-
-    def trace(self, words: Sequence[str]) -> Iterator[set[int]]:
-        """Yields the possible states before the first word and after each word, as long as the words fit."""
-        states = {_START}
-        yield states
-        for word in words:
-            states = {state for state in self.after(states) if _fits(self.symbols[state], word)}
-            if not states:
-                return
-            yield states
-
-    def after(self, states: set[int]) -> set[int]:
-        return {following for state in states for following in self.follows[state]}
-
-    def accepts(self, words: Sequence[str]) -> bool:
-        steps = list(self.trace(words))
-        return len(steps) > len(words) and not self.final.isdisjoint(steps[-1])
-
-
-parse_form = cache(FormAutomaton)
-
-
-def _fits(symbol: str, word: str) -> bool:
-    if "=" in symbol:
-        wanted, (name, equals, _) = symbol.partition("=")[0], word.partition("=")
-        return bool(name and equals) and (wanted.isupper() or wanted == name)
-    if symbol in ("ACTION", "WORD") and word in _KEYWORDS:
-        return False
-    return symbol in _ANY_WORD or ("=" not in word if symbol.isupper() else symbol == word)
 
 
 def _check_arguments(command: Invocation, name: CommandName, usage: _Usage, pcs: Target) -> None:

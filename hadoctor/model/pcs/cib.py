@@ -5,20 +5,18 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import NamedTuple, get_args
+from typing import NamedTuple
 
 from hadoctor.finding import Note, Unchecked
-from hadoctor.model.pcs.arguments import (
-    IMPLIED,
-    CorosyncConfs,
-    InvalidCommandError,
-    NotUnderstoodError,
-)
+from hadoctor.model.pcs.arguments import IMPLIED
+from hadoctor.model.pcs.corosync_conf import CorosyncConfs
 from hadoctor.model.refusal import ConfigRefusal, RefusalStage, RefusalTopic
-from hadoctor.source import Source, Span, TooLargeError, suggest
-from hadoctor.syntax.element import Element, SizeBudget, Value
-from hadoctor.syntax.pcs import Expression, PcsPair, RuleError, Word, parse_expression
-from hadoctor.target import PACEMAKER_TARGETS, PCS_TARGETS, Origin, Target, Targets, release
+from hadoctor.source import Source, Span, TooLargeError
+from hadoctor.spelling import suggest
+from hadoctor.syntax.element import Element, Value
+from hadoctor.syntax.pcs import PcsPair, Word
+from hadoctor.syntax.size_budget import SizeBudget
+from hadoctor.target import Targets
 
 REFERENCE_TAGS = ("resource_ref", "obj_ref", "role")
 """The tags of the elements whose `id` names another element."""
@@ -392,138 +390,3 @@ def explain_later_definitions(
             yield refusal._replace(
                 message=message, suggestion="", notes=(Note(later.place("id"), "created here"),)
             )
-
-
-_NEW_ROLE_NAMES = {"Master": "Promoted", "Slave": "Unpromoted"}
-_OLD_ROLE_NAMES = {new: old for old, new in _NEW_ROLE_NAMES.items()}
-ROLES = ("Started", "Stopped", *_NEW_ROLE_NAMES, *_OLD_ROLE_NAMES)
-
-
-def stored_role(cib: Cib, word: Word) -> Word:
-    """Returns a role as pcs writes it into the CIB, and records the use of an old role name."""
-    name = word.text.capitalize()
-    if name not in ROLES:
-        return word
-    if name in _NEW_ROLE_NAMES and word.name_start != IMPLIED:
-        new = _NEW_ROLE_NAMES[name].lower() if word.text.islower() else _NEW_ROLE_NAMES[name]
-        value = word.value
-        at = word.at._replace(start=value.start, end=value.end)
-        cib.notices.old_forms.append(OldForm(at, f"the role '{word.text}'", "0.12", new, new))
-    modern = cib.targets.pcs.since("0.11") and cib.targets.pacemaker.since("2.1")
-    return word.with_text((_NEW_ROLE_NAMES if modern else _OLD_ROLE_NAMES).get(name, name))
-
-
-_PACEMAKER_FOR_PCS = {"0.9": "2.0", "0.10": "2.1", "0.11": "2.1", "0.12": "3.0"}
-"""The Pacemaker series that distributions ship with each pcs series. pcs 0.9 is for Pacemaker 1.1, which is
-treated as 2.0."""
-_PCS_FOR_PACEMAKER = {"2.0": "0.10", "2.1": "0.11", "3.0": "0.12"}
-
-
-def match_releases(targets: Targets) -> Targets:
-    """Returns the releases to check against (`targets`), with a pcs and a Pacemaker that ship together.
-
-    A release is `assumed` if neither the user nor the input names it. Such a release is derived from the
-    other one, if that comes from a more reliable source."""
-    pcs, pacemaker = targets.pcs, targets.pacemaker
-    # `Origin` lists the most reliable origin first, so a lower rank means better known.
-    rank = get_args(Origin).index
-    if pcs.assumed and rank(pacemaker.origin) < rank(pcs.origin):
-        return targets._replace(
-            pcs=PCS_TARGETS[_PCS_FOR_PACEMAKER[pacemaker.name]]._replace(origin="default")
-        )
-    if pacemaker.assumed and rank(pcs.origin) < rank(pacemaker.origin):
-        series = PACEMAKER_TARGETS[_PACEMAKER_FOR_PCS[pcs.name]]
-        return targets._replace(pacemaker=series._replace(origin="default"))
-    return targets
-
-
-def rejected_forms(forms: Iterable[OldForm], pcs: Target) -> tuple[OldForm, ...]:
-    """Returns the forms that this release of pcs rejects, without duplicates."""
-    return tuple(dict.fromkeys(form for form in forms if pcs.since(form.removed_in)))
-
-
-def targets_accepting(forms: Sequence[OldForm], targets: Targets) -> Targets | None:
-    """Returns targets with the newest pcs that accepts these forms. Returns None if there are no forms, if
-    the release of pcs is not just assumed, or if the known Pacemaker is newer than the one that ships with
-    that pcs."""
-    if not forms or not targets.pcs.assumed:
-        return None
-    first_rejecting = min(release(form.removed_in) for form in forms)
-    pcs = [target for target in PCS_TARGETS.values() if target.series < first_rejecting][-1]
-    if not targets.pacemaker.assumed and targets.pacemaker.name > _PACEMAKER_FOR_PCS[pcs.name]:
-        return None
-    return match_releases(targets._replace(pcs=pcs._replace(origin="file")))
-
-
-_ID_SUFFIXES = {"rule": "rule", "date_spec": "datespec", "duration": "duration"}
-
-
-def parse_rule(words: Sequence[Word]) -> Expression:
-    """Parses a rule expression. Raises NotUnderstoodError if it is invalid."""
-    try:
-        return parse_expression(words)
-    except RuleError as error:
-        kind = NotUnderstoodError if error.is_limit else InvalidCommandError
-        raise kind(error.why, error.at) from None
-
-
-def add_rule(
-    cib: Cib, parent: Element, rule: Expression, attributes: Attributes, index: int | None = None
-) -> Element:
-    """Adds a `<rule>` for an expression. Before 0.12, pcs has a separate parser for location constraints,
-    which nests rules less deeply."""
-    flat = parent.tag == "rsc_location" and cib.targets.pcs.before("0.12")
-    if rule.tag != "rule":
-        rule = Expression("rule", {} if flat else {"boolean-op": "and"}, rule.at, (rule,))
-    return add_expression(cib, parent, _flatten_rule(rule) if flat else rule, attributes, index)
-
-
-def add_expression(
-    cib: Cib, parent: Element, expr: Expression, attributes: Attributes, index: int | None = None
-) -> Element:
-    """Adds the element for an expression and its operands. `attributes` override the expression's
-    attributes. If they have no id, it is generated as pcs does."""
-    merged: dict[str, Word | str | None] = {"id": None, **expr.attributes}
-    if expr.tag == "rule" and parent.tag == "rule" and needs_scores(cib):
-        merged["score"] = "0"
-    if _attribute_text(expr, "type") == "integer" and cib.targets.pacemaker.before("2.0.5"):
-        merged["type"] = "number"
-    merged.update(attributes)
-    merged["id"] = merged["id"] or cib.new_id(f"{parent.id}-{_id_suffix(expr)}")
-    element = cib.add(parent, expr.tag, expr.at, merged, index=index)
-    for operand in expr.children:
-        add_expression(cib, element, operand, {})
-    return element
-
-
-def needs_scores(cib: Cib) -> bool:
-    """Returns whether pcs gives a score to rules in which it has no meaning, as older schemas require."""
-    return cib.targets.pcs.before("0.12") or cib.targets.pacemaker.before("2.1.5")
-
-
-def _flatten_rule(outer: Expression) -> Expression:
-    """Returns a rule with `a and (b and c)` flattened to `a and b and c`."""
-
-    def operands(rule: Expression) -> Iterator[Expression]:
-        for operand in rule.children:
-            if operand.tag != "rule":
-                yield operand
-            elif _attribute_text(operand, "boolean-op") == _attribute_text(outer, "boolean-op"):
-                yield from operands(operand)
-            else:
-                yield _flatten_rule(operand)
-
-    return outer._replace(children=tuple(operands(outer)))
-
-
-def _id_suffix(expr: Expression) -> str:
-    if expr.tag == "op_expression":
-        return f"op-{_attribute_text(expr, 'name')}"
-    if expr.tag == "rsc_expression":
-        return "rsc-" + "-".join(_attribute_text(expr, name) for name in expr.attributes)
-    return _ID_SUFFIXES.get(expr.tag, "expr")
-
-
-def _attribute_text(expr: Expression, name: str) -> str:
-    value = expr.attributes.get(name, "")
-    return value if isinstance(value, str) else value.text

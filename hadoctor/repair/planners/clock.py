@@ -3,19 +3,22 @@
 import re
 from collections.abc import Iterable, Iterator
 
-from hadoctor.collect.probe.clock import NTP_FILES, UNITS
-from hadoctor.collect.probe.systemd import UNIT_FOLDERS
+from hadoctor.collect.probe.clock.steps import NTP_FILES
+from hadoctor.collect.probe.clock.time_services import UNITS
+from hadoctor.collect.probe.systemd.show import UNIT_FOLDERS
 from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.host import Clock, ClockStep, Synchronization, TimeDaemon
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.time_sync import Clock, ClockStep, Synchronization, TimeDaemon
 from hadoctor.finding import Reported
 from hadoctor.model.distributions import CHRONY_FILES, EDITOR
 from hadoctor.phrase import IF_WANTED, INTENTIONAL, masked_reason
-from hadoctor.repair.planners.script import on_each, remote, while_stopped
-from hadoctor.repair.planners.site import ClusterContext, distribution_lines
+from hadoctor.repair.planners.cluster_context import ClusterContext, distribution_lines
+from hadoctor.repair.planners.context import Context, Repairs, repairs
+from hadoctor.repair.planners.remote_shell import on_each, remote
+from hadoctor.repair.planners.script import while_stopped
 from hadoctor.repair.planners.systemd import (
     UnitState,
     disable,
@@ -25,7 +28,7 @@ from hadoctor.repair.planners.systemd import (
     states,
     stop,
 )
-from hadoctor.repair.procedure import Context, Procedure, Repairs, repairs
+from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.step import Disruption, Run, Step, WriteFile
 
 _PREFERENCE = ("chrony", "ntp", "openntpd", "timesyncd")

@@ -7,16 +7,18 @@ from collections.abc import Iterator
 from hadoctor.command import Command, sh
 from hadoctor.defect import RefusedReload
 from hadoctor.edit import apply, set_value
-from hadoctor.engine.fix import fix, make_checker, new_errors, non_overlapping
+from hadoctor.engine.fix import fix, make_checker
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.facts.node.files import PROXMOX_CONF as PROXMOX_CONF
+from hadoctor.facts.node.config_drift import Difference, differences
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.network import Names, Sockets
-from hadoctor.facts.node.running import Difference, QuorumState, RunningMap, differences
-from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.name_resolution import Names
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF as PROXMOX_CONF
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.udp_sockets import Sockets
+from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Applicability, Reported, Severity
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.option import Option
@@ -25,32 +27,38 @@ from hadoctor.model.outline import outline
 from hadoctor.model.reload import Requires
 from hadoctor.phrase import SAME_FILE
 from hadoctor.repair.disk import digest
+from hadoctor.repair.planners.authkey import new_key
+from hadoctor.repair.planners.cluster_context import ClusterContext, local_name
 from hadoctor.repair.planners.conf_change import (
-    ALL_FIXES,
-    CONF_CODES,
-    DRIFT,
     NEW_CONF,
     ConfChange,
-    ConfFix,
     change_offline,
     change_online,
     check_conf_quietly,
     conf_test_line,
     copy_to_all,
-    is_drift,
-    match_running,
     parse_conf,
     peer_copy,
     reads_conf,
 )
-from hadoctor.repair.planners.quorum import certificate_lines
-from hadoctor.repair.planners.script import activate, fetch, on_each, scp_host, script, start_with
-from hadoctor.repair.planners.site import ClusterContext, local_name
-from hadoctor.repair.procedure import Context, Part, Procedure, Repairs, Script, repairs
-from hadoctor.repair.rollout.actions import CONF, Install, Need, NewKey, PeerCopy, Require, Start
-from hadoctor.repair.step import Access, Disruption, Run
+from hadoctor.repair.planners.conf_drift import (
+    ALL_FIXES,
+    CONF_CODES,
+    DRIFT,
+    ConfFix,
+    is_drift,
+    match_running,
+)
+from hadoctor.repair.planners.context import Context, Repairs, repairs
+from hadoctor.repair.planners.quorum_device import certificate_lines
+from hadoctor.repair.planners.remote_shell import fetch, on_each, scp_host
+from hadoctor.repair.planners.restarts import start_with
+from hadoctor.repair.planners.script import script
+from hadoctor.repair.procedure import Part, Procedure, Script
+from hadoctor.repair.rollout.actions import CONF, Need, Require, Start
+from hadoctor.repair.step import Disruption, Run
 from hadoctor.source import Span
-from hadoctor.syntax.tree import Section
+from hadoctor.syntax.corosync_tree import Section
 
 HARMLESS_OPTIONS = frozenset(option.path for option in (*timers.OPTIONS, *logging.OPTIONS))
 """Options that may differ between the nodes for a while. With different keys, nodes, links or
@@ -399,100 +407,3 @@ def copy_and_start(context: Context, cluster: ClusterContext) -> tuple[str, Scri
 
 def _install_command(context: Context) -> Command:
     return sh("{} && mv {} {}", conf_test_line(NEW_CONF, context.targets.corosync), NEW_CONF, CONF)
-
-
-KEY_MODE = Access(0o400)
-
-
-@repairs("SEC005", "SEC006")
-def get_key(context: Context, corosync: Corosync, stack: Stack, cluster: ClusterContext) -> Repairs:
-    """Replaces a missing or truncated key with that of a node on which corosync runs."""
-    if cluster.peers and not key_path(corosync).endswith("/"):
-        yield context.procedure(
-            "copy the key from another node",
-            "the key must come from another node",
-            *_replace_key_parts(corosync, stack, cluster),
-        )
-
-
-def _replace_key_parts(corosync: Corosync, stack: Stack, cluster: ClusterContext) -> Iterator[Part]:
-    copy = Install((cluster.local,), key_path(corosync), PeerCopy(cluster.peers), access=KEY_MODE)
-    if stack.corosync is not None:
-        yield script(cluster, copy)
-        return
-    yield script(cluster, *start_with(cluster, copy))
-    yield "If no other node has a usable key, create one for all:"
-    down, start = Require(Need.DOWN, cluster.nodes), Start(cluster.nodes, cluster.units)
-    yield script(cluster, down, new_key(corosync, cluster), start)
-
-
-@repairs("SEC007")
-def replace_weak_key(context: Context, corosync: Corosync, cluster: ClusterContext) -> Repairs:
-    """Creates a new key for all nodes. This can wait until all are online."""
-    if not cluster.all_are_members:
-        return
-    # Tested: corosync 3.1.7 reads the key again at a reload, without losing a member.
-    reload = corosync.transport == "knet" and corosync.target.since("3.1")
-    applied = activate(
-        cluster, Requires.RELOAD if reload else Requires.FULL_STOP, new_key(corosync, cluster)
-    )
-    yield context.procedure(
-        "create a new key for all nodes",
-        "all nodes need it at the same time",
-        script(cluster, Require(Need.MEMBERS, cluster.nodes), *applied),
-    )
-
-
-def new_key(corosync: Corosync, cluster: ClusterContext) -> Install:
-    return Install(cluster.nodes, key_path(corosync), NewKey(cluster.nodes[0]), access=KEY_MODE)
-
-
-def key_path(corosync: Corosync) -> str:
-    return corosync.text("totem.keyfile") or AUTHKEY
-
-
-_RUNTIME_CODES = ("RUN", "FW")
-
-
-@repairs(*CONF_CODES, *_RUNTIME_CODES)
-def improve_conf(
-    context: Context, conf: CorosyncFile, running: RunningMap, stack: Stack, cluster: ClusterContext
-) -> Repairs:
-    findings = file_findings(context, conf, Severity.INFO)
-    if findings and _can_edit(context, conf, stack, cluster):
-        fixed = apply_fixes(context, conf.source.data, findings, cluster)
-        if cures := fixed.cures(findings):
-            yield change_procedure(context, fixed, cures, running, stack, cluster)
-
-
-@repairs(*CONF_CODES, *_RUNTIME_CODES, upgrade=True)
-def prepare_upgrade(
-    context: Context, conf: CorosyncFile, running: RunningMap, stack: Stack, cluster: ClusterContext
-) -> Repairs:
-    """Makes all edits for an upgrade in one change, as each change may need a restart."""
-    data = conf.source.data
-    cures = tuple(
-        non_overlapping([item for item in context.findings if item.finding.at.source.data == data])
-    )
-    if not cures or not _can_edit(context, conf, stack, cluster):
-        return
-    edits = [edit for cure in cures if cure.finding.fix for edit in cure.finding.fix.edits]
-    new = with_next_version(context, data, apply(data, edits))
-    # Today's release accepts each fix, but they were not tried together.
-    check = make_checker(cluster.conf_path, select_rules((), ()), context.targets)
-    fixed = ConfFix(data, new, check(data), check(new))
-    if not new_errors(fixed.before, fixed.after):
-        yield change_procedure(context, fixed, cures, running, stack, cluster)
-
-
-def _can_edit(context: Context, conf: CorosyncFile, stack: Stack, cluster: ClusterContext) -> bool:
-    """Returns whether the cluster is healthy enough for an optional change of corosync.conf."""
-    broken = any(
-        reported.severity is Severity.ERROR
-        if reported.finding.at.source is conf.source
-        else reported.severity >= Severity.WARNING and reported.code.startswith(_RUNTIME_CODES)
-        for reported in context.related
-    )
-    if broken or not cluster.all_are_members or not reads_conf(stack):
-        return False
-    return conf.source.name == CONF and context.world.read(CONF) == conf.source.data

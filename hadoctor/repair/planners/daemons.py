@@ -8,29 +8,24 @@ from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.running import QuorumState
-from hadoctor.facts.node.services import PACEMAKER_DAEMONS, Service, Services, Stack
+from hadoctor.facts.node.processes import PACEMAKER_DAEMONS, Stack
+from hadoctor.facts.node.services import Service, Services
+from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.phrase import masked_reason
-from hadoctor.repair.plan import unchanged_since_failed_start
+from hadoctor.repair.failed_before import unchanged_since_failed_start
+from hadoctor.repair.planners.cluster_context import ClusterContext
+from hadoctor.repair.planners.cluster_files import chmod_exec
 from hadoctor.repair.planners.conf_change import check_conf_quietly
+from hadoctor.repair.planners.context import Context, Repairs, repairs
 from hadoctor.repair.planners.corosync_conf import copy_and_start
-from hadoctor.repair.planners.host import chmod_exec
-from hadoctor.repair.planners.script import (
-    ShellWriter,
-    drain_restart,
-    make_rollout,
-    remote,
-    restart_all,
-    restart_each,
-    run_local,
-    script,
-    unmask,
-)
-from hadoctor.repair.planners.site import ClusterContext
+from hadoctor.repair.planners.remote_shell import remote
+from hadoctor.repair.planners.restarts import drain_restart, restart_all, restart_each, unmask
+from hadoctor.repair.planners.script import make_rollout, run_local, script
+from hadoctor.repair.planners.shell_writer import ShellWriter
 from hadoctor.repair.planners.systemd import RELOAD, UnitState, reset_failed
-from hadoctor.repair.procedure import Context, Procedure, Repairs, repairs
+from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.rollout.actions import (
     CONF,
     Action,

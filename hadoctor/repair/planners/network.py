@@ -8,12 +8,14 @@ from hadoctor.command import joined, sh
 from hadoctor.defect import NotInNodelist, WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import HostAddress, Interface, Interfaces
-from hadoctor.facts.node.network import Route, UdpSocket
+from hadoctor.facts.node.routing import Route
+from hadoctor.facts.node.udp_sockets import UdpSocket
 from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
+from hadoctor.repair.planners.cluster_context import ClusterContext
+from hadoctor.repair.planners.context import Context, Repairs, repairs
 from hadoctor.repair.planners.script import run_local, script
-from hadoctor.repair.planners.site import ClusterContext
-from hadoctor.repair.procedure import Context, Part, Repairs, Script, repairs
+from hadoctor.repair.procedure import Part, Script
 from hadoctor.repair.rollout.actions import CONF, Execute, Expect
 
 _CONSOLE_ONLY = "a mistake can cut your connection: work at the console"

@@ -9,27 +9,22 @@ from hadoctor.command import sh
 from hadoctor.defect import StaleUnit, UnitSetting
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.firewall import FirewallUnits
-from hadoctor.facts.node.host import BootMounts
-from hadoctor.facts.node.services import Restarts, Services, UnitFiles
+from hadoctor.facts.node.resource_units import Restarts, UnitFiles
+from hadoctor.facts.node.services import Services
 from hadoctor.finding import Reported
-from hadoctor.model import host_files
 from hadoctor.model.distributions import EDITOR
-from hadoctor.model.host_files import BootMount
 from hadoctor.model.pacemaker.agent_info import is_passive
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.services import (
-    DoubleMount,
-    competing_units,
-    double_mounts,
-    service_units,
-)
+from hadoctor.model.pacemaker.services import competing_units, service_units
 from hadoctor.phrase import EVERY_NODE, IF_WANTED, INTENTIONAL, masked_reason
-from hadoctor.repair.planners.script import script, unmask
-from hadoctor.repair.planners.site import ClusterContext
+from hadoctor.repair.planners.cluster_context import ClusterContext
+from hadoctor.repair.planners.context import Context, Repairs, repairs
+from hadoctor.repair.planners.restarts import unmask
+from hadoctor.repair.planners.script import script
 from hadoctor.repair.planners.systemd import RELOAD, also_units, and_reload, disable, enable, states
-from hadoctor.repair.procedure import Context, Procedure, Repairs, repairs
+from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.rollout.actions import Execute
-from hadoctor.repair.step import Disruption, Run, Step, WriteFile
+from hadoctor.repair.step import Disruption, Run, WriteFile
 from hadoctor.thing import ThingKind, resources
 from hadoctor.thing import unit as unit_of
 
@@ -260,58 +255,3 @@ def _comment_out(
         after = line.sub(rf"{_COMMENT_OUT}\1", data.decode("latin-1")).encode("latin-1")
         if after != data:
             yield WriteFile(path, data, after)
-
-
-_MOUNT_RISK = f"{INTENTIONAL}; if not, {EVERY_NODE}"
-
-
-@repairs("RES025")
-def disable_boot_mounts(context: Context, pacemaker: Pacemaker, boot: BootMounts) -> Repairs:
-    by_mount: dict[BootMount, list[DoubleMount]] = {}
-    for conflict in double_mounts(pacemaker, boot.mounts):
-        by_mount.setdefault(conflict.mount, []).append(conflict)
-    # One repair for all lines, as each repair is planned from the current text.
-    lines = {mount: conflicts for mount, conflicts in by_mount.items() if mount.line}
-    if lines and (step := _noauto_step(context, list(lines))):
-        names = " and ".join(mount.directory for mount in lines)
-        yield context.repair(
-            f"let only the cluster mount {names} (noauto in {host_files.FSTAB})",
-            *_with_reload(context, step),
-            cures=_cures(context, lines),
-            disruption=Disruption.RELOAD,
-            risk=_MOUNT_RISK,
-        )
-    for mount, conflicts in by_mount.items():
-        if mount.unit and states(context.world, mount.unit).get(mount.unit):
-            yield context.repair(
-                f"let only the cluster mount {mount.directory} (disable {mount.unit})",
-                disable(mount.unit),
-                cures=_cures(context, {mount: conflicts}),
-                disruption=Disruption.RELOAD,
-                risk=_MOUNT_RISK,
-            )
-
-
-def _cures(context: Context, by_mount: dict[BootMount, list[DoubleMount]]) -> tuple[Reported, ...]:
-    mounts = [conflict for conflicts in by_mount.values() for conflict in conflicts]
-    return tuple(cure for cure in context.findings if cure.finding.data in mounts)
-
-
-def _noauto_step(context: Context, mounts: list[BootMount]) -> WriteFile | None:
-    """Returns the step that sets noauto in fstab; None if the lines have changed since they were read."""
-    data = context.world.read(host_files.FSTAB)
-    if isinstance(data, Unknown):
-        return None
-    text = data.decode("utf-8", "surrogateescape")
-    if not set(mounts) <= set(host_files.read_fstab(data.decode("utf-8", "replace"))):
-        return None
-    for mount in mounts:
-        text = host_files.add_noauto(text, mount.line)
-    after = text.encode("utf-8", "surrogateescape")
-    return WriteFile(host_files.FSTAB, data, after) if after != data else None
-
-
-def _with_reload(context: Context, step: WriteFile) -> tuple[Step, ...]:
-    """Adds a reload of systemd, which generates its mount units from fstab."""
-    runs = context.exists("/run/systemd/system")
-    return and_reload(RELOAD, step) if runs else (step,)

@@ -5,7 +5,7 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.collect.probe.systemd import show_units
+from hadoctor.collect.probe.systemd.show import show_units
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.repair.step import NO_OP, Argv, Run, Step

@@ -14,12 +14,16 @@ from typing import Any
 from hadoctor.command import sh
 from hadoctor.facts.serialize import LoadError, load
 from hadoctor.phrase import listed
-from hadoctor.repair import gate
-from hadoctor.repair.apply import DeferSignals, StoppedError
-from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.gate import Gate, narrow_rollout
 from hadoctor.repair.health import Approval
+from hadoctor.repair.objections import (
+    start_objections,
+    stop_objections,
+    unmet_conditions,
+    watchdog_objections,
+)
 from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.refusal import RefusedError, refuse_any
 from hadoctor.repair.rollout import steps
 from hadoctor.repair.rollout.actions import (
     PACEMAKER,
@@ -31,26 +35,29 @@ from hadoctor.repair.rollout.actions import (
     Reload,
     Require,
     Rollout,
+    SetProperty,
+    Start,
+    WhileStopped,
+    flatten,
+)
+from hadoctor.repair.rollout.fallback import START_UNIT, UNDO_UNIT
+from hadoctor.repair.rollout.monitor import RunMonitor
+from hadoctor.repair.rollout.record import (
     RolloutRun,
     RunOutcome,
     RunProgress,
     RunState,
-    SetProperty,
-    Start,
-    Task,
-    WhileStopped,
-    all_tasks,
     encode_record,
-    flatten,
     merge_records,
-    tasks_of,
 )
-from hadoctor.repair.rollout.steps import RunMonitor, get_property
-from hadoctor.repair.rollout.store import START_UNIT, UNDO_UNIT
+from hadoctor.repair.rollout.steps import get_property
+from hadoctor.repair.rollout.tasks import Task, all_tasks, tasks_of
 from hadoctor.repair.sessions import Sessions
-from hadoctor.repair.status import SBD, Notify, refuse_any
+from hadoctor.repair.signals import DeferSignals, StoppedError
+from hadoctor.repair.status import SBD
 from hadoctor.repair.step import Argv
-from hadoctor.scheduler.status import MAINTENANCE
+from hadoctor.repair.waiting import Notify
+from hadoctor.scheduler.cib_xml import MAINTENANCE
 
 _RUN_ERRORS = (RefusedError, StoppedError)
 
@@ -348,7 +355,7 @@ class TaskRunner:
         action, monitor = task.action, self.monitor
         status = monitor.poll()
         if isinstance(action, (Require, Expect)):
-            refuse_any(gate.unmet_conditions([action], (), monitor.access, status))
+            refuse_any(unmet_conditions([action], (), monitor.access, status))
         elif isinstance(action, Reload):
             actions = flatten(self.run.rollout.actions)
             changed = frozenset(
@@ -359,7 +366,7 @@ class TaskRunner:
             self._begin(task, "reloading corosync")
             steps.reload(monitor, nodes)
         elif isinstance(action, Start):
-            refuse_any(gate.start_objections(status, action))
+            refuse_any(start_objections(status, action))
             self._pass_gate(task)
             self._begin(task, f"starting {listed(action.units)} on {listed(action.nodes)}")
             steps.start(monitor, action)
@@ -393,9 +400,9 @@ class TaskRunner:
         if isinstance(action, WhileStopped):
             monitor.wait_idle(action.nodes)
             self._isolated = self._pass_gate(task, patient=True).isolated_nodes
-            refuse_any(gate.stop_objections(monitor.latest, action))
-            refuse_any(gate.start_objections(monitor.latest, action))
-            refuse_any(gate.watchdog_objections(monitor.access, monitor.latest, action))
+            refuse_any(stop_objections(monitor.latest, action))
+            refuse_any(start_objections(monitor.latest, action))
+            refuse_any(watchdog_objections(monitor.access, monitor.latest, action))
             self._hold(task, f"stopping {listed(action.units[::-1])} on {listed(action.nodes)}")
             steps.stop(monitor, action)
         elif isinstance(action, OnStandby):

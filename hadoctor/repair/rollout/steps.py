@@ -7,20 +7,24 @@ the step if hadoctor's connection to the node ends."""
 from __future__ import annotations
 
 import xml.etree.ElementTree as ET
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
 from functools import partial
 
 from hadoctor.collect.probe.corosync import running_map
 from hadoctor.collect.probe.pacemaker import live_cib
-from hadoctor.collect.probe.tasks import key_summary
+from hadoctor.collect.probe.tasks.digests import key_summary
 from hadoctor.facts import Unknown
-from hadoctor.repair import cib_patch, gate
-from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute import MAX_SSH_ADDRESSES
 from hadoctor.repair.gate import Gate
-from hadoctor.repair.health import SYNC_TIME, Approval, LossKind, node_health, node_losses
-from hadoctor.repair.prediction import Prediction, find_source
+from hadoctor.repair.health import LossKind, node_health, node_losses
+from hadoctor.repair.objections import (
+    reload_objections,
+    start_objections,
+    stop_objections,
+    why_not_joined,
+    why_offline,
+)
+from hadoctor.repair.refusal import RefusedError, refuse_any
 from hadoctor.repair.rollout.actions import (
     COROSYNC,
     PACEMAKER,
@@ -30,105 +34,18 @@ from hadoctor.repair.rollout.actions import (
     Start,
     TextEdit,
     WhileStopped,
-    is_safe_value,
 )
-from hadoctor.repair.rollout.store import ONLINE_UNIT, START_UNIT, staged_path
-from hadoctor.repair.sessions import Sessions
-from hadoctor.repair.status import (
-    DLM,
-    MAX_WAIT,
-    ClusterStatus,
-    Notify,
-    PacemakerStatus,
-    poll,
-    refuse_any,
-    wait,
-)
+from hadoctor.repair.rollout.allowlist import is_safe_value
+from hadoctor.repair.rollout.fallback import ONLINE_UNIT, START_UNIT
+from hadoctor.repair.rollout.file_source import find_source
+from hadoctor.repair.rollout.monitor import RunMonitor
+from hadoctor.repair.rollout.store import staged_path
+from hadoctor.repair.standby import online_command, standby_command
+from hadoctor.repair.status import DLM, ClusterStatus
 from hadoctor.repair.step import FILE_ARG
-from hadoctor.scheduler.status import MAINTENANCE, PROPERTIES_PATH
-
-WAIT_TIMEOUT = 90.0
-"""Seconds to wait for a condition while the cluster does nothing."""
-ATTRIBUTE_TIMEOUT = 45.0
-"""Seconds for resource agents to set their node attributes again; more than the ping agent usually takes."""
-Obstacles = Callable[[ClusterStatus], Iterable[str]]
-
-
-class RunMonitor:
-    """Polls the nodes of a rollout, waits for states, and raises RefusedError at a loss or failure."""
-
-    def __init__(
-        self, sessions: Sessions, nodes: tuple[str, ...], accepted: Approval, notify: Notify
-    ) -> None:
-        self.sessions, self.access = sessions, sessions.access
-        self.nodes, self.accepted, self.notify = nodes, accepted, notify
-        self.lenient = False
-        """Whether to carry on without lost nodes and despite failures, as a clean-up must."""
-        self.latest = ClusterStatus({}, {})
-        self._failures: set[tuple[str, str, str]] | None = None
-
-    def poll(self) -> ClusterStatus:
-        self.latest = poll(self.access, self.nodes)
-        if not self.lenient:
-            refuse_any(self.latest.lost.values())
-            self._refuse_new_failures(self.latest)
-        return self.latest
-
-    def wait_until(self, obstacles: Obstacles, times: int = 1) -> ClusterStatus:
-        def obstacle() -> str:
-            return next(iter(obstacles(self.poll())), "")
-
-        if why := wait(obstacle, WAIT_TIMEOUT, self.notify, times=times, progressing=self._is_busy):
-            refuse_any([f"gave up waiting: {why}"])
-        return self.latest
-
-    def wait_idle(
-        self, excused: Collection[str] = (), obstacles: Obstacles = lambda _: ()
-    ) -> ClusterStatus:
-        return self.wait_until(
-            lambda status: (*obstacles(status), *gate.why_not_idle(status, excused)), times=2
-        )
-
-    def pass_gate(self, predict: Callable[[Gate], Prediction], *, patient: bool) -> Prediction:
-        """Passes the next step through the gate. If it would do more harm than the user has accepted, a
-        `patient` step waits for agents to set attributes and for replicas to catch up."""
-        prediction = predict(Gate(self.access, self.nodes, self.latest))
-
-        def harm() -> str:
-            # Lost links are allowed: a link that an undo takes down was down before the repair too.
-            losses = (loss for loss in prediction.losses if loss.kind is not LossKind.LINK)
-            texts = sorted(loss.text for loss in losses if not self.accepted.covers(loss))
-            unplanned = [f"the next step would cause: {'; '.join(texts)}"] if texts else []
-            return next(iter((*prediction.objections, *unplanned)), "")
-
-        def predict_again() -> str:
-            nonlocal prediction
-            prediction = predict(Gate(self.access, self.nodes, self.poll()))
-            return harm()
-
-        if harm() and patient:
-            replica = any(loss.kind is LossKind.PRIMARY for loss in prediction.losses)
-            wait(predict_again, SYNC_TIME if replica else ATTRIBUTE_TIMEOUT, self.notify)
-        refuse_any(filter(None, [harm()]))
-        return prediction
-
-    def _is_busy(self) -> bool:
-        answers = (node.pacemaker for node in self.latest.nodes.values())
-        states = {polled.controller for polled in answers if isinstance(polled, PacemakerStatus)}
-        return "S_TRANSITION_ENGINE" in states
-
-    def _refuse_new_failures(self, status: ClusterStatus) -> None:
-        answer = status.pacemaker()
-        if answer is None or not answer[1].cluster.dc:
-            return
-        failures = {
-            (failure.task, failure.resource, failure.node) for failure in answer[1].cluster.failures
-        }
-        if self._failures is None:
-            self._failures = failures
-        new = sorted(failures - self._failures)
-        refuse_any("the {} of '{}' on '{}' has failed".format(*failure) for failure in new)
-
+from hadoctor.repair.transfer import MAX_SSH_ADDRESSES
+from hadoctor.repair.waiting import MAX_WAIT
+from hadoctor.scheduler.cib_xml import MAINTENANCE, PROPERTIES_PATH
 
 START_TIMEOUT = 600.0
 """Seconds for a unit to start; SBD may delay a start by some minutes."""
@@ -201,7 +118,7 @@ def stop(monitor: RunMonitor, action: WhileStopped) -> None:
     monitor.sessions.ask_all(action.nodes, "arm_start", action.units, members)
     for unit in reversed(action.units):
         if unit == COROSYNC:
-            refuse_any(gate.stop_objections(monitor.latest, action))
+            refuse_any(stop_objections(monitor.latest, action))
             refuse_any(_running(action, (PACEMAKER, DLM), monitor.latest))
             # Pacemaker may have taken long to stop, and a vote may be gone by now.
             refuse_any(
@@ -219,16 +136,14 @@ def start(monitor: RunMonitor, action: Start | WhileStopped, *, alone: bool = Fa
         if unit == PACEMAKER and alone:
             return
         if unit == PACEMAKER:
-            refuse_any(
-                gate.start_objections(monitor.wait_until(partial(_unjoined, action)), action)
-            )
+            refuse_any(start_objections(monitor.wait_until(partial(_unjoined, action)), action))
         # `reset-failed` fails for a unit that is not loaded, which does no harm.
         with suppress(RefusedError):
             sessions.execute(nodes, ("systemctl", "reset-failed", unit))
         sessions.execute(nodes, ("systemctl", "start", unit), START_TIMEOUT)
     if PACEMAKER in action.units:
         monitor.wait_idle(
-            obstacles=lambda status: _unjoined(action, status) or gate.why_offline(status, nodes)
+            obstacles=lambda status: _unjoined(action, status) or why_offline(status, nodes)
         )
     elif not alone:
         monitor.wait_until(partial(_unjoined, action))
@@ -241,7 +156,7 @@ def nodes_to_reload(monitor: RunMonitor, first: str, changed: frozenset[str]) ->
     chosen: list[str] = []
     for name in (first, *sorted(changed)):
         if name in status.running(COROSYNC) and status.partition(name).isdisjoint(chosen):
-            refuse_any(gate.reload_objections(monitor.access, status, name))
+            refuse_any(reload_objections(monitor.access, status, name))
             chosen.append(name)
     return chosen
 
@@ -268,7 +183,7 @@ def _unjoined(action: Start | WhileStopped, status: ClusterStatus) -> list[str]:
     refuse_any(why for name, why in status.lost.items() if name in action.nodes)
     down = (name for name in action.nodes if name not in status.running(COROSYNC))
     refuse_any(f"corosync is not running on {name}" for name in down)
-    return list(gate.why_not_joined(status, action.nodes))
+    return list(why_not_joined(status, action.nodes))
 
 
 def get_property(monitor: RunMonitor, name: str) -> str:
@@ -311,18 +226,18 @@ def begin_standby(monitor: RunMonitor, node: str) -> None:
     """Begins a standby that lasts until Pacemaker restarts on the node, or hadoctor's connection ends."""
     if node in monitor.latest.running(PACEMAKER):
         name = monitor.latest.uname(node)
-        monitor.sessions.ask(node, "arm", ONLINE_UNIT, cib_patch.online_command(name))
-        monitor.sessions.execute([_pacemaker_node(monitor, node)], cib_patch.standby_command(name))
+        monitor.sessions.ask(node, "arm", ONLINE_UNIT, online_command(name))
+        monitor.sessions.execute([_pacemaker_node(monitor, node)], standby_command(name))
         monitor.wait_idle([node], partial(_resources_left, node))
 
 
 def end_standby(monitor: RunMonitor, node: str) -> None:
     if monitor.poll().running(PACEMAKER):
-        online = cib_patch.online_command(monitor.latest.uname(node))
+        online = online_command(monitor.latest.uname(node))
         monitor.sessions.execute([_pacemaker_node(monitor, node)], online)
     monitor.sessions.ask(node, "disarm", ONLINE_UNIT)
     if not monitor.lenient:
-        monitor.wait_idle(obstacles=lambda status: gate.why_offline(status, [node]))
+        monitor.wait_idle(obstacles=lambda status: why_offline(status, [node]))
 
 
 def _pacemaker_node(monitor: RunMonitor, *avoid: str) -> str:

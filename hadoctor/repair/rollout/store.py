@@ -7,8 +7,9 @@ import os
 import re
 
 from hadoctor.repair import disk
-from hadoctor.repair.disk import FileAttributes, RefusedError
+from hadoctor.repair.disk import FileAttributes
 from hadoctor.repair.journal import STATE_DIR
+from hadoctor.repair.refusal import RefusedError
 
 RUN_ID = r"[0-9]{8}T[0-9]{6}Z-all-[0-9a-f]{4}"
 MAX_RUNS = 50
@@ -112,46 +113,3 @@ class Store:
 
 def _temp_name(identity: str) -> str:
     return f".hadoctor-{identity}"
-
-
-START_UNIT = "hadoctor-start-again"
-ONLINE_UNIT = "hadoctor-end-standby"
-UNDO_UNIT = "hadoctor-undo-command"
-LOCK = f"{STATE_DIR}/lock"
-_SCRIPT_PATH = "/run/hadoctor-start-again.sh"
-# Pacemaker fences the nodes that it does not see. So it only starts once this node has had quorum and
-# enough members for some seconds, which never happens if the nodes were left with different files.
-_SCRIPT = f"""\
-members=$1
-shift
-joined() {{
-    state=$(timeout 5 corosync-quorumtool -s) || return 1
-    [ "$(echo "$state" | sed -n 's/^Nodes: *//p')" -ge "$members" ]
-}}
-flock {LOCK} true
-sleep 2  # for the last command of hadoctor to reach systemd
-while systemctl is-active "$@" | grep -qx deactivating; do sleep 1; done
-for unit; do
-    seen=0
-    until systemctl is-active -q "$unit"; do
-        if [ "$unit" = pacemaker ]; then
-            if joined; then seen=$((seen + 1)); else seen=0; fi
-            [ $seen -ge 3 ] || {{ sleep 1; continue; }}
-        fi
-        flock -n {LOCK} systemctl start --no-block "$unit" && break
-        sleep 1
-    done
-done
-"""
-
-
-def start_script(units: list[str], members: int) -> list[str]:
-    """Writes the script that starts these units again, and returns its command."""
-    attributes = disk.FileAttributes(0o600, os.geteuid(), os.getegid())
-    disk.put_file(_SCRIPT_PATH, ".hadoctor-start-again", _SCRIPT.encode(), attributes)
-    return ["/bin/sh", _SCRIPT_PATH, str(members), *units]
-
-
-def delete_start_script() -> None:
-    if os.path.lexists(_SCRIPT_PATH):
-        disk.remove(_SCRIPT_PATH)

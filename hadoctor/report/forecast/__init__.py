@@ -6,14 +6,14 @@ and all provide `lines`, `document` and `markdown`."""
 from __future__ import annotations
 
 import json
-import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator
 from importlib import import_module
 from types import ModuleType
 from typing import TextIO
 
 from hadoctor.finding import Reported, Severity
 from hadoctor.report import terminal
+from hadoctor.report.forecast.markdown import code_span
 from hadoctor.report.text import HANG, Piece, printable
 from hadoctor.scheduler.plan import Forecast
 from hadoctor.source import Span
@@ -108,23 +108,3 @@ def format_location(at: Span) -> str:
 
 def location_object(at: Span | None) -> dict[str, str | int | None]:
     return {"path": at.source.name if at else None, "line": at.line if at else None}
-
-
-def code_span(text: str) -> str:
-    """Returns the text as a Markdown code span. Outside one, sites such as GitHub would turn parts of a
-    name into mentions, references, links or emoji."""
-    text = printable(text)
-    # The delimiter must be longer than any run of backticks in the text.
-    ticks = "`" * (1 + max(map(len, re.findall("`+", text)), default=0))
-    return f"{ticks} {text} {ticks}" if "`" in text or not text else f"`{text}`"
-
-
-def table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> Iterator[str]:
-    """Yields the lines of a Markdown table whose cells are Markdown.
-
-    In a table, `|` ends a cell even inside a code span, so it gets a backslash. If the text already has a
-    backslash there, some parsers would read the two as an escaped backslash and end the cell; a space keeps
-    them apart."""
-    for cells in (head, ["---"] * len(head), *rows):
-        escaped = (cell.replace("\\|", "\\ |").replace("|", "\\|") for cell in cells)
-        yield f"| {' | '.join(escaped)} |"

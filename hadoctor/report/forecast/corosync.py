@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 
-from hadoctor.facts.node.running import RUNNING_SOURCE
+from hadoctor.facts.node.config_drift import RUNNING_SOURCE
 from hadoctor.model.cmap import Entry
 from hadoctor.model.reload import NODE_PATH, CorosyncChange, Requires
 from hadoctor.phrase import listed
-from hadoctor.report.forecast import code_span, table
+from hadoctor.report.forecast.markdown import code_span, table
 from hadoctor.report.text import HANG, Piece, plural, printable
 from hadoctor.scheduler.plan.corosync import (
     CorosyncAction,

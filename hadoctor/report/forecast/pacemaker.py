@@ -6,9 +6,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, NamedTuple
 
 from hadoctor.phrase import listed
-from hadoctor.report import human
-from hadoctor.report.forecast import code_span, format_location, location_object, table
+from hadoctor.report.forecast import format_location, location_object
+from hadoctor.report.forecast.markdown import code_span, table
 from hadoctor.report.text import HANG, Piece, plural, printable
+from hadoctor.report.verdict import down_reasons
 from hadoctor.scheduler.plan.pacemaker import (
     ActionCause,
     ActionKind,
@@ -151,7 +152,7 @@ def _loss_lines(prediction: PacemakerPrediction, limit: int) -> Iterator[tuple[s
             "warning" if as_before else "error",
             f"the cluster {verb} the loss of {loss.node}{as_before}",
         )
-        yield from (("plain", f"  {down}") for down in human.down_reasons(loss.down, limit))
+        yield from (("plain", f"  {down}") for down in down_reasons(loss.down, limit))
 
 
 def _assumption_lines(prediction: PacemakerPrediction) -> Iterator[str]:

@@ -8,7 +8,7 @@ from hadoctor.diagnosis.reboot import Reboot
 from hadoctor.diagnosis.stop import StopAnswer, StopCommand, StopPlan
 from hadoctor.diagnosis.takeover import ResourceChange
 from hadoctor.phrase import listed, quoted
-from hadoctor.report.forecast import code_span, table
+from hadoctor.report.forecast.markdown import code_span, table
 from hadoctor.report.text import HANG, Piece, printable
 
 MAX_LISTED = 5

@@ -3,20 +3,17 @@ history."""
 
 from __future__ import annotations
 
-import re
-import statistics
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Iterator
 from datetime import datetime, timedelta, timezone
-from itertools import pairwise
 from math import ceil, floor
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from hadoctor.phrase import listed
 from hadoctor.report.text import plural
 
 if TYPE_CHECKING:
-    from hadoctor.facts.logs.events import NodeLog
     from hadoctor.facts.logs.incidents import History, Incident, Line, Outage, Skew
+
 
 TITLE = "what happened, according to the logs"
 MAX_EVIDENCE_LINES = 4
@@ -174,117 +171,3 @@ def describe_leads(history: History) -> list[str]:
         f"{format_time(time, history)} {node}: {text}"
         for time, node, text in history.suspicious_lines
     ]
-
-
-MINUTE, HOUR, DAY, WEEK = 60, 3600, 86400, 7 * 86400
-MIN_OCCURRENCES = 3
-"""The minimum number of occurrences for a pattern. Fewer would fit some pattern by chance."""
-
-
-class Series(NamedTuple):
-    """Incidents with the same cause."""
-
-    numbers: tuple[int, ...]
-    """The numbers of the incidents, counted from 1."""
-    pattern: str
-    """The pattern in their times, such as `always near 03:00`; empty if there is none."""
-
-    @property
-    def recurrence(self) -> str:
-        """Returns how often and in which pattern the incident recurred, or an empty string if it happened
-        once."""
-        count = len(self.numbers)
-        return ", ".join(filter(None, (f"{count} times", self.pattern))) if count > 1 else ""
-
-
-def find_series(history: History) -> list[Series]:
-    """Returns the incidents grouped into series, ordered by their latest incident.
-
-    The reports show only the latest cause of a series. So incidents only form a series if the texts of
-    their causes are equal apart from durations, counts and times of day."""
-    alike: dict[Hashable, list[int]] = {}
-    for number, incident in enumerate(history.incidents, 1):
-        cause_without_numbers = re.sub(
-            r"\b\d[\d.]{0,20} (m?s|min|h|times)\b|\d\d:\d\d:\d\d", "", incident.cause
-        )
-        alike.setdefault((incident.trigger, incident.node, cause_without_numbers), []).append(
-            number
-        )
-    return [
-        Series(
-            tuple(numbers),
-            describe_pattern([history.incidents[n - 1].start for n in numbers], history.zone),
-        )
-        for numbers in sorted(alike.values(), key=max)
-    ]
-
-
-def describe_pattern(times: Sequence[float], zone: int | None) -> str:
-    """Returns a description of the pattern in the sorted `times`, or an empty string if there is none."""
-    if len(times) < MIN_OCCURRENCES:
-        return ""
-    local = [time + (zone or 0) for time in times]
-    gaps = [later - earlier for earlier, later in pairwise(times)]
-    median_gap = statistics.median(gaps)
-    # The times are regular if every gap is within 20% of the median.
-    regular = median_gap >= 1 and all(abs(gap - median_gap) <= median_gap / 5 for gap in gaps)
-    days = {to_datetime(time, zone).date() for time in times}
-    weekday = ""
-    if len(days) >= MIN_OCCURRENCES and len({day.weekday() for day in days}) == 1:
-        weekly = (max(days) - min(days)).days == 7 * (len(days) - 1)
-        weekday = f"{'every' if weekly else 'always on a'} {min(days):%A}"
-    if (phase := _phase(local, DAY, 45 * MINUTE)) is not None:
-        # The time of day is rounded to 5 minutes.
-        rounded = round(phase / 300) * 300 % DAY
-        return f"{weekday or 'always'} near {rounded // HOUR:02}:{rounded % HOUR // MINUTE:02}"
-    if weekday:
-        return weekday
-    if (phase := _phase(local, HOUR, 3 * MINUTE)) is not None:
-        return f"always near minute {round(phase / MINUTE) % 60} of the hour"
-    return f"about every {_interval(median_gap)}" if regular else ""
-
-
-def _phase(times: Sequence[float], cycle: int, spread: int) -> float | None:
-    """Returns the point in a cycle (a day or an hour) at which all times lie, in seconds from its start.
-
-    Returns None if they are more than `spread` seconds apart within the cycle, or if they fall in too few
-    different cycles to be a pattern."""
-    # Each offset is the distance from the first time's point in the cycle, between -cycle/2 and +cycle/2,
-    # so that 23:58 and 00:02 are close.
-    offsets = [(time - times[0] + cycle / 2) % cycle - cycle / 2 for time in times]
-    cycles = {round((time - times[0]) / cycle) for time in times}
-    if len(cycles) < MIN_OCCURRENCES or max(offsets) - min(offsets) > spread:
-        return None
-    return (times[0] + statistics.median(offsets)) % cycle
-
-
-def _interval(seconds: float) -> str:
-    """Returns an interval in the largest unit that gives it to within 10%, such as `hour` or `5
-    minutes`."""
-    units = ((WEEK, "week"), (DAY, "day"), (HOUR, "hour"), (MINUTE, "minute"), (1, "second"))
-    for size, unit in units:
-        count = round(seconds / size)
-        if count and abs(count * size - seconds) <= seconds / 10:
-            return plural(count, unit).removeprefix("1 ")
-    return "few seconds"
-
-
-class HistoryReport(NamedTuple):
-    """The input of a report on incidents."""
-
-    history: History
-    logs: Sequence[NodeLog] = ()
-    gaps: Sequence[str] = ()
-    """Sentences about the logs that could not be read."""
-    chosen_number: int = 0
-    """The incident to show in full, counted from 1; 0 for the latest."""
-
-    @property
-    def origins(self) -> dict[str, list[str]]:
-        """Returns the files and commands that were read for each node."""
-        by_node: dict[str, list[str]] = {node: [] for node in self.history.nodes}
-        for log in self.logs:
-            by_node[log.node] = list(
-                dict.fromkeys(coverage.origin for coverage in log.covered_periods)
-            )
-        return by_node

@@ -5,22 +5,23 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from hadoctor.diagnosis.graph import report_section
+from hadoctor.diagnosis.urgency import report_section
 from hadoctor.engine import Cause, Report
-from hadoctor.finding import Hint, Reported, Severity
+from hadoctor.finding import Reported, Severity
+from hadoctor.hint import Hint
 from hadoctor.report import entry
-from hadoctor.report.causes import (
+from hadoctor.report.causes import FoldedCause, fold_causes
+from hadoctor.report.fold import fold
+from hadoctor.report.frame import frame
+from hadoctor.report.hints import (
     HINT_TITLES,
-    FoldedCause,
-    fold_causes,
     format_hint,
     is_unexplained,
     redact_hint,
     style_detail,
 )
-from hadoctor.report.fold import fold
 from hadoctor.report.html.markup import Html, bullets, collapsible, join, styled, tag
-from hadoctor.report.text import frame, plural
+from hadoctor.report.text import plural
 from hadoctor.rule import When
 from hadoctor.thing import ThingKind
 

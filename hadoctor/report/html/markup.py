@@ -9,7 +9,7 @@ from hashlib import sha256
 from html import escape
 
 from hadoctor.report.text import Piece, printable
-from hadoctor.util.compat import read_text
+from hadoctor.util.package_files import read_text
 
 VOID_ELEMENTS = ("input", "meta", "link")
 

@@ -3,30 +3,15 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 
-from hadoctor.facts.node.cluster import NodeState
-from hadoctor.facts.node.links import KnetLinks
-from hadoctor.facts.node.running import QuorumState, RunningMap
 from hadoctor.finding import Severity
-from hadoctor.model.links import NodelistNode
-from hadoctor.model.votes import Votes
-from hadoctor.phrase import listed
-from hadoctor.report.html.clusters import (
-    Cells,
-    DrawnCluster,
-    Mark,
-    Row,
-    View,
-    first_fact,
-    rows,
-    views,
-)
-from hadoctor.report.html.markup import Html, bullets, collapsible, join, styled, tag
-from hadoctor.report.human import describe_moves, down_reasons, loss_outcome
-from hadoctor.report.text import Piece, plural
-from hadoctor.scheduler.moves import DownResource
-from hadoctor.scheduler.verdict import Loss
+from hadoctor.report.html.captions import caption, loss_result, prediction_details
+from hadoctor.report.html.clusters import DrawnCluster
+from hadoctor.report.html.markup import Html, bullets, join, styled, tag
+from hadoctor.report.html.membership import EMPTY_CELL, membership
+from hadoctor.report.html.rows import Row, rows
+from hadoctor.report.html.views import Cells, Mark, View, views
 
 MAX_CELLS = 200_000
 """The size above which no table is drawn; see `picture`."""
@@ -199,157 +184,3 @@ def _script_data(
     # A `<` in a name could end the script element.
     text = json.dumps(data, separators=(",", ":")).replace("<", "\\u003c")
     return tag("script", Html(text), type="application/json")
-
-
-EMPTY_CELL = tag("td")
-
-
-def membership(cluster: DrawnCluster, columns: Mapping[str, NodelistNode | None]) -> Iterator[Html]:
-    # A cluster from files has no observed nodes.
-    if cluster.observed_nodes:
-        yield _membership_row(
-            "state now", "", (_state_cell(cluster, *column) for column in columns.items())
-        )
-    corosync = cluster.corosync
-    if corosync is None or not corosync.nodes:
-        return
-    names = {node.nodeid: name for name, node in columns.items() if node}
-    down_links = set(_down_links(cluster))
-    for link in sorted({number for node in corosync.nodes for number in node.addresses}):
-        cells = []
-        for node in columns.values():
-            if node is None or link not in node.addresses:
-                cells.append(EMPTY_CELL)
-                continue
-            lost = [name for id_, name in names.items() if (link, node.nodeid, id_) in down_links]
-            words = "down" if len(lost) == len(names) - 1 else f"down to {listed(lost)}"
-            note = tag("b", words, class_="error") if lost else ""
-            cells.append(tag("td", node.addresses[link].text, " ", note, class_="link"))
-        yield _membership_row(f"link {link}", corosync.transport, cells)
-    if corosync.votes.uses_votequorum:
-        votes = (tag("td", str(node.votes)) if node else EMPTY_CELL for node in columns.values())
-        yield _membership_row("votes", _quorum(corosync.votes), votes)
-
-
-def _membership_row(name: str, note: str, cells: Iterable[Html]) -> Html:
-    return tag("tr", tag("th", name, " ", tag("small", note), scope="row"), *cells)
-
-
-def _quorum(votes: Votes) -> str:
-    if votes.device:
-        return "plus a quorum device"
-    if votes.two_node_in_force:
-        return "two_node: 1 is enough"
-    tie_breaker = ", tie breaker" if votes.tie_breaking else ""
-    return f"quorum: {votes.quorum} of {votes.expected_at_startup}{tie_breaker}"
-
-
-def _down_links(cluster: DrawnCluster) -> Iterator[tuple[int, int, int]]:
-    """Yields each link that a node reports as down, with the ids of its ends in both orders."""
-    for observer in cluster.observed_nodes:
-        links, running = first_fact(KnetLinks, observer), first_fact(RunningMap, observer)
-        if links and running and running.local_node:
-            for link in links.links:
-                if link.enabled and not link.connected:
-                    yield link.link, running.local_node.nodeid, link.nodeid
-                    yield link.link, link.nodeid, running.local_node.nodeid
-
-
-def _state_cell(cluster: DrawnCluster, name: str, node: NodelistNode | None) -> Html:
-    quorums = [first_fact(QuorumState, observer) for observer in cluster.observed_nodes]
-    status = (
-        next((node_state for node_state in cluster.state.nodes if node_state.name == name), None)
-        if cluster.state
-        else None
-    )
-    if status is None and node and node.nodeid and quorums[0] and quorums[0].voters:
-        status = NodeState(name, any(voter.nodeid == node.nodeid for voter in quorums[0].voters))
-    if status is None:
-        return tag("td", "unknown", class_="dim")
-    errors = {
-        "unclean": status.unclean,
-        "offline": not status.online and not status.unclean,
-        "no quorum": any(
-            quorum and node and quorum.nodeid == node.nodeid and not quorum.quorate
-            for quorum in quorums
-        ),
-    }
-    warnings = {
-        "pending": status.pending,
-        "standby": status.standby,
-        "maintenance": status.maintenance,
-    }
-    words = [word for word, holds in (errors | warnings).items() if holds]
-    style = "error" if any(errors.values()) else "warning" if words else "good"
-    return tag("td", ", ".join(words) or "online", class_=style)
-
-
-NO_LIMIT = 1_000_000
-CHANGES = {
-    Mark.STARTS: "started elsewhere",
-    Mark.TAKES_OVER: "promoted elsewhere",
-    Mark.MOVES: "moved from other nodes",
-}
-
-
-def loss_result(loss: Loss) -> Piece:
-    if loss.unchecked:
-        return "warning", "not checked"
-    # `loss_outcome` would give the number of resources that are down. The verdict counts a group once, while the
-    # table shows each member, so the number would not match the rows.
-    return ("error", "outage") if loss.down and loss.running else loss_outcome(loss)
-
-
-def caption(view: View, cluster: DrawnCluster) -> Html:
-    loss = view.loss
-    if view.key == "now":
-        observer = cluster.observed_nodes[0]
-        name = observer.input.path.removeprefix(observer.prefix)
-        caveat = ""
-        if cluster.pacemaker and not cluster.state:
-            caveat = " Where resources run is unknown."
-        elif cluster.state and not cluster.state.quorate:
-            caveat = " It has no quorum, so resources may be running on nodes that it cannot see."
-        return tag("p", f"As {name} sees it.", caveat)
-    if loss is None:
-        never = cluster.verdict.always_down if cluster.verdict else ()
-        return join(tag("p", "Predicted with all nodes online."), _down_list(never))
-    counts = (
-        (sum(mark in cells.nodes.values() for cells in view.cells.values()), words)
-        for mark, words in CHANGES.items()
-    )
-    changes = "".join(f"; {plural(n, 'resource')} {words}" for n, words in counts if n)
-    fenced = f" {loss.node} is fenced first." if loss.fenced else ""
-    return join(_degraded_warning(cluster), _loss_details(loss, f"{changes}.{fenced}"))
-
-
-def prediction_details(cluster: DrawnCluster) -> Html:
-    """Returns the text below the table: the assumptions, and the result of losing each node."""
-    verdict = cluster.verdict
-    if verdict is None or verdict.unchecked:
-        why = verdict.unchecked if verdict else "no Pacemaker configuration is known"
-        return tag("p", f"The loss of a node was not simulated: {why}.", class_="dim")
-    assumed = ["all nodes are online and nothing has failed", *verdict.assumed]
-    losses = (_loss_details(loss, describe_moves(loss.moves, NO_LIMIT)) for loss in verdict.losses)
-    return join(
-        tag("p", f"Predictions are by {verdict.program}, and assume:", class_="dim"),
-        bullets(assumed, "dim"),
-        collapsible("The loss of each node, as text", _degraded_warning(cluster), *losses),
-    )
-
-
-def _degraded_warning(cluster: DrawnCluster) -> Html:
-    text = "This assumes that all nodes are online and healthy. It may not hold now."
-    return tag("p", tag("b", text), class_="warning") if cluster.degraded else Html()
-
-
-def _loss_details(loss: Loss, more: str) -> Html:
-    explained = {down.why for down in loss.down}
-    notes = [note for note in (loss.unchecked, *loss.notes) if note and note not in explained]
-    head = tag("b", f"Without {loss.node}: ", styled([loss_result(loss)]))
-    return join(tag("p", head, more), _down_list(loss.down), bullets(notes))
-
-
-def _down_list(down: tuple[DownResource, ...]) -> Html:
-    lines = list(down_reasons(down, NO_LIMIT))
-    return join(bullets(lines[:4]), collapsible(f"{len(lines) - 4} more", bullets(lines[4:])))

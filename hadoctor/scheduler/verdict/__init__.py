@@ -10,7 +10,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from hadoctor.scheduler.moves import DownResource, Move
+from hadoctor.scheduler.moves import Move
+from hadoctor.scheduler.stopped import DownResource
 
 
 class Placement(NamedTuple):

@@ -8,43 +8,29 @@ B and B is banned, the reason has both the order and the ban, and the remedy rem
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
-from copy import deepcopy
+from collections.abc import Iterator, Sequence
 from functools import cached_property
-from hashlib import sha256
 from itertools import islice
-from xml.etree.ElementTree import ParseError, fromstring, tostring
 
 from hadoctor.facts.node.shell import Shell
-from hadoctor.facts.reasons import Reason, Reasons, SchedulerAnswer, WhyDownQuestion
-from hadoctor.model.cib.load import SCHEMA_NAMES, first_release_with_schema, schema_version
-from hadoctor.model.pacemaker.relations import prerequisites
+from hadoctor.model.pacemaker.dependencies import prerequisites
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import listed, quoted
-from hadoctor.scheduler.graph import TransitionOutcome, idle_outcome, predict_transition
-from hadoctor.scheduler.preview import Situation, minimal_subset, settle
-from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError
-from hadoctor.scheduler.start import FEATURE_SET
-from hadoctor.scheduler.why.answer import (
-    UNRELATED_DISTANCE,
-    Aim,
-    Factor,
-    FactorKind,
-    Goal,
-    GoalExplanation,
-    Remedy,
-    build_reason,
-    constraint_distances,
-    describe_placement,
-    is_reached,
-    nodes_of,
-)
-from hadoctor.scheduler.why.obstacles import CibDraft, CibEdit, ClusterView, Obstacle, RemedyOption
-from hadoctor.scheduler.why.obstacles.history import assume_scores, history_obstacles
+from hadoctor.scheduler.minimal_subset import minimal_subset
+from hadoctor.scheduler.outcome import TransitionOutcome
+from hadoctor.scheduler.simulate import Scheduler, SchedulerError
+from hadoctor.scheduler.situation import Situation
+from hadoctor.scheduler.why.answer import Aim, FactorKind, Goal, GoalExplanation, Remedy
+from hadoctor.scheduler.why.goals import describe_placement, is_reached, nodes_of
+from hadoctor.scheduler.why.obstacles import Obstacle, RemedyOption
+from hadoctor.scheduler.why.obstacles.cib_draft import CibEdit
+from hadoctor.scheduler.why.obstacles.dependencies import dependency_obstacles
 from hadoctor.scheduler.why.obstacles.locations import location_obstacles
 from hadoctor.scheduler.why.obstacles.nodes import node_obstacles
-from hadoctor.scheduler.why.obstacles.settings import dependency_obstacles, setting_obstacles
-from hadoctor.target import leading_release
+from hadoctor.scheduler.why.obstacles.resource_history import history_obstacles
+from hadoctor.scheduler.why.obstacles.settings import setting_obstacles
+from hadoctor.scheduler.why.reasons import UNRELATED_DISTANCE, build_reason, constraint_distances
+from hadoctor.scheduler.why.simulator import CibSimulator
 
 MAX_RUNS = 200
 MAX_REMEDIES = 3
@@ -401,164 +387,3 @@ class _GoalSearch:
             ):
                 by_task.setdefault(entry.task, {})[entry.resource or entry.node] = None
         return (f"{task}s {quoted([*names], 5)}" for task, names in by_task.items())
-
-
-MAX_TRANSITIONS = 4
-"""The maximum number of transitions in a settled simulation."""
-MAX_WORK = 8_000_000
-"""The limit for the number of actions times the bytes of the CIB, which crm_simulate searches to record
-each action. This much takes about half a second; a larger transition is judged by its graph alone."""
-
-
-class CibSimulator:
-    """Runs the scheduler on edited copies of one CIB, at most `max_runs` times, and caches the outcomes.
-
-    Raises SchedulerError if the scheduler cannot read the CIB, and later when a limit is reached."""
-
-    def __init__(
-        self, scheduler: Scheduler, situation: Situation, shell: Shell, max_runs: int
-    ) -> None:
-        self._scheduler, self._max_runs = scheduler, max_runs
-        self._outcomes: dict[tuple[frozenset[CibEdit], bool], TransitionOutcome] = {}
-        self._by_cib: dict[tuple[bytes, bool], TransitionOutcome] = {}
-        """The same outcomes by the digest of their CIB, as different edits may give the same CIB."""
-        self._max_actions = MAX_WORK // len(situation.cib)
-        self.runs = 0
-        """The number of simulations so far."""
-        self.version = scheduler.version()
-        self.assumed = situation.assumed
-        try:
-            self._root = fromstring(situation.cib)
-        except (ParseError, ValueError) as error:
-            raise SchedulerError(f"the CIB is not valid XML: {error}") from None
-        if situation.collected_at:
-            self._root.attrib.setdefault("execution-date", str(int(situation.collected_at)))
-        self._adapt_to_release()
-        self._base = CibDraft(deepcopy(self._root))
-        self.cluster = ClusterView(
-            situation.pacemaker, self._base, self.outcome(()), shell, situation.replicas
-        )
-        self._scored = assume_scores(self.cluster, CibDraft(self._root, "assumed"))
-        """The resources and nodes for which a promotion score is assumed."""
-        if self._scored:
-            self._outcomes.clear()
-
-    def _adapt_to_release(self) -> None:
-        """Adapts the CIB to the scheduler's release, and disables validation if possible.
-
-        Validation takes half of the time of a run, and is only needed to upgrade an old CIB."""
-        root, series = self._root, leading_release(self.version)
-        schema = root.get("validate-with", "")
-        root.set("crm_feature_set", FEATURE_SET)
-        if schema not in SCHEMA_NAMES or not series:
-            return
-        if schema_version(schema)[0] > series[0]:
-            root.set("validate-with", "none")
-        if first_release_with_schema(schema)[:2] > series[:2]:
-            self.assumed += (
-                f"{CRM_SIMULATE} {self.version} decides like the later release of the cluster",
-            )
-
-    def assumptions_for(self, outcome: TransitionOutcome) -> tuple[str, ...]:
-        """Returns the assumptions without which an outcome would be different."""
-        ids = sorted({id_ for id_, node in self._scored if outcome.after.get(id_, {}).get(node)})
-        return (f"the agent of {quoted(ids)} allows a promotion after the start",) if ids else ()
-
-    def outcome(self, edits: Iterable[CibEdit], *, settled: bool = False) -> TransitionOutcome:
-        """Returns the outcome of the next transition after the edits.
-
-        With `settled`, it is the outcome of all transitions, which takes longer."""
-        edits = tuple(dict.fromkeys(edits))
-        key = frozenset(edits), settled
-        if key not in self._outcomes:
-            first = self.outcome(edits) if settled else None
-            # One transition is enough if it has no actions, and must do if it has too many (see
-            # `MAX_WORK`).
-            if first and not 0 < first.action_count <= self._max_actions:
-                return first
-            self._outcomes[key] = self._run(edits, settled)
-        return self._outcomes[key]
-
-    def _run(self, edits: Iterable[CibEdit], settled: bool) -> TransitionOutcome:
-        if self.runs >= self._max_runs:
-            raise SchedulerError(f"the limit of {self._max_runs} simulations was reached")
-        self.runs += 1
-        draft = CibDraft(deepcopy(self._root))
-        for edit in edits:
-            edit(draft)
-        cib = tostring(draft.root, "unicode").encode("ascii", "xmlcharrefreplace")
-        key = sha256(cib).digest(), settled
-        if key not in self._by_cib:
-            self._by_cib[key] = self._simulate(cib, settled)
-        return self._by_cib[key]
-
-    def _simulate(self, cib: bytes, settled: bool) -> TransitionOutcome:
-        if not settled:
-            return predict_transition(self._scheduler, cib)
-        final = settle(self._scheduler, cib, max_transitions=MAX_TRANSITIONS)
-        stopping = (
-            action.resource for action in final.actions if action.task not in ("start", "promote")
-        )
-        return idle_outcome(final.state)._replace(stopping=frozenset(stopping), fenced=final.fenced)
-
-
-RUN_LIMIT_RANGE = range(20, 101)
-"""The bounds for the number of scheduler runs. Within them, `MAX_TOTAL_BYTES` decides."""
-MAX_TOTAL_BYTES = 4_000_000
-"""The limit for the size of the CIBs of all runs together. Unlike a time limit, it gives the same answers
-on a busy machine."""
-MAX_FACTORS = 6
-"""The maximum number of clauses in the line for one reason."""
-
-
-def find_reasons(
-    scheduler: Scheduler,
-    situation: Situation,
-    questions: Sequence[WhyDownQuestion],
-    lost_node: str = "",
-) -> Reasons:
-    """Answers the questions in order, until a limit is reached.
-
-    `lost_node` is a node that the reader already knows to be lost or in standby."""
-    answers: dict[WhyDownQuestion, SchedulerAnswer] = {}
-    runs = max(RUN_LIMIT_RANGE[0], min(RUN_LIMIT_RANGE[-1], MAX_TOTAL_BYTES // len(situation.cib)))
-    try:
-        search = Search(scheduler, situation, max_runs=runs)
-    except SchedulerError as error:
-        return Reasons(why_not_asked=str(error))
-    for question in questions:
-        goal = Goal(Aim.PROMOTED if question.promoted else Aim.RUNS, question.resource)
-        explanation = search.explain(goal, remedies=False)
-        lines = tuple(
-            _format_reason(reason.summary, reason.factors, lost_node)
-            for reason in explanation.reasons
-        )
-        answers[question] = SchedulerAnswer(lines, explanation.is_reached, explanation.limit)
-        if explanation.limit:
-            return Reasons(answers, explanation.limit)
-    return Reasons(answers)
-
-
-def _format_reason(summary: str, factors: Sequence[Factor], lost_node: str) -> Reason:
-    """Returns a reason as one line. That `lost_node` is absent or in standby is left out, unless nothing
-    else remains."""
-    known_kinds = (FactorKind.ABSENT, FactorKind.STANDBY)
-    new_factors = [
-        factor
-        for factor in factors
-        if not (factor.kind in known_kinds and factor.node == lost_node)
-    ] or factors
-    texts = list(map(_format_factor, new_factors))
-    if len(texts) > MAX_FACTORS:
-        # The cause comes last, so the middle is shortened: the first two clauses and the last three stay.
-        texts[2 : 3 - MAX_FACTORS] = [f"{len(texts) - MAX_FACTORS + 1} more facts"]
-    return Reason(
-        summary, "; ".join(texts), frozenset(factor.id for factor in factors if factor.id)
-    )
-
-
-def _format_factor(factor: Factor) -> str:
-    if not factor.details:
-        return factor.text
-    start = f"{factor.text[:-1]}; " if factor.text.endswith(")") else f"{factor.text} ("
-    return f"{start}{'; '.join(factor.details)})"

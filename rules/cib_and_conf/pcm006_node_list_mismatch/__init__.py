@@ -7,7 +7,7 @@ may differ without a mistake.
 """
 
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.node_names import NodeLists, node_lists
+from hadoctor.model.pacemaker.node_comparison import NodeLists, node_lists
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 

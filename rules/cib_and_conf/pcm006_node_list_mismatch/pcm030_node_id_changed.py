@@ -60,9 +60,9 @@ nodelist {
 from hadoctor import thing
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.node_names import cib_nodeid
+from hadoctor.model.pacemaker.cib_nodes import CibNode
+from hadoctor.model.pacemaker.node_comparison import cib_nodeid
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.settings import CibNode
 from hadoctor.rule import Condition, Findings, rule
 
 from . import comparable_node_lists

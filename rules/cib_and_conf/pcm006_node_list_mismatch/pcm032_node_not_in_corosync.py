@@ -68,7 +68,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.node_names import node_lists
+from hadoctor.model.pacemaker.node_comparison import node_lists
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, rule
 

@@ -41,8 +41,12 @@ property stonith-enabled=true
 """
 
 from hadoctor.finding import Finding, Note, Severity
+from hadoctor.model.pacemaker.node_attributes import (
+    attribute_readers,
+    members_placed_by,
+    ping_resources,
+)
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import attribute_readers, members_placed_by, ping_resources
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 

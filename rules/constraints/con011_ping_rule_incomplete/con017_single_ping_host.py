@@ -40,8 +40,8 @@ property stonith-enabled=true
 """
 
 from hadoctor.finding import Finding, Note, Severity
+from hadoctor.model.pacemaker.node_attributes import attribute_readers, ping_resources
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import attribute_readers, ping_resources
 from hadoctor.rule import Condition, Findings, rule
 
 

@@ -51,7 +51,7 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
-from hadoctor.syntax.tree import Section
+from hadoctor.syntax.corosync_tree import Section
 
 
 @rule("COR045", severity=Severity.ERROR)

@@ -42,7 +42,8 @@ logging {
 
 from hadoctor.finding import Blocks, Finding, Severity
 from hadoctor.model.cmap import FaultKind
-from hadoctor.model.corosync import SUBSYS_MAX, Corosync, subsystems
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.log_settings import SUBSYS_MAX, subsystems
 from hadoctor.phrase import REJECTED, too_long
 from hadoctor.rule import Findings, rule
 

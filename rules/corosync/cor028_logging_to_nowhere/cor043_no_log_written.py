@@ -37,7 +37,9 @@ logging {
 """
 
 from hadoctor.finding import Applicability, Finding, Fix, Occurrence, Severity, guided
-from hadoctor.model.corosync import Corosync, logs_to, set_key, subsystems
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import set_key
+from hadoctor.model.log_settings import logs_to, subsystems
 from hadoctor.rule import Findings, rule
 
 _DESTINATION_KEYS = ("to_syslog", "to_stderr", "to_logfile")

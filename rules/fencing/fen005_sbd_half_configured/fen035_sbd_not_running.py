@@ -40,8 +40,8 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker import fencing
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.watchdog_fencing import is_sbd_running, watchdog_timeout
 from hadoctor.rule import Condition, Findings, rule
 
 from . import sbd_devices
@@ -60,7 +60,7 @@ def sbd_not_running(pacemaker: Pacemaker, services: Services | Unknown) -> Findi
         return
     # have-watchdog describes only the DC. On a node, the state of its services says more.
     have_watchdog = pacemaker.property("have-watchdog")
-    if devices and have_watchdog and fencing.is_sbd_running(pacemaker) is False:
+    if devices and have_watchdog and is_sbd_running(pacemaker) is False:
         yield Finding(
             f"'{devices[0].id}' is an SBD device, but have-watchdog is '{have_watchdog.value}'",
             devices[0].resource.id_at,
@@ -75,7 +75,7 @@ def _check_sbd_enabled(services: Services, pacemaker: Pacemaker) -> Findings:
 
     A node without corosync is skipped: Pacemaker Remote has its own service for SBD."""
     devices = sbd_devices(pacemaker)
-    unit, timeout = services.get("sbd"), fencing.watchdog_timeout(pacemaker)
+    unit, timeout = services.get("sbd"), watchdog_timeout(pacemaker)
     if services.get("corosync") is None or (unit is not None and unit.enabled is not False):
         return
     missing_state = "installed" if unit is None else "enabled at boot"

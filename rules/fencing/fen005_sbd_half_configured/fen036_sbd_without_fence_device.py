@@ -40,7 +40,7 @@ SBD_DEVICE="/dev/disk/by-id/scsi-1"
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.input_facts import SbdFile
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.fencing import fence_devices

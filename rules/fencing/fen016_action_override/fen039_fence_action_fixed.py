@@ -29,7 +29,7 @@ primitive fence stonith:fence_virsh params pcmk_host_map="a:vm-a;b:vm-b"
 """
 
 from hadoctor.finding import Applicability, Finding, Reach, Severity
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.fencing import FenceDevice, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

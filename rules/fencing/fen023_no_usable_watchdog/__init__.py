@@ -4,9 +4,9 @@ SBD should run on this node, but there is no watchdog that reliably resets it.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.input_facts import SbdFile
 from hadoctor.facts.node.services import Services
-from hadoctor.model.pacemaker.fencing import NO_WATCHDOG, SbdVariable
+from hadoctor.model.pacemaker.sbd_config import NO_WATCHDOG, SbdVariable
 
 WATCHDOG_FOLDER = "/sys/class/watchdog"
 

@@ -45,9 +45,9 @@ property have-watchdog=true stonith-watchdog-timeout=10s cluster-infrastructure=
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import SbdFile
-from hadoctor.facts.node.fencing import Softdog, Watchdogs
+from hadoctor.facts.input_facts import SbdFile
 from hadoctor.facts.node.services import Services
+from hadoctor.facts.node.watchdog import Softdog, Watchdogs
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, rule

@@ -47,7 +47,7 @@ SBD_WATCHDOG_DEV=/dev/watchdog
 * sbd(8)
 """
 
-from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.input_facts import SbdFile
 from hadoctor.facts.node.services import Services
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule

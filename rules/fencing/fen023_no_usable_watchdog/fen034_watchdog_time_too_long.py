@@ -49,9 +49,10 @@ SBD_WATCHDOG_TIMEOUT=15
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import SbdFile
-from hadoctor.facts.node.fencing import SbdDisks, Watchdogs
+from hadoctor.facts.input_facts import SbdFile
+from hadoctor.facts.node.sbd import SbdDisks
 from hadoctor.facts.node.services import Services
+from hadoctor.facts.node.watchdog import Watchdogs
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, rule

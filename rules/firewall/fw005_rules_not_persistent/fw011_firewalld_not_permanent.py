@@ -45,7 +45,7 @@ from hadoctor.facts.node.firewall import FirewallUnits
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.managers import link_ports, zone_differences
+from hadoctor.model.firewall.firewalld_zones import link_ports, zone_differences
 from hadoctor.rule import Condition, Findings, rule
 
 

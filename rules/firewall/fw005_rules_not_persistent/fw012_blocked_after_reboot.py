@@ -58,7 +58,8 @@ COMMIT
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.firewall import BootFirewall, FirewallContext
+from hadoctor.facts.node.firewall import BootFirewall
+from hadoctor.facts.node.firewall_context import FirewallContext
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync

@@ -7,7 +7,7 @@ cluster must be stopped on all nodes.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.fencing import SbdDisk
+from hadoctor.facts.node.sbd import SbdDisk
 from hadoctor.facts.node.wording import evidence
 from hadoctor.source import Span
 

@@ -37,7 +37,7 @@ Never.
 * sbd 1.5.2, started on disks with different timeouts; src/sbd-md.c: open_any_device, messenger
 """
 
-from hadoctor.facts.node.fencing import SbdDisks
+from hadoctor.facts.node.sbd import SbdDisks
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.rule import Findings, rule
 

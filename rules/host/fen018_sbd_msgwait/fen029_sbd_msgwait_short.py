@@ -29,7 +29,7 @@ Never.
 * sbd(8): "msgwait … should be twice the watchdog timeout"
 """
 
-from hadoctor.facts.node.fencing import SbdDisks
+from hadoctor.facts.node.sbd import SbdDisks
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.rule import Findings, rule
 

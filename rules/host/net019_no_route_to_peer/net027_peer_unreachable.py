@@ -34,11 +34,11 @@ If the link is not in use yet.
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.network import Routes
+from hadoctor.facts.node.routing import Routes
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import parse
-from hadoctor.model.addresses import ADDRESS_BITS
+from hadoctor.model.networks import ADDRESS_BITS
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 

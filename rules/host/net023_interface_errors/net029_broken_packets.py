@@ -35,7 +35,7 @@ While someone is working on the network.
 * Documentation/networking/statistics.rst of the kernel
 """
 
-from hadoctor.facts.node.network import Carrier, Carriers
+from hadoctor.facts.node.interface_health import Carrier, Carriers
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule

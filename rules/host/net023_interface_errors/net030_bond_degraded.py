@@ -31,7 +31,7 @@ While someone is working on the network.
 * Documentation/networking/bonding.rst of the kernel
 """
 
-from hadoctor.facts.node.network import Carriers
+from hadoctor.facts.node.interface_health import Carriers
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.phrase import listed

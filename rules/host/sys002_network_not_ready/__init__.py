@@ -9,7 +9,7 @@ corosync.service waits for network-online.target. That target waits only for the
 these wait only for some interfaces.
 """
 
-from hadoctor.facts.node.network import LinkSetup, NetworkSetup
+from hadoctor.facts.node.network_setup import LinkSetup, NetworkSetup
 from hadoctor.facts.node.services import Service, Services
 
 ONLINE_TARGET = "network-online.target"

@@ -40,7 +40,7 @@ If something else delays the start of corosync.
 """
 
 from hadoctor import thing
-from hadoctor.facts.node.network import NetworkSetup
+from hadoctor.facts.node.network_setup import NetworkSetup
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided

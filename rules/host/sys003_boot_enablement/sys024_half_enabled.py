@@ -34,7 +34,8 @@ If the node only votes and never runs resources.
 
 from hadoctor import thing
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.services import Services, Stack
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, rule

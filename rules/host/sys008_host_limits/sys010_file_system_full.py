@@ -33,7 +33,7 @@ If the file system is small on purpose, and you monitor it.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.host import Storage
+from hadoctor.facts.node.capacity import Storage
 from hadoctor.facts.node.wording import evidence, format_bytes, percent
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule

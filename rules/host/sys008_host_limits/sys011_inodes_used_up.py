@@ -35,7 +35,7 @@ If the number of files does not change.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.host import Storage
+from hadoctor.facts.node.capacity import Storage
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule

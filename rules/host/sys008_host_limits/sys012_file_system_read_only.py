@@ -31,7 +31,7 @@ Never.
 * the daemons, on a read-only file system
 """
 
-from hadoctor.facts.node.host import Storage
+from hadoctor.facts.node.capacity import Storage
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule

@@ -27,7 +27,7 @@ If a cache uses the memory and is not counted as available.
 * proc_meminfo(5)
 """
 
-from hadoctor.facts.node.host import Memory
+from hadoctor.facts.node.capacity import Memory
 from hadoctor.facts.node.wording import evidence, format_bytes
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule

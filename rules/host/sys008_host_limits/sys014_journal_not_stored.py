@@ -27,7 +27,7 @@ If a program that hadoctor doesn't know sends the logs to another host.
 * journald.conf(5): Storage
 """
 
-from hadoctor.facts.node.log import LogStorage
+from hadoctor.facts.node.log_storage import LogStorage
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule

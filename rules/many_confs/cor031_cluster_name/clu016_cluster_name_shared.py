@@ -48,9 +48,10 @@ totem {
 * corosync-qdevice(8), corosync-qnetd(8)
 """
 
-from hadoctor.facts.kinds import Fleet
+from hadoctor.facts.conf_fleet import Fleet
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.clusters import Cluster, multicast_groups
+from hadoctor.model.address_claims import multicast_groups
+from hadoctor.model.clusters import Cluster
 from hadoctor.rule import Findings, rule
 
 

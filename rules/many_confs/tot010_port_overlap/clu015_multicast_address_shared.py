@@ -67,9 +67,10 @@ totem {
 * the daemon, started
 """
 
-from hadoctor.facts.kinds import Fleet
+from hadoctor.facts.conf_fleet import Fleet
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.clusters import find_clashes, multicast_groups
+from hadoctor.model.address_claims import multicast_groups
+from hadoctor.model.address_clashes import find_clashes
 from hadoctor.rule import Findings, rule
 
 

@@ -3,7 +3,7 @@
 SBD has different settings on the nodes.
 """
 
-from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.input_facts import SbdFile
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.model.distributions import DEBIAN

@@ -40,8 +40,8 @@ If a node without SBD disks never runs resources.
 
 import re
 
-from hadoctor.facts.kinds import SbdFile
-from hadoctor.facts.node.fencing import SbdDisks
+from hadoctor.facts.input_facts import SbdFile
+from hadoctor.facts.node.sbd import SbdDisks
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, Unchecked
 from hadoctor.rule import Findings, rule

@@ -34,7 +34,7 @@ If `stonith-watchdog-timeout` is set for the longest timeout.
 * sbd(8)
 """
 
-from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.input_facts import SbdFile
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule

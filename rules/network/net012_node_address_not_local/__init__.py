@@ -4,9 +4,9 @@ A link does not work because of this host: it does not have the address, or the 
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.identity import LocalNodeFinder
+from hadoctor.facts.node.local_node import LocalNodeFinder
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import NodelistNode
+from hadoctor.model.nodelist import NodelistNode
 
 
 def this_node(corosync: Corosync, host: LocalNodeFinder) -> NodelistNode | None:

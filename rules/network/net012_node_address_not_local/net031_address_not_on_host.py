@@ -50,15 +50,16 @@ totem {
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import HostAddress, Interfaces
-from hadoctor.facts.node.host import Sysctls
-from hadoctor.facts.node.identity import Identity, LocalNodeFinder
-from hadoctor.facts.node.network import Names
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.kernel_settings import Sysctls
+from hadoctor.facts.node.local_node import LocalNodeFinder
+from hadoctor.facts.node.name_resolution import Names
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import HostName, IpLiteral, parse
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import NodelistNode
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
+from hadoctor.model.nodelist import NodelistNode
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 

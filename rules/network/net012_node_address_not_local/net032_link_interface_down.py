@@ -38,8 +38,9 @@ If the interface is down on purpose, for example during maintenance of a switch.
 
 from hadoctor.command import sh
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.identity import Identity, LocalNodeFinder
-from hadoctor.facts.node.network import Names
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.local_node import LocalNodeFinder
+from hadoctor.facts.node.name_resolution import Names
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral
 from hadoctor.model.corosync import Corosync

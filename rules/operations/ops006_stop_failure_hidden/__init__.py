@@ -6,10 +6,10 @@ The cluster ignores the failure of an operation, or cannot react to it as config
 from collections.abc import Iterator
 
 from hadoctor.finding import Edit
+from hadoctor.model.pacemaker.configured_operations import ConfiguredOperation
 from hadoctor.model.pacemaker.edits import remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.settings import ConfiguredOperation
 from hadoctor.source import Span
 
 IGNORE_VALUES = ("ignore", "nothing")

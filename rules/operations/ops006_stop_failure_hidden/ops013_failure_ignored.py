@@ -31,7 +31,7 @@ property stonith-enabled=true
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.agent_info import loses_data_if_run_twice
 from hadoctor.model.pacemaker.edits import fix
-from hadoctor.model.pacemaker.pacemaker import PacemakerResources
+from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import option, resources
 

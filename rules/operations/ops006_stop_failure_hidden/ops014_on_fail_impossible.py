@@ -30,10 +30,11 @@ property stonith-enabled=true
 """
 
 from hadoctor.finding import Finding, Severity
+from hadoctor.model.pacemaker.configured_operations import ConfiguredOperation
 from hadoctor.model.pacemaker.edits import fix
-from hadoctor.model.pacemaker.pacemaker import Pacemaker, PacemakerResources
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED_ROLES
-from hadoctor.model.pacemaker.settings import ConfiguredOperation
+from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.model.pacemaker.timing import cached_interval
 from hadoctor.rule import Findings, rule
 

@@ -29,9 +29,9 @@ property enable-startup-probes=true
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.edits import fix, remove_pair
-from hadoctor.model.pacemaker.pacemaker import PacemakerResources
+from hadoctor.model.pacemaker.sampling import PacemakerResources
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.rule import Findings, rule
 
 PROPERTY = "enable-startup-probes"

@@ -28,7 +28,7 @@ primitive web apache op monitor interval=10s timeout=20s
 
 from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.pacemaker import PacemakerResources
+from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 

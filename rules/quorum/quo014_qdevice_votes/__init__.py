@@ -9,7 +9,9 @@ from typing import NamedTuple
 
 from hadoctor.finding import Applicability, Fix, Note
 from hadoctor.model.cmap import Entry
-from hadoctor.model.corosync import DEFAULT_QDEVICE_ALGORITHM, Corosync, set_key
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import set_key
+from hadoctor.model.qdevice import DEFAULT_QDEVICE_ALGORITHM
 from hadoctor.model.votes import Votes
 
 

@@ -32,9 +32,10 @@ clone c web meta clone-node-max=1
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import is_agent, setting_text
+from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.rule import Findings, rule
 
 from . import clones, is_unique

@@ -30,8 +30,8 @@ clone c web meta clone-max=2
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.rule import Findings, rule
 
 from . import clones

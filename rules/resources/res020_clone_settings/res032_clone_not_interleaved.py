@@ -37,12 +37,12 @@ order dlm-then-fs Mandatory: dlm-clone fs-clone
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import setting_text
+from hadoctor.model.pacemaker.clone_requirements import set_meta
 from hadoctor.model.pacemaker.constraints import Constraint
-from hadoctor.model.pacemaker.meta_attributes import set_meta
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import order_pairs
+from hadoctor.model.pacemaker.resource_pairs import order_pairs
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.rule import Findings, rule
 
 

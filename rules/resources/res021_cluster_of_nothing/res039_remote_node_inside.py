@@ -30,7 +30,7 @@ primitive web apache
 * crm_simulate of Pacemaker 2.1.5; crmsh 5.1.0 rejects a remote resource in a group
 """
 
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

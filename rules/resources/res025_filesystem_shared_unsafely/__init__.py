@@ -5,9 +5,10 @@ Two nodes can mount a file system at once that does not support it, or a node ca
 
 from collections.abc import Iterator
 
-from hadoctor.model.pacemaker.agent_info import is_agent, setting_text
+from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.settings import setting_text
 
 
 def file_systems(pacemaker: Pacemaker) -> Iterator[Resource]:

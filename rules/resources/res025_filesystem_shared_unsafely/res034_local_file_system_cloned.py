@@ -31,10 +31,10 @@ clone fs-clone fs meta interleave=true
 
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.services import LOCAL_FILE_SYSTEMS
+from hadoctor.model.pacemaker.settings import setting_text
+from hadoctor.model.pacemaker.storage import LOCAL_FILE_SYSTEMS
 from hadoctor.rule import Findings, rule
 
 from . import file_systems, fstype_of, mount_options

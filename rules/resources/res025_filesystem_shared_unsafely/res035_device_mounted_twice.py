@@ -30,10 +30,11 @@ primitive fs2 Filesystem params device=/dev/vg/b directory=/srv/b fstype=ext4
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_info import is_passive, setting_text
+from hadoctor.model.pacemaker.agent_info import is_passive
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.services import LOCAL_FILE_SYSTEMS
+from hadoctor.model.pacemaker.settings import setting_text
+from hadoctor.model.pacemaker.storage import LOCAL_FILE_SYSTEMS
 from hadoctor.rule import Findings, rule
 
 from . import file_systems, fstype_of, mount_options

@@ -31,8 +31,8 @@ primitive fs Filesystem params device=/dev/disk/by-uuid/0b1c-77 directory=/srv f
 import re
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker.agent_info import setting_text
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.rule import Findings, rule
 
 from . import file_systems

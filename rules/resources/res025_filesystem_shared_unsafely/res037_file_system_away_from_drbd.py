@@ -36,16 +36,13 @@ property stonith-enabled=true
 """
 
 from hadoctor.finding import Finding, Note, Reach, Severity
-from hadoctor.model.pacemaker.agent_info import is_agent, is_passive, setting_text
+from hadoctor.model.pacemaker.agent_info import is_agent, is_passive
+from hadoctor.model.pacemaker.completeness import has_all_constraints
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import (
-    ColocatedResources,
-    has_all_constraints,
-    has_one_primary,
-    storage_needs,
-)
-from hadoctor.model.pacemaker.services import LOCAL_FILE_SYSTEMS
+from hadoctor.model.pacemaker.resource_pairs import ColocatedResources, has_one_primary
+from hadoctor.model.pacemaker.settings import setting_text
+from hadoctor.model.pacemaker.storage import LOCAL_FILE_SYSTEMS, storage_needs
 from hadoctor.rule import Findings, rule
 
 from . import file_systems, fstype_of

@@ -43,12 +43,12 @@ property stonith-enabled=false
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.host import BootMounts
+from hadoctor.facts.node.next_boot import BootMounts
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.host_files import FSTAB
+from hadoctor.model.boot_mounts import FSTAB
+from hadoctor.model.pacemaker.double_mounts import double_mounts
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.services import double_mounts
 from hadoctor.rule import Condition, Findings, rule
 
 

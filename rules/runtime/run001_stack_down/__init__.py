@@ -10,20 +10,16 @@ from collections.abc import Iterator
 from hadoctor.command import sh
 from hadoctor.defect import STOP_INTENTS
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.catalogue import explain_message
-from hadoctor.facts.logs.events import error_lines, quote_best_line
-from hadoctor.facts.node.services import (
-    UNIT_RESULTS,
-    Blocker,
-    Daemons,
-    Service,
-    Services,
-    Stack,
-    log_notes,
-)
+from hadoctor.facts.logs.explanations import explain_message
+from hadoctor.facts.logs.quoting import error_lines, quote_best_line
+from hadoctor.facts.node.daemon_status import Daemons
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.services import UNIT_RESULTS, Blocker, Service, Services
+from hadoctor.facts.node.unit_notes import log_notes
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, guided
-from hadoctor.model.corosync import Corosync, is_qdevice_switch_off
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.qdevice import is_qdevice_switch_off
 from hadoctor.thing import daemon
 
 

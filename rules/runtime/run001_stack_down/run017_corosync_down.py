@@ -46,11 +46,14 @@ from collections.abc import Iterator
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import DefaultsFile
+from hadoctor.facts.input_facts import DefaultsFile
 from hadoctor.facts.logs.catalogue import kind_of_symptom
-from hadoctor.facts.logs.events import strip_log_prefix
+from hadoctor.facts.logs.quoting import strip_log_prefix
+from hadoctor.facts.node.daemon_status import Daemons
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.services import COROSYNC_CONF, Daemons, Services, log_note
+from hadoctor.facts.node.processes import COROSYNC_CONF
+from hadoctor.facts.node.services import Services
+from hadoctor.facts.node.unit_notes import log_note
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

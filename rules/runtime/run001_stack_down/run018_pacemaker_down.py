@@ -32,7 +32,9 @@ done with sudo. For a day after such a stop, a repair starts the daemon only if 
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.services import PACEMAKER_DAEMONS, Daemons, Services
+from hadoctor.facts.node.daemon_status import Daemons
+from hadoctor.facts.node.processes import PACEMAKER_DAEMONS
+from hadoctor.facts.node.services import Services
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon

@@ -39,7 +39,9 @@ In the seconds after Pacemaker was started.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.services import Services, Stack, unit_of, with_last_lines
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.services import Services, unit_of
+from hadoctor.facts.node.unit_notes import with_last_lines
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule

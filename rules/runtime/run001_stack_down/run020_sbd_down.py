@@ -40,8 +40,8 @@ Never, while SBD is enabled.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.fencing import SbdDisks
-from hadoctor.facts.node.services import Daemons
+from hadoctor.facts.node.daemon_status import Daemons
+from hadoctor.facts.node.sbd import SbdDisks
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
 

@@ -67,7 +67,8 @@ quorum {
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.services import Daemons, Services
+from hadoctor.facts.node.daemon_status import Daemons
+from hadoctor.facts.node.services import Services
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule

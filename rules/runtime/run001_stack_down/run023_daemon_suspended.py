@@ -31,7 +31,8 @@ While you debug it.
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.services import OTHER_CLUSTER_PROGRAMS, Services, Stack
+from hadoctor.facts.node.processes import OTHER_CLUSTER_PROGRAMS, Stack
+from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

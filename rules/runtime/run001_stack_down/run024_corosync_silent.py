@@ -38,8 +38,10 @@ In the first seconds after it was started.
 import re
 
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.services import Services, Stack, unit_of, with_last_lines
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.services import Services, unit_of
+from hadoctor.facts.node.unit_notes import with_last_lines
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

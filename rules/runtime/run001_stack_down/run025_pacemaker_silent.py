@@ -42,7 +42,9 @@ In the first seconds after Pacemaker was started.
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.services import Services, Stack, unit_of, with_last_lines
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.services import Services, unit_of
+from hadoctor.facts.node.unit_notes import with_last_lines
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule

@@ -34,7 +34,8 @@ While you test something.
 * corosync.service
 """
 
-from hadoctor.facts.node.services import Services, Stack
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule

@@ -31,7 +31,8 @@ On a node that was taken out of its cluster.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Authkey
-from hadoctor.facts.node.services import COROSYNC_CONF, Services, Stack
+from hadoctor.facts.node.processes import COROSYNC_CONF, Stack
+from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

@@ -30,8 +30,8 @@ If the cluster was stopped on purpose.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import NoCluster
-from hadoctor.facts.node.running import QuorumState
-from hadoctor.facts.node.services import Daemons
+from hadoctor.facts.node.daemon_status import Daemons
+from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule

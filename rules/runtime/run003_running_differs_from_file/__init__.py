@@ -6,7 +6,7 @@ The cluster works with the old settings until the next restart. Then it behaves 
 and in the middle of a failure.
 """
 
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.model.corosync import Corosync
 
 CMAPCTL = "corosync-cmapctl"

@@ -33,8 +33,9 @@ While you test something.
 * corosync(8)
 """
 
-from hadoctor.facts.node.running import RunningMap, differences
-from hadoctor.facts.node.services import COROSYNC_CONF, Stack
+from hadoctor.facts.node.config_drift import differences
+from hadoctor.facts.node.processes import COROSYNC_CONF, Stack
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync

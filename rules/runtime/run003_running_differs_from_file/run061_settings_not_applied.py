@@ -46,11 +46,12 @@ totem {
 
 from hadoctor.defect import Drift
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.files import PAUSE_HA, Proxmox
-from hadoctor.facts.node.files import PROXMOX_CONF as PROXMOX_CONF
-from hadoctor.facts.node.network import Sockets
-from hadoctor.facts.node.running import Difference, RunningMap, differences
-from hadoctor.facts.node.services import COROSYNC_CONF, Stack
+from hadoctor.facts.node.config_drift import Difference, differences
+from hadoctor.facts.node.processes import COROSYNC_CONF, Stack
+from hadoctor.facts.node.proxmox_ve import PAUSE_HA, Proxmox
+from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF as PROXMOX_CONF
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.udp_sockets import Sockets
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync

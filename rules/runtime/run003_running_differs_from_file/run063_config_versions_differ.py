@@ -33,7 +33,7 @@ While you roll out a change.
 * the daemon, with different files
 """
 
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

@@ -4,14 +4,15 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.interfaces import Hosts, Interfaces
+from hadoctor.facts.hosts_file import Hosts
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.absent_nodes import Absent, Alive
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.membership import Absent, Alive
 from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.pings import Pings
-from hadoctor.facts.node.running import RunningMap, parse_unsigned
+from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Note
 from hadoctor.phrase import listed

@@ -7,13 +7,14 @@ from string import hexdigits
 from typing import NamedTuple
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.interfaces import Hosts, Interfaces
+from hadoctor.facts.hosts_file import Hosts
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.absent_nodes import REACHABLE_SECONDS, Absent, seconds_since_loss
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.membership import REACHABLE_SECONDS, Absent, seconds_since_loss
-from hadoctor.facts.node.network import Route
 from hadoctor.facts.node.packet_paths import PacketPaths, Trail
 from hadoctor.facts.node.pings import Ping, Pings
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.routing import Route
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.traffic import CLOSED, UNREACHABLE
 from hadoctor.finding import Note
 

@@ -36,15 +36,16 @@ In the first seconds after corosync was started.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.interfaces import Hosts, Interfaces
+from hadoctor.facts.hosts_file import Hosts
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.absent_nodes import other_nodes, without_old_answers
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.membership import other_nodes, without_old_answers
-from hadoctor.facts.node.network import Routes
 from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.pings import Pings
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.routing import Routes
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

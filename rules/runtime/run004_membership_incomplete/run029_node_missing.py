@@ -44,14 +44,15 @@ While a node is down on purpose.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.interfaces import Hosts, Interfaces
+from hadoctor.facts.hosts_file import Hosts
+from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.membership import Membership
 from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.pings import Pings
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

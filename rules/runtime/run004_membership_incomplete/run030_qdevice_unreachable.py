@@ -40,18 +40,13 @@ While the server of the quorum device is being restarted.
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.catalogue import explain_message
-from hadoctor.facts.logs.events import error_lines, quote_best_line
+from hadoctor.facts.logs.explanations import explain_message
+from hadoctor.facts.logs.quoting import error_lines, quote_best_line
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.running import (
-    QdeviceHealth,
-    QdeviceState,
-    QuorumState,
-    RunningMap,
-    Voter,
-    parse_unsigned,
-)
-from hadoctor.facts.node.services import Service, Services, log_notes, unit_of
+from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
+from hadoctor.facts.node.services import Service, Services, unit_of
+from hadoctor.facts.node.unit_notes import log_notes
+from hadoctor.facts.node.votequorum import QdeviceHealth, QdeviceState, QuorumState, Voter
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

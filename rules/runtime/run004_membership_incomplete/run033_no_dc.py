@@ -31,7 +31,8 @@ elects one. That is only a warning.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.services import Services, unit_of, with_last_lines
+from hadoctor.facts.node.services import Services, unit_of
+from hadoctor.facts.node.unit_notes import with_last_lines
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 

@@ -42,7 +42,7 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import LinkHealth
 from hadoctor.facts.node.pings import Ping, Pings
-from hadoctor.facts.node.running import FAULTY_RING_KEY, RunningMap
+from hadoctor.facts.node.running_corosync import FAULTY_RING_KEY, RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.phrase import listed

@@ -40,10 +40,11 @@ While somebody works on the network.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.links import KnetLinks, RingAddresses, flapping
+from hadoctor.facts.node.interface_health import Carriers
+from hadoctor.facts.node.links import KnetLinks, RingAddresses
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.network import Carriers
-from hadoctor.facts.node.running import RunningMap, own_interfaces
+from hadoctor.facts.node.running_corosync import RunningMap, own_interfaces
+from hadoctor.facts.node.unstable_links import flapping
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule

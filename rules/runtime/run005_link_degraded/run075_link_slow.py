@@ -35,8 +35,9 @@ Never. Raise `totem.token`, or use a faster network.
 * the daemon, with packets delayed in a switch
 """
 
-from hadoctor.facts.node.links import KnetLinks, slow_links
-from hadoctor.facts.node.running import RunningMap, parse_unsigned
+from hadoctor.facts.node.links import KnetLinks
+from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
+from hadoctor.facts.node.unstable_links import slow_links
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule

@@ -32,9 +32,10 @@ While somebody works on the network, and for ten minutes afterwards.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.links import MIN_FLAPS, RECENT_SECONDS, LinkHealth, RingAddress
+from hadoctor.facts.node.links import LinkHealth, RingAddress
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.unstable_links import MIN_FLAPS, RECENT_SECONDS
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.address import IpLiteral, parse

@@ -10,22 +10,16 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.command import sh
-from hadoctor.facts.node.cluster import (
-    ClusterState,
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.instances import (
     Instances,
     by_resource,
     can_start_resources,
     stopped_resources,
-    without_instance_number,
 )
-from hadoctor.facts.reasons import (
-    STATE_ATTRIBUTES,
-    Reasons,
-    WaitFinder,
-    WantedState,
-    WhyDownQuestion,
-    related_resources,
-)
+from hadoctor.facts.reasons import Reasons, WhyDownQuestion
+from hadoctor.facts.waits import WaitFinder
+from hadoctor.facts.wanted_state import STATE_ATTRIBUTES, WantedState, related_resources
 from hadoctor.finding import Fix, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 

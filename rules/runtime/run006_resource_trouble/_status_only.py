@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, Instances, by_resource
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.instances import Instances, by_resource
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
 from hadoctor.thing import Thing, resources

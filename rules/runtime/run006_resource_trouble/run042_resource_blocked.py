@@ -37,7 +37,8 @@ Never.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, explain_exit_code
+from hadoctor.facts.node.action_failures import explain_exit_code
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule

@@ -38,9 +38,11 @@ Never. After correcting the cause, clean up the failure of this one resource.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, stopped_resources
+from hadoctor.facts.down_explainer import DownExplainer
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.instances import stopped_resources
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.reasons import DownExplainer, Reasons, WhyDownQuestion
+from hadoctor.facts.reasons import Reasons, WhyDownQuestion
 from hadoctor.finding import Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed

@@ -37,7 +37,8 @@ Until the cause on that node is corrected.
 from functools import partial
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import INFINITY, ClusterState
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.instances import INFINITY
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed

@@ -35,7 +35,8 @@ If the failure expires by itself (`failure-timeout`).
 * Pacemaker Explained: migration-threshold, failure-timeout
 """
 
-from hadoctor.facts.node.cluster import ClusterState, effective_exit_code
+from hadoctor.facts.node.action_failures import effective_exit_code
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed

@@ -47,14 +47,11 @@ property stonith-enabled=false cluster-infrastructure=corosync
 from hadoctor.command import sh
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import (
-    ClusterState,
-    explain_exit_code,
-    summarize_failure,
-    without_instance_number,
-)
+from hadoctor.facts.down_explainer import DownExplainer
+from hadoctor.facts.node.action_failures import explain_exit_code, summarize_failure
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.reasons import DownExplainer, Reasons, WhyDownQuestion
+from hadoctor.facts.reasons import Reasons, WhyDownQuestion
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule

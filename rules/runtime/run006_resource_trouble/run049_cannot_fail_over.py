@@ -51,17 +51,14 @@ property stonith-enabled=false cluster-infrastructure=corosync
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.failures import advice_for_service_error
-from hadoctor.facts.node.cluster import (
-    ClusterState,
-    by_resource,
-    explain_exit_code,
-    without_instance_number,
-)
+from hadoctor.facts.logs.explanations import advice_for_service_error
+from hadoctor.facts.node.action_failures import explain_exit_code
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.instances import by_resource
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.model.pacemaker.bans import make_exclusion_test
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import make_exclusion_test
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 

@@ -34,7 +34,7 @@ While the other node is down on purpose.
 * drbdsetup(8), DRBD 8.4 and 9 User's Guide
 """
 
-from hadoctor.facts.node.applications import Drbd
+from hadoctor.facts.node.drbd_status import Drbd
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule

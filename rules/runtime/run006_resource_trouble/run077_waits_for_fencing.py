@@ -39,7 +39,8 @@ While fencing is in progress.
 * the daemons, killed on a node whose fence device fails
 """
 
-from hadoctor.facts.node.cluster import ClusterState, by_resource
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.instances import by_resource
 from hadoctor.finding import Finding, Severity
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule

@@ -43,8 +43,10 @@ clone dbs db meta promotable=true
 """
 
 from hadoctor.defect import KeptFromRunning
-from hadoctor.facts.node.cluster import ClusterState, Instances, by_resource
-from hadoctor.facts.reasons import DownExplainer, Reasons, WhyDownQuestion
+from hadoctor.facts.down_explainer import DownExplainer
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.instances import Instances, by_resource
+from hadoctor.facts.reasons import Reasons, WhyDownQuestion
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import UNPROMOTED_ROLES

@@ -44,8 +44,10 @@ order data-first Optional: data web
 * crm_mon of 2.1.5, with such constraints
 """
 
-from hadoctor.facts.node.cluster import ClusterState, by_resource
-from hadoctor.facts.reasons import DownExplainer, Reasons, WhyDownQuestion
+from hadoctor.facts.down_explainer import DownExplainer
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.instances import by_resource
+from hadoctor.facts.reasons import Reasons, WhyDownQuestion
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted

@@ -32,16 +32,9 @@ from collections.abc import Iterator
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import (
-    ClusterState,
-    FailedOn,
-    Instances,
-    by_resource,
-    can_start_resources,
-    explain_exit_code,
-    summarize_failure,
-    without_instance_number,
-)
+from hadoctor.facts.node.action_failures import FailedOn, explain_exit_code, summarize_failure
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.instances import Instances, by_resource, can_start_resources
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

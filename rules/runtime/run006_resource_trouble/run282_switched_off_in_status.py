@@ -29,7 +29,8 @@ While the work that it was set for goes on.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, by_resource
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.instances import by_resource
 from hadoctor.facts.node.shell import Shell
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

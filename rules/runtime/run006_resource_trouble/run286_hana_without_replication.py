@@ -31,7 +31,8 @@ While replication is being set up, with the cluster in maintenance mode.
 * SAPHanaSR-showAttr(8), and the agents SAPHana and SAPHanaTopology
 """
 
-from hadoctor.facts.node.cluster import ClusterState, by_resource
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.instances import by_resource
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule

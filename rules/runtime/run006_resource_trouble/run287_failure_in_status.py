@@ -32,16 +32,10 @@ If you know the cause, and it has been corrected.
 from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import (
-    ClusterState,
-    ListedInStatus,
-    by_resource,
-    explain_exit_code,
-    stopped_resources,
-    summarize_failure,
-    without_instance_number,
-)
+from hadoctor.facts.node.action_failures import ListedInStatus, explain_exit_code, summarize_failure
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.fencing import FenceHistory
+from hadoctor.facts.node.instances import by_resource, stopped_resources
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node, resources

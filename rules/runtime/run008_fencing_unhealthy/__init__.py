@@ -9,7 +9,8 @@ fencing does not work, those resources stay down until somebody helps.
 from collections.abc import Iterable
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.events import Event, error_lines, quote_best_line, strip_log_prefix
+from hadoctor.facts.logs.events import Event
+from hadoctor.facts.logs.quoting import error_lines, quote_best_line, strip_log_prefix
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.facts.node.log import Log, Symptom
 from hadoctor.facts.node.wording import evidence

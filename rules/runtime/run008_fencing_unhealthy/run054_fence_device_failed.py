@@ -40,7 +40,9 @@ Never.
 from functools import partial
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, stopped_resources, summarize_failure
+from hadoctor.facts.node.action_failures import summarize_failure
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.instances import stopped_resources
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.phrase import quoted

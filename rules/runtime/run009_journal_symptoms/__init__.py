@@ -12,7 +12,7 @@ from collections.abc import Iterator
 
 from hadoctor.facts.logs.catalogue import kind_of_symptom
 from hadoctor.facts.node.log import Log, Symptom
-from hadoctor.facts.node.services import COROSYNC_CONF
+from hadoctor.facts.node.processes import COROSYNC_CONF
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.thing import file

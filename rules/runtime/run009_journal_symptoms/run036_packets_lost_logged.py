@@ -32,8 +32,9 @@ When the cause is known and gone. Ten minutes after the last message, this is on
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.links import MIN_FLAPS, LinkHealth, downs_while_member
+from hadoctor.facts.node.links import LinkHealth
 from hadoctor.facts.node.log import Log
+from hadoctor.facts.node.unstable_links import MIN_FLAPS, downs_while_member
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
 

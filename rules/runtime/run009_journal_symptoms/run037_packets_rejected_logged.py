@@ -33,7 +33,7 @@ When the cause is known and gone.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
 

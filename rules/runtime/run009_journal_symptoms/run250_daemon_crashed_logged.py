@@ -34,7 +34,7 @@ If somebody killed it to test the cluster.
 """
 
 from hadoctor.facts.node.log import SAME_EVENT_SECONDS, Log
-from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule

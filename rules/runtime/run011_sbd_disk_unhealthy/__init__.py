@@ -8,10 +8,10 @@ the disks that it watches. When sbd starts, it creates the slot of its node on e
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import SbdFile
-from hadoctor.facts.node.fencing import SbdDisk, SbdSlot
+from hadoctor.facts.input_facts import SbdFile
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.sbd import SbdDisk, SbdSlot
 from hadoctor.facts.node.wording import evidence
 from hadoctor.source import Span
 

@@ -28,7 +28,7 @@ While somebody works on the storage.
 * sbd(8); sbd 1.5.2 on real disks
 """
 
-from hadoctor.facts.node.fencing import SbdDisks
+from hadoctor.facts.node.sbd import SbdDisks
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule

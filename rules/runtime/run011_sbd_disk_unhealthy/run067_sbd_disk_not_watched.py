@@ -43,11 +43,11 @@ from collections.abc import Iterator
 
 from hadoctor import thing
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.input_facts import SbdFile
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.fencing import SbdDisks
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.sbd import SbdDisks
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

@@ -39,10 +39,10 @@ Never.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import SbdFile
-from hadoctor.facts.node.fencing import FENCING_MESSAGES, SbdDisks
+from hadoctor.facts.input_facts import SbdFile
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.sbd import FENCING_MESSAGES, SbdDisks
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 

@@ -59,10 +59,10 @@ SBD_STARTMODE=always
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import SbdFile
-from hadoctor.facts.node.fencing import CLEAN_STOP_MESSAGES, FENCING_MESSAGES, SbdSlots
+from hadoctor.facts.input_facts import SbdFile
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.sbd import CLEAN_STOP_MESSAGES, FENCING_MESSAGES, SbdSlots
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 

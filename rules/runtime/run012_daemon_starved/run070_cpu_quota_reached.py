@@ -33,7 +33,7 @@ Never: remove the quota from corosync.service and the slices around it.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.host import CpuTime
+from hadoctor.facts.node.cpu_time import CpuTime
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

@@ -35,7 +35,7 @@ Never. It is only reported if corosync has logged that it was paused in the last
 * the daemon, on an overloaded host
 """
 
-from hadoctor.facts.node.host import CpuTime
+from hadoctor.facts.node.cpu_time import CpuTime
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence, percent
 from hadoctor.finding import Finding, Severity, guided

@@ -36,7 +36,7 @@ With `system.sched_rr: no` in corosync.conf, nothing is reported.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.host import CpuTime
+from hadoctor.facts.node.cpu_time import CpuTime
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence, percent
 from hadoctor.finding import Finding, Severity

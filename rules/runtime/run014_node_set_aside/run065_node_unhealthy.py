@@ -49,9 +49,9 @@ property node-health-strategy=only-green cluster-infrastructure=corosync
 from hadoctor import thing
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.facts.node.wording import evidence
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed

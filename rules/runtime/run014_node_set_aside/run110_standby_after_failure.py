@@ -37,7 +37,8 @@ Until the cause on that node is corrected.
 from hadoctor import thing
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, summarize_failure, without_instance_number
+from hadoctor.facts.node.action_failures import summarize_failure
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule

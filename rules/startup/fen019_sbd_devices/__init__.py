@@ -5,7 +5,7 @@ SBD_DEVICE has a wrong separator, a wrong number of disks, or an unstable name.
 
 import re
 
-from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.input_facts import SbdFile
 
 
 def has_wrong_separator(file: SbdFile) -> bool:

@@ -27,7 +27,7 @@ SBD_DEVICE="/dev/disk/by-id/one;/dev/disk/by-id/two;/dev/disk/by-id/three"
 * the comments in /etc/sysconfig/sbd
 """
 
-from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.input_facts import SbdFile
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
 

@@ -29,7 +29,7 @@ SBD_DEVICE="/dev/disk/by-id/one;/dev/disk/by-id/two;/dev/disk/by-id/three"
 * sbd 1.5.2 with one of two disks: messages fail
 """
 
-from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.input_facts import SbdFile
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 

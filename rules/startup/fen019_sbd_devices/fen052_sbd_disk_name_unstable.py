@@ -30,7 +30,7 @@ SBD_DEVICE=/dev/disk/by-id/wwn-0x6001405a
 
 import re
 
-from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.input_facts import SbdFile
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, rule
 

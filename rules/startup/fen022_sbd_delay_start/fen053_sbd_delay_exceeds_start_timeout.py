@@ -36,8 +36,8 @@ SBD_DELAY_START=120
 
 from hadoctor import thing
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import SbdFile
-from hadoctor.facts.node.fencing import SbdDisks
+from hadoctor.facts.input_facts import SbdFile
+from hadoctor.facts.node.sbd import SbdDisks
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity

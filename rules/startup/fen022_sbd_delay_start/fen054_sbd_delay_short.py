@@ -30,7 +30,7 @@ SBD_DELAY_START=yes
 * the comments in /etc/sysconfig/sbd; sbd(8)
 """
 
-from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.input_facts import SbdFile
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule

@@ -31,8 +31,8 @@ If another program sets the clock, such as the guest tools of the hypervisor or 
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.host import Clock, TimeDaemon
-from hadoctor.facts.node.services import with_last_lines
+from hadoctor.facts.node.time_sync import Clock, TimeDaemon
+from hadoctor.facts.node.unit_notes import with_last_lines
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.phrase import listed

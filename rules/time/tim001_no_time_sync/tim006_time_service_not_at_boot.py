@@ -29,7 +29,7 @@ If something else starts the service, such as a configuration management tool.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.host import Clock
+from hadoctor.facts.node.time_sync import Clock
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, rule

@@ -44,9 +44,9 @@ from collections.abc import Callable
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.logs.events import error_lines
-from hadoctor.facts.node.host import Clock, Synchronization, TimeSource
-from hadoctor.facts.node.services import with_last_lines
+from hadoctor.facts.logs.quoting import error_lines
+from hadoctor.facts.node.time_sync import Clock, Synchronization, TimeSource
+from hadoctor.facts.node.unit_notes import with_last_lines
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.address import IpLiteral, parse

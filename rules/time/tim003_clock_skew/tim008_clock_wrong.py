@@ -34,7 +34,7 @@ In the first minutes after a reboot.
 * chronyc(1): tracking; ntpq(8)
 """
 
-from hadoctor.facts.node.host import Clock
+from hadoctor.facts.node.time_sync import Clock
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule

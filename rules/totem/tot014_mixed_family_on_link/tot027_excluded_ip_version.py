@@ -52,9 +52,9 @@ nodelist {
 """
 
 from hadoctor.finding import Blocks, Finding, Severity, guided
-from hadoctor.model.addresses import AddressUse, address_uses
+from hadoctor.model.address_uses import AddressUse, address_uses
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.outline import repetition_notes
+from hadoctor.model.line_faults import repetition_notes
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
 

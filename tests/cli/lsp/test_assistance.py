@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from hadoctor.cli.lsp import completions, hover
+from hadoctor.cli.lsp.assistance import completions, hover
 from hadoctor.cli.lsp.document import OpenDocument
 from tests.cli.lsp.client import edited
 from tests.generated import rounds

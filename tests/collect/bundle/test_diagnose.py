@@ -11,15 +11,17 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.cli.observe import run_diagnose
+from hadoctor.cli.diagnose_once import run_diagnose
 from hadoctor.cli.options import Options
 from hadoctor.collect.bundle import layouts
 from hadoctor.collect.bundle.load import load
-from hadoctor.collect.bundle.tree import BundleFile, FileTree, logged_events
-from hadoctor.diagnosis.bundles import read_bundle, snapshot_of_bundle
-from hadoctor.facts.node.fencing import SbdDisks
+from hadoctor.collect.bundle.logs import logged_events
+from hadoctor.collect.bundle.tree import BundleFile, FileTree
+from hadoctor.diagnosis.bundle_facts import snapshot_of_bundle
+from hadoctor.diagnosis.bundles import read_bundle
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.running import QdeviceState
+from hadoctor.facts.node.sbd import SbdDisks
+from hadoctor.facts.node.votequorum import QdeviceState
 from tests.generated import rounds
 
 FOLDER = Path(__file__).parents[3] / "fixtures/bundles"

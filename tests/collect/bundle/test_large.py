@@ -5,7 +5,7 @@ import sys
 
 import pytest
 
-from hadoctor.collect.bundle.layouts import condense_topic_file
+from hadoctor.collect.bundle.supportconfig import condense_topic_file
 from hadoctor.diagnosis.bundles import read_bundle
 from hadoctor.facts.node.log import Log
 from tests.collect.bundle.test_diagnose import bundle, unpacked

@@ -9,14 +9,17 @@ import time
 
 import pytest
 
+from hadoctor.collect.bundle.collected_node import CollectedNode
 from hadoctor.collect.bundle.firewall import recorded_firewall
 from hadoctor.collect.bundle.load import load
-from hadoctor.collect.bundle.tree import CollectedNode, FileTree, logged_events
-from hadoctor.collect.bundle.world import addresses_json, answer_route_get
-from hadoctor.collect.probe.pacemaker import CRM_MON, read_cluster
-from hadoctor.collect.probe.query import parse_xml_output
-from hadoctor.collect.probe.routes import read_table_entry
-from hadoctor.diagnosis.bundles import snapshot_of_bundle
+from hadoctor.collect.bundle.logs import logged_events
+from hadoctor.collect.bundle.network import addresses_json, answer_route_get
+from hadoctor.collect.bundle.tree import FileTree
+from hadoctor.collect.probe.crm_mon_xml import read_cluster
+from hadoctor.collect.probe.pacemaker import CRM_MON
+from hadoctor.collect.probe.routes.ip_route import read_table_entry
+from hadoctor.collect.probe.xml_output import parse_xml_output
+from hadoctor.diagnosis.bundle_facts import snapshot_of_bundle
 from hadoctor.facts import interfaces
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.firewall import Firewall

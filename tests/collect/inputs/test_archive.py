@@ -11,15 +11,9 @@ from contextlib import suppress
 
 import pytest
 
-from hadoctor.collect.inputs.archive import (
-    MIB,
-    TruncatedError,
-    UnpackBudget,
-    UnpackError,
-    decompress,
-    entries,
-    is_archive,
-)
+from hadoctor.collect.inputs.archive import UnpackBudget, entries, is_archive
+from hadoctor.collect.inputs.compression import MIB, TruncatedError, UnpackError
+from hadoctor.collect.inputs.unpack import decompress
 from tests.generated import rounds
 
 COMPRESSORS = [gzip.compress, bz2.compress, lzma.compress]

@@ -11,8 +11,9 @@ from hadoctor.collect.inputs.files import from_bytes, subjects_at_paths, subject
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Unknown
-from hadoctor.facts.interfaces import Hosts, Interfaces
-from hadoctor.facts.kinds import AuthkeyFile
+from hadoctor.facts.hosts_file import Hosts
+from hadoctor.facts.input_facts import AuthkeyFile
+from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.subject import Subject
 from hadoctor.target import DEFAULT_TARGETS
 

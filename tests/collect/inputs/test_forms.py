@@ -14,7 +14,8 @@ import tarfile
 import pytest
 
 import hadoctor
-from hadoctor.collect.inputs.snapshot import NodeSnapshot, NodeText, dump_facts
+from hadoctor.collect.inputs.saved_facts import dump_facts
+from hadoctor.collect.inputs.snapshot import NodeSnapshot, NodeText
 from hadoctor.engine.fix import fix, make_checker
 from hadoctor.engine.registry import select_rules
 from hadoctor.finding import Applicability

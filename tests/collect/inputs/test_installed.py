@@ -6,8 +6,8 @@ import pytest
 
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.collect.inputs.snapshot import NodeSnapshot, installed_targets
-from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import Subject
 from hadoctor.target import DEFAULT_TARGETS, Target
 

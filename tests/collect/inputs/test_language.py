@@ -7,7 +7,7 @@ import json
 
 import pytest
 
-from hadoctor.collect.inputs.language import recognise
+from hadoctor.collect.inputs.notations import recognise
 from tests.daemon.fixtures import CORPUS
 from tests.shell.fixtures import CORPUS as CRM_CORPUS
 

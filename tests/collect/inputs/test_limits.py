@@ -9,7 +9,7 @@ import pytest
 import hadoctor
 from bench.resources import dump
 from hadoctor.engine.diff import unified_hunks
-from hadoctor.syntax import element
+from hadoctor.syntax.size_budget import MAX_PARTS
 from tests.collect.inputs.test_forms import TEXTS, said
 
 
@@ -34,12 +34,12 @@ def test_refused(name, start, piece, times, word):
 
 @pytest.mark.parametrize("kind", ["crm", "cib"])
 def test_parts_are_counted(kind, monkeypatch):
-    monkeypatch.setattr(element, "MAX_PARTS", 20)
+    monkeypatch.setattr("hadoctor.syntax.size_budget.MAX_PARTS", 20)
     assert "20 parts" in hadoctor.check(text=TEXTS[kind]).inputs[0].error
 
 
 def test_the_history_of_operations_does_not_count(monkeypatch):
-    monkeypatch.setattr(element, "MAX_PARTS", 100)
+    monkeypatch.setattr("hadoctor.syntax.size_budget.MAX_PARTS", 100)
     history = '<lrm_resource id="a"><lrm_rsc_op id="b"/></lrm_resource>' * 100
     text = TEXTS["cib"].replace("</cib>", f"<status>{history}</status></cib>")
     assert said(text) == said(TEXTS["cib"])
@@ -64,7 +64,7 @@ def test_diffs_are_those_of_difflib(lines):
 
 
 def test_the_limit_has_room_for_20_000_resources(monkeypatch):
-    monkeypatch.setattr(element, "MAX_PARTS", element.MAX_PARTS // 100)
+    monkeypatch.setattr("hadoctor.syntax.size_budget.MAX_PARTS", MAX_PARTS // 100)
     assert said(dump(200))
 
 

@@ -10,10 +10,10 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from hadoctor.collect.inputs.corosync import would_git_add
 from hadoctor.collect.inputs.files import subjects_at_paths
+from hadoctor.collect.inputs.git_ignore import would_git_add
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import SecretsFile
+from hadoctor.facts.input_facts import SecretsFile
 from hadoctor.facts.subject import Subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.target import DEFAULT_TARGETS

@@ -16,16 +16,9 @@ from hypothesis import strategies as st
 
 from hadoctor.cli.exit import Exit
 from hadoctor.collect.inputs.files import subjects_in_text
-from hadoctor.collect.inputs.snapshot import (
-    CIB,
-    CONF,
-    NodeSnapshot,
-    NodeText,
-    _load_fact,
-    dump_facts,
-    load_facts,
-    node_subjects,
-)
+from hadoctor.collect.inputs.node_subjects import node_subjects
+from hadoctor.collect.inputs.saved_facts import _load_fact, dump_facts, load_facts
+from hadoctor.collect.inputs.snapshot import CIB, CONF, NodeSnapshot, NodeText
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Unknown

@@ -14,7 +14,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from hadoctor.collect.inputs.files import subjects_in_text
-from hadoctor.collect.inputs.snapshot import dump_facts
+from hadoctor.collect.inputs.saved_facts import dump_facts
 from hadoctor.collect.probe import node
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 import hadoctor
-from hadoctor.generate.convert import configurations, convert
+from hadoctor.generate.conversion.convert import configurations, convert
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS
 from tests.generated import rounds

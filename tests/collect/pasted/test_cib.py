@@ -6,8 +6,10 @@ from pathlib import Path
 import pytest
 
 from hadoctor.diagnosis import pasted_nodes
+from hadoctor.diagnosis.input_files import read_inputs
 from hadoctor.diagnosis.pasted_nodes import pasted_members
-from hadoctor.facts.node.cluster import ClusterState, by_resource
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.instances import by_resource
 from hadoctor.scheduler import simulate
 
 CIB = (Path(__file__).parents[3] / "fixtures/nodes/cib-with-mixed-states.xml").read_bytes()
@@ -23,9 +25,7 @@ def test_an_input_of_the_scheduler(installed, tmp_path, monkeypatch):
     monkeypatch.setattr(pasted_nodes, "_run_scheduler", pasted_nodes._run_scheduler.__wrapped__)
     path = tmp_path / "pe-input-12.bz2"
     path.write_bytes(bz2.compress(CIB))
-    (node,) = pasted_members(
-        pasted_nodes.read_inputs([str(path)], b"").parts, lambda targets: targets, 0.0
-    )
+    (node,) = pasted_members(read_inputs([str(path)], b"").parts, lambda targets: targets, 0.0)
     state = node.facts.get(ClusterState)
     failed = {one.id for one in by_resource(state) if any(c.failed for c in one.instances)}
     assert failed == {"web_1", "stuck", "slow", "volume"}

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.cli.observe import run_diagnose
+from hadoctor.cli.diagnose_once import run_diagnose
 from hadoctor.cli.options import Options
 
 FOLDERS = sorted((Path(__file__).parents[3] / "fixtures/pasted").glob("*/expected"))

@@ -8,7 +8,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from hadoctor.cli.observe import run_diagnose
+from hadoctor.cli.diagnose_once import run_diagnose
 from hadoctor.cli.options import Options
 from tests.generated import rounds
 from tests.required import require
@@ -40,9 +40,7 @@ def diagnose(tmp_path, capsys):
                 Options(paths=(), no_config=True, verbose=verbose), None, [f"{tmp_path}/paste.txt"]
             )
         report = " ".join(capsys.readouterr().out.split())
-        return ended.value.code, re.sub(
-            r" (?=(?:error|warning|info) [A-Z]+\d{3} )", "\n", report
-        )
+        return ended.value.code, re.sub(r" (?=(?:error|warning|info) [A-Z]+\d{3} )", "\n", report)
 
     return run
 

@@ -9,15 +9,12 @@ import pytest
 
 from hadoctor.collect.pasted.crm_mon import parse_failure
 from hadoctor.collect.pasted.part import Part
-from hadoctor.collect.pasted.readers import host, pacemaker
-from hadoctor.facts.node.cluster import (
-    ClusterState,
-    NoCluster,
-    by_resource,
-    effective_exit_code,
-    without_instance_number,
-)
+from hadoctor.collect.pasted.readers import pacemaker
+from hadoctor.collect.pasted.readers.hana import HANA_READERS
+from hadoctor.facts.node.action_failures import effective_exit_code
+from hadoctor.facts.node.cluster import ClusterState, NoCluster, without_instance_number
 from hadoctor.facts.node.fencing import FenceHistory
+from hadoctor.facts.node.instances import by_resource
 from tests.generated import rounds
 
 NODES = Path(__file__).parents[3] / "fixtures/nodes"
@@ -187,7 +184,7 @@ def test_no_cluster(line):
 
 def test_table_of_hana():
     text = "Hosts clone_state roles site\n------------\nyew1 UNDEFINED 1:N:master1::worker: A\n"
-    (found,) = facts(text, host.HANA_READERS[0])[ClusterState].attributes
+    (found,) = facts(text, HANA_READERS[0])[ClusterState].attributes
     assert (found.node, found.value) == ("yew1", "1:N:master1::worker:")
 
 

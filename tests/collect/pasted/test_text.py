@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 
 from hadoctor.cli.check import run_check
-from hadoctor.cli.observe import run_diagnose
+from hadoctor.cli.diagnose_once import run_diagnose
 from hadoctor.cli.options import Options
-from hadoctor.collect.pasted.part import plain_lines
-from hadoctor.diagnosis.pasted_nodes import split_into_parts
+from hadoctor.collect.pasted.lines import plain_lines
+from hadoctor.diagnosis.input_files import split_into_parts
 
 FOLDER = Path(__file__).parents[3] / "fixtures/pasted"
 MAIL = FOLDER / "mail-with-log-and-excerpt/mail.txt"

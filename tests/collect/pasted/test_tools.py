@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.cli.observe import run_diagnose
+from hadoctor.cli.diagnose_once import run_diagnose
 from hadoctor.cli.options import Options
 from hadoctor.collect.pasted.part import Part
 from hadoctor.collect.pasted.readers import corosync as cmap
@@ -14,7 +14,7 @@ from hadoctor.collect.pasted.readers import corosync as links
 from hadoctor.collect.pasted.readers import corosync as quorum
 from hadoctor.collect.probe import corosync
 from hadoctor.facts.node.links import RingAddresses
-from hadoctor.facts.node.running import QdeviceState, QuorumState
+from hadoctor.facts.node.votequorum import QdeviceState, QuorumState
 
 FIXTURES = Path(__file__).parents[3] / "fixtures"
 _, *PIECES = re.split(r"(?m)^=== (.*)\n", (FIXTURES / "pasted/tools.txt").read_text())

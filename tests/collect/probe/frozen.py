@@ -24,7 +24,7 @@ from hadoctor.collect.probe.world import (
 )
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.serialize import dump, load
-from hadoctor.facts.wire import dump_unknown, load_unknown
+from hadoctor.facts.stored_unknown import dump_unknown, load_unknown
 
 T = TypeVar("T")
 NEVER = Unknown("not recorded", Missing.NOT_GIVEN)

@@ -2,7 +2,11 @@
 
 import pytest
 
-from hadoctor.collect.probe.applications import FENCE_AGENT_FOLDER, OCF_FOLDER, installed_agents
+from hadoctor.collect.probe.applications.agents import (
+    FENCE_AGENT_FOLDER,
+    OCF_FOLDER,
+    installed_agents,
+)
 from hadoctor.collect.probe.configuration import CIB_PATH
 
 from .worlds import world

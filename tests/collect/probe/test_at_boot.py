@@ -10,13 +10,15 @@ import pytest
 from hadoctor.collect.probe.boot import boot_mounts, next_boot
 from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.collect.probe.firewall import boot_firewall
-from hadoctor.collect.probe.identity import AZURE_ASSET_TAG, cloud
-from hadoctor.collect.probe.systemd import _has_unread_drop_in, restarts
+from hadoctor.collect.probe.identity.host import AZURE_ASSET_TAG, cloud
+from hadoctor.collect.probe.systemd.cluster_units import _has_unread_drop_in
+from hadoctor.collect.probe.systemd.resource_units import restarts
 from hadoctor.collect.probe.world import Mounts, ProcessInfo
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.firewall import BootFirewall
-from hadoctor.facts.node.host import BootMounts
-from hadoctor.facts.node.services import Restarting, Restarts, Service
+from hadoctor.facts.node.next_boot import BootMounts
+from hadoctor.facts.node.resource_units import Restarting, Restarts
+from hadoctor.facts.node.services import Service
 from hadoctor.model.distributions import FIREWALL_UNITS
 from tests.collect.probe.test_clock import SYSTEMD
 from tests.collect.probe.worlds import world

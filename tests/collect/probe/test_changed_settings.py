@@ -3,7 +3,7 @@
 import time
 
 from hadoctor.collect.probe.changes import files
-from hadoctor.collect.probe.changes.files import ResourceDependencies
+from hadoctor.collect.probe.changes.dependencies import ResourceDependencies
 from hadoctor.collect.probe.machine import Machine
 from tests.collect.probe.frozen import Frozen
 

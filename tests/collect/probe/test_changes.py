@@ -11,18 +11,21 @@ import pytest
 
 from hadoctor import thing
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
-from hadoctor.collect.probe import changes, node
-from hadoctor.collect.probe.changes import cib, files, find_onsets, logged
-from hadoctor.collect.probe.changes.files import ResourceDependencies
-from hadoctor.collect.probe.file_history import diff_with_copy, redact_line
+from hadoctor.collect.probe import node
+from hadoctor.collect.probe.changes import cib, files, logged
+from hadoctor.collect.probe.changes.dependencies import ResourceDependencies
+from hadoctor.collect.probe.changes.onsets import find_onsets
+from hadoctor.collect.probe.changes.search import find_changes
 from hadoctor.collect.probe.machine import Machine
+from hadoctor.collect.probe.tasks.changed_files import diff_with_copy
+from hadoctor.collect.probe.tasks.redaction import redact_line
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs import catalogue
 from hadoctor.facts.logs.events import Event
 from hadoctor.facts.logs.records import Record, find_clue_lines
 from hadoctor.facts.node.changes import Changes, ChangeTopic, topic_of
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.running_corosync import RunningMap
 from tests.collect.probe.frozen import Frozen
 
 SOUND = Path(__file__).parents[3] / "fixtures" / "worlds" / "healthy-with-firewalld.json"
@@ -280,8 +283,6 @@ def test_versions_of_the_cib(tmp_path, monkeypatch):
 def test_files_that_cannot_be_searched(etc, monkeypatch, question, why):
     (etc / "a.conf").touch()
     monkeypatch.setattr(Machine, question, lambda *_: Unknown("late"))
-    found = changes.find_changes(
-        Machine(), EMPTY._replace(collected_at=time.time()), (), [str(etc)]
-    )
+    found = find_changes(Machine(), EMPTY._replace(collected_at=time.time()), (), [str(etc)])
     assert found.why_not_searched["files"] == Unknown(why)
     assert "a.conf" not in str(found.changes)

@@ -4,14 +4,16 @@ import os
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText, mask_messages
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText
+from hadoctor.collect.inputs.snapshot_secrets import mask_messages
 from hadoctor.collect.probe.changes import files
-from hadoctor.collect.probe.file_history import diff_with_copy, redact_line
 from hadoctor.collect.probe.inventory import with_inventory
 from hadoctor.collect.probe.machine import Machine
+from hadoctor.collect.probe.tasks.changed_files import diff_with_copy
+from hadoctor.collect.probe.tasks.redaction import redact_line
 from hadoctor.collect.probe.world import Mounts
 from hadoctor.facts.node.cluster import ClusterState, Failure
-from hadoctor.facts.node.host import Inventory
+from hadoctor.facts.node.inventory import Inventory
 from tests.collect.probe.test_changes import changed, said
 from tests.collect.probe.test_inventory import RESOURCES, inventory
 from tests.collect.probe.worlds import world

@@ -4,17 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.collect.probe.clock import (
-    chrony_config_error,
-    clock,
-    read_ntp_peers,
-    read_ntp_variables,
-    read_sources,
-    read_tracking,
-)
+from hadoctor.collect.probe.clock.chrony import chrony_config_error, read_sources, read_tracking
+from hadoctor.collect.probe.clock.ntpd import read_ntp_peers, read_ntp_variables
+from hadoctor.collect.probe.clock.time_services import clock
 from hadoctor.collect.probe.world import ProcessInfo
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.host import Clock, Synchronization
+from hadoctor.facts.node.time_sync import Clock, Synchronization
 from tests.collect.probe.worlds import world
 
 TRACKING = (

@@ -7,7 +7,7 @@ from collections.abc import Collection
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import saved_kinds
+from hadoctor.collect.inputs.saved_facts import saved_kinds
 from hadoctor.collect.probe import (
     applications,
     corosync,
@@ -15,12 +15,14 @@ from hadoctor.collect.probe import (
     identity,
     log,
     node,
-    pacemaker,
     systemd,
 )
+from hadoctor.collect.probe.applications.drbd_status import read_drbd_status, read_proc_drbd
 from hadoctor.collect.probe.configuration import CIB_PATH, Texts
-from hadoctor.collect.probe.gather import is_declared_command
-from hadoctor.collect.probe.query import element_text, parse_xml_output
+from hadoctor.collect.probe.crm_mon_xml import read_cluster
+from hadoctor.collect.probe.declarations import is_declared_command
+from hadoctor.collect.probe.fencing.fencer import read_history, read_members
+from hadoctor.collect.probe.systemd.resource_units import read_unit_files, unit_files, units_in_cib
 from hadoctor.collect.probe.world import (
     COMMAND_TIMEOUT,
     SIZE_MAX,
@@ -30,11 +32,12 @@ from hadoctor.collect.probe.world import (
     ProcessInfo,
     Space,
 )
+from hadoctor.collect.probe.xml_output import element_text, parse_xml_output
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.applications import DrbdPeer, DrbdResource
+from hadoctor.facts.node.drbd_status import DrbdPeer, DrbdResource
 from hadoctor.facts.node.links import LinkState, RingAddress
-from hadoctor.facts.node.running import Voter
-from hadoctor.facts.node.services import UnitFiles
+from hadoctor.facts.node.resource_units import UnitFiles
+from hadoctor.facts.node.votequorum import Voter
 from tests.collect.probe.frozen import Frozen
 from tests.collect.probe.worlds import world
 
@@ -129,7 +132,7 @@ def test_names_of_failed_actions() -> None:
         "</failures></pacemaker-result>",
     )
     assert root is not None
-    found = pacemaker.read_cluster(root)
+    found = read_cluster(root)
     assert found is not None
     assert [f.resource for f in found.failures] == ["a_b", "vm"]
 
@@ -142,7 +145,7 @@ def test_what_resources_are_in() -> None:
         '<resource id="b-docker-0" role="Stopped"/></replica></bundle></resources></pacemaker-result>',
     )
     assert root is not None
-    found = pacemaker.read_cluster(root)
+    found = read_cluster(root)
     assert found is not None
     first, second = found.resources
     assert (first.parents, first.parent_kind, first.is_clone_instance, first.nodes) == (
@@ -163,7 +166,7 @@ def test_a_cluster_that_cannot_be_asked() -> None:
         "crm_mon", '<pacemaker-result><status code="0" message="OK"/></pacemaker-result>'
     )
     assert root is not None
-    assert pacemaker.read_cluster(root) is None
+    assert read_cluster(root) is None
     assert parse_xml_output("crm_mon", "Error: cluster is not available\n") is None
     assert parse_xml_output("crm_mon", "<a><b></a>") is None
 
@@ -182,8 +185,8 @@ def test_history_has_the_newest_first() -> None:
         '<fence_event target="c" status="pending"/></list></r>',
     )
     assert root is not None
-    assert [e.status for e in fencing.read_history(root).events] == ["pending", "success", "failed"]
-    assert fencing.read_members("1 n1 member\n2 n2 lost\n3 (null)\n") == ("n1", "n2")
+    assert [e.status for e in read_history(root).events] == ["pending", "success", "failed"]
+    assert read_members("1 n1 member\n2 n2 lost\n3 (null)\n") == ("n1", "n2")
 
 
 def test_drbd() -> None:
@@ -192,25 +195,23 @@ def test_drbd() -> None:
         ' [{"name": "bob", "connection-state": "StandAlone", "peer-role": "Unknown",'
         ' "peer_devices": [{"peer-disk-state": "DUnknown"}]}]}]'
     )
-    found = applications.read_drbd_status(said)
+    found = read_drbd_status(said)
     assert found is not None
     peer = DrbdPeer("bob", "StandAlone", "Unknown", ("DUnknown",))
     assert found.resources == (DrbdResource("r0", "Primary", ("UpToDate",), (peer,)),)
-    client = applications.read_drbd_status(
-        '[{"devices": [{"disk-state": "Diskless", "client": true}]}]'
-    )
+    client = read_drbd_status('[{"devices": [{"disk-state": "Diskless", "client": true}]}]')
     assert client is not None
     assert client.resources[0].disks == ("Client",)
-    old = applications.read_proc_drbd(
+    old = read_proc_drbd(
         "version: 8.4.11\n 1: cs:WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C r-----\n"
     )
     assert old.resources[0].name == "drbd1"
     assert old.resources[0].peers[0].connection == "WFConnection"
-    assert applications.read_drbd_status("no") is None
+    assert read_drbd_status("no") is None
 
 
 def test_units() -> None:
-    found = systemd.read_unit_files(
+    found = read_unit_files(
         "nginx.service   enabled enabled\nfoo.socket enabled\nfoo.service static -\n"
     )
     assert found.at_boot("nginx.service") == ("nginx.service",)
@@ -225,9 +226,9 @@ def test_only_the_units_of_resources_are_asked_for() -> None:
         b'<primitive class="ocf" provider="heartbeat" id="c" type="Dummy"/>'
         b'<primitive class="systemd" id="d" type="*"/>'
     )
-    assert list(systemd.units_in_cib(cib)) == ["getty@tty1.service", "own"]
+    assert list(units_in_cib(cib)) == ["getty@tty1.service", "own"]
     node = Systemd({CIB_PATH: cib})
-    assert systemd.unit_files(node) == UnitFiles({})
+    assert unit_files(node) == UnitFiles({})
     assert node.asked[:2] == ("systemctl", "list-unit-files")
     assert {"own.service", "own.socket", "nginx.timer", "getty@tty1.path"} <= set(node.asked)
 

@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import node_subjects, saved_kinds
+from hadoctor.collect.inputs.node_subjects import node_subjects
+from hadoctor.collect.inputs.saved_facts import saved_kinds
 from hadoctor.collect.probe import node
 from hadoctor.collect.probe.pacemaker import CRM_MON
 from hadoctor.engine import Report

@@ -10,9 +10,9 @@ import pytest
 from hadoctor.collect.bundle import layouts
 from hadoctor.collect.bundle.load import load
 from hadoctor.collect.bundle.world import BundleWorld
-from hadoctor.collect.probe.network import CONNTRACK_FILES, conntrack
+from hadoctor.collect.probe.network.packet_drops import CONNTRACK_FILES, conntrack
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.network import Conntrack
+from hadoctor.facts.node.packet_drops import Conntrack
 from tests.collect.probe.worlds import world
 
 SOS = Path(__file__).parents[3] / "fixtures" / "bundles" / "healthy-sos.tar.xz"

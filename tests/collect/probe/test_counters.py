@@ -5,13 +5,13 @@ from __future__ import annotations
 import base64
 from typing import Any
 
-from hadoctor.collect.probe.host import cpu_time, read_pressure
-from hadoctor.collect.probe.network import carriers, read_bond
-from hadoctor.collect.probe.query import counter_increases
+from hadoctor.collect.probe.counters import counter_increases
+from hadoctor.collect.probe.host.cpu import cpu_time, read_pressure
+from hadoctor.collect.probe.network.interface_errors import carriers, read_bond
 from hadoctor.collect.probe.world import ProcessInfo, ProcessorTimes
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.host import CpuTime
-from hadoctor.facts.node.network import Bond, Carriers, Port
+from hadoctor.facts.node.cpu_time import CpuTime
+from hadoctor.facts.node.interface_health import Bond, Carriers, Port
 from hadoctor.facts.serialize import dump
 from tests.collect.probe.frozen import Frozen
 from tests.collect.probe.worlds import CONF, world

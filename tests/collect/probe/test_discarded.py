@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from hadoctor.collect.probe.log import discarded_cibs
+from hadoctor.collect.probe.log.discarded import discarded_cibs
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.node.cluster import CIB_FOLDER, DiscardedCib, DiscardedCibs
+from hadoctor.facts.node.discarded_cibs import CIB_FOLDER, DiscardedCib, DiscardedCibs
 from tests.collect.probe.worlds import world
 
 CIB = '<cib><configuration><resources><primitive id="a"/><primitive id="b"/></resources>'

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from hadoctor.collect.probe.files import authkey, cluster_files, mount_of, storage
+from hadoctor.collect.probe.files.capacity import mount_of, storage
+from hadoctor.collect.probe.files.permissions import authkey, cluster_files
 from hadoctor.collect.probe.world import Mounts
 from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.capacity import Storage
 from hadoctor.facts.node.files import Authkey
-from hadoctor.facts.node.host import Storage
 from tests.collect.probe.worlds import CONF, world
 
 KEY = bytes(range(256))

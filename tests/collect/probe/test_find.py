@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.probe.system import find_program
+from hadoctor.collect.probe.programs import find_program
 from hadoctor.facts import Missing, Unknown
 
 

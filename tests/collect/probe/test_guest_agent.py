@@ -2,9 +2,13 @@
 
 import pytest
 
-from hadoctor.collect.probe.network import GUEST_AGENT_PROGRAMS, GUEST_AGENT_ROUTES, guest_agent
-from hadoctor.facts.node.network import GuestAgent
-from hadoctor.model.distributions import GUEST_AGENT_FILE
+from hadoctor.collect.probe.network.google_cloud import (
+    GUEST_AGENT_PROGRAMS,
+    GUEST_AGENT_ROUTES,
+    guest_agent,
+)
+from hadoctor.facts.node.routing import GuestAgent
+from hadoctor.model.cloud_platforms import GUEST_AGENT_FILE
 from tests.collect.probe.worlds import world
 
 GOOGLE = {

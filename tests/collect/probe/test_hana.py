@@ -6,11 +6,12 @@ import shutil
 import pytest
 from hadoctor.rules.sap.sap007_hana_hook_denied import hana_hook_denied
 
-from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
-from hadoctor.collect.probe.applications import hana_databases
-from hadoctor.collect.probe.gather import WatchedWorld
+from hadoctor.collect.inputs.node_subjects import pacemaker_of
+from hadoctor.collect.inputs.snapshot import NodeText
+from hadoctor.collect.probe.applications.hana import hana_databases
+from hadoctor.collect.probe.watched_world import WatchedWorld
 from hadoctor.collect.probe.world import COMMAND_TIMEOUT, CommandResult
-from hadoctor.facts.node.applications import HanaDatabases, HanaHook
+from hadoctor.facts.node.hana_hooks import HanaDatabases, HanaHook
 from hadoctor.facts.serialize import dump, load
 from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.frozen import Frozen

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from hadoctor.collect.probe.identity import identity, read_packages
-from hadoctor.collect.probe.network import read_ss, sockets
-from hadoctor.collect.probe.routes import resolve_names, routes
+from hadoctor.collect.probe.identity.host import identity, read_packages
+from hadoctor.collect.probe.network.udp import read_ss, sockets
+from hadoctor.collect.probe.routes.ip_route import routes
+from hadoctor.collect.probe.routes.names import resolve_names
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.network import Names, Routes, Sockets, UdpSocket
+from hadoctor.facts.node.name_resolution import Names
+from hadoctor.facts.node.routing import Routes
+from hadoctor.facts.node.udp_sockets import Sockets, UdpSocket
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 
 HOST = {"/proc/sys/kernel/hostname": "alpha\n", "/etc/corosync/corosync.conf": CONF}

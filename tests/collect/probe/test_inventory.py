@@ -3,7 +3,7 @@
 from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText
 from hadoctor.collect.probe.inventory import with_inventory
 from hadoctor.collect.probe.world import Mounts
-from hadoctor.facts.node.host import Inventory
+from hadoctor.facts.node.inventory import Inventory
 from tests.collect.probe.worlds import world
 
 RESOURCES = b"""<cib validate-with="pacemaker-3.0" epoch="1" num_updates="0" admin_epoch="0">

@@ -1,6 +1,6 @@
 """Reads IPsec policies, and keeps those whose counter is growing."""
 
-from hadoctor.collect.probe.network import XFRM_STATISTICS, ipsec
+from hadoctor.collect.probe.network.packet_drops import XFRM_STATISTICS, ipsec
 from hadoctor.facts import Unknown
 from tests.collect.probe.worlds import world
 

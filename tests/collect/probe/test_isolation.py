@@ -13,12 +13,16 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.probe import isolation
-from hadoctor.collect.probe.isolation import ConfigTest, inspect_paths, read_settings, run_isolated
 from hadoctor.collect.probe.system import System
+from hadoctor.collect.probe.tasks import sandbox
+from hadoctor.collect.probe.tasks.config_settings import read_settings
+from hadoctor.collect.probe.tasks.paths import account_ids, foreign_users, inspect_paths
+from hadoctor.collect.probe.tasks.sandbox import ConfigTest, run_isolated
+from hadoctor.collect.probe.tasks.setting_digests import digest_settings
 from hadoctor.collect.remote import route
+from hadoctor.collect.remote.agent_source import PROBE_AGENT
 from hadoctor.collect.remote.connection import connect
-from hadoctor.collect.remote.route import PROBE_AGENT, SshRoute
+from hadoctor.collect.remote.route import SshRoute
 from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.facts import Unknown
 from tests import old_python, required
@@ -90,7 +94,7 @@ def test_it_reaches_no_server_of_the_node(folder: Path) -> None:
 
 @pytest.mark.real
 def test_no_process_outlives_the_time_limit(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(isolation, "TEST_TIMEOUT", 1)
+    monkeypatch.setattr(sandbox, "TEST_TIMEOUT", 1)
     program = shutil.copy("/bin/sleep", folder)
     result = run_isolated(System(), ["/bin/sh", "-c", f"setsid {program} 60 & sleep 60"], "", [])
     assert isinstance(result, Unknown)
@@ -100,7 +104,8 @@ def test_no_process_outlives_the_time_limit(folder: Path, monkeypatch: pytest.Mo
 @pytest.mark.real
 def test_without_a_sandbox_nothing_runs(folder: Path) -> None:
     code = (
-        "from hadoctor.collect.probe.isolation import *; from hadoctor.collect.probe.system import System;"
+        "from hadoctor.collect.probe.tasks.sandbox import run_isolated;"
+        "from hadoctor.collect.probe.system import System;"
         f"print(run_isolated(System(), ['/usr/bin/touch', '{folder}/ran'], '', []).why)"
     )
     command = ["setpriv", "--bounding-set=-sys_admin", sys.executable, "-c", code]
@@ -124,13 +129,13 @@ def test_on_another_node(
         test = far.on_node(run_isolated, ["/usr/bin/redis-server", str(config)], "nobody", [])
         settings = far.on_node(read_settings, [str(config)], [])
         compared = [((str(config),), (), (), (), ())], ["n1"], []
-        digests = far.on_node(isolation.digest_settings, *compared)
+        digests = far.on_node(digest_settings, *compared)
         states = far.on_node(inspect_paths, [(str(config), "nobody")], [])
-        assert far.on_node(isolation.account_ids, ["root"], []) == ({"root": 0}, {})
-        assert far.on_node(isolation.foreign_users, [str(folder)], []) == {str(folder): ()}
+        assert far.on_node(account_ids, ["root"], []) == ({"root": 0}, {})
+        assert far.on_node(foreign_users, [str(folder)], []) == {str(folder): ()}
     assert "line 2: 'requirepas'" in test.errors[0]
     assert SECRET not in repr((test, settings, digests))
-    assert digests == isolation.digest_settings(System(), *compared)
+    assert digests == digest_settings(System(), *compared)
     assert states[0].access == "r"
 
 
@@ -205,7 +210,7 @@ def test_a_shell_keeps_a_folder_busy(tmp_path: Path) -> None:
 
     with subprocess.Popen(command, cwd=busy, stdin=follower, stdout=subprocess.PIPE) as shell:
         shell.stdout.readline()
-        users = isolation.foreign_users(OutsideOfUnits(), [str(busy), str(free)], [])
+        users = foreign_users(OutsideOfUnits(), [str(busy), str(free)], [])
         os.write(leader, b"\n")
     os.close(leader)
     os.close(follower)

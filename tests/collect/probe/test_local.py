@@ -18,8 +18,8 @@ import pytest
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.collect.probe.world import Mounts, ProcessInfo, ProcessorTimes
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.host import Memory
-from hadoctor.facts.node.network import Sockets
+from hadoctor.facts.node.capacity import Memory
+from hadoctor.facts.node.udp_sockets import Sockets
 from tests.collect.probe.frozen import Frozen, Recorder
 from tests.lab.polling import until
 

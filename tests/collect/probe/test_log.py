@@ -3,7 +3,8 @@
 import json
 import time
 
-from hadoctor.collect.probe.log import EVENTS_PER_KIND_MAX, PACEMAKER_LOG, read_log
+from hadoctor.collect.probe.log.daemon_events import EVENTS_PER_KIND_MAX, read_log
+from hadoctor.collect.probe.tasks.action_logs import PACEMAKER_LOG
 from hadoctor.collect.probe.world import CommandResult, ProcessInfo
 from hadoctor.facts.serialize import dump, load
 from tests.collect.probe.worlds import CONF, world

@@ -10,20 +10,24 @@ from xml.sax.saxutils import quoteattr
 
 import pytest
 
-from hadoctor.collect.inputs.snapshot import NodeSnapshot, NodeText, pacemaker_of
-from hadoctor.collect.probe import mysql, outage, replicas
-from hadoctor.collect.probe.applications import LocalCluster
-from hadoctor.collect.probe.gather import is_declared_command
+from hadoctor.collect.inputs.node_subjects import pacemaker_of
+from hadoctor.collect.inputs.snapshot import NodeSnapshot, NodeText
+from hadoctor.collect.probe import replicas
+from hadoctor.collect.probe.declarations import is_declared_command
+from hadoctor.collect.probe.local_cluster import LocalCluster
 from hadoctor.collect.probe.logins import postgresql_login, redis_paths
-from hadoctor.collect.probe.node import with_settled_state
-from hadoctor.collect.probe.service_tasks import redis_refusal
-from hadoctor.collect.probe.system import System, run_program
-from hadoctor.collect.probe.tasks import query_redis
+from hadoctor.collect.probe.outage import services
+from hadoctor.collect.probe.programs import run_program
+from hadoctor.collect.probe.settled_state import with_settled_state
+from hadoctor.collect.probe.system import System
+from hadoctor.collect.probe.tasks import mysql
+from hadoctor.collect.probe.tasks.redis import query_redis
+from hadoctor.collect.probe.tasks.refusals import redis_refusal
 from hadoctor.collect.probe.world import CommandResult, DirectWorld, FileStat
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
-from hadoctor.facts.node.firewall import RunningService
 from hadoctor.facts.node.replication import CopyState, ReplicaReports
+from hadoctor.facts.node.running_services import RunningService
 from hadoctor.model.pacemaker.services import service_of
 from hadoctor.target import DEFAULT_TARGETS
 
@@ -107,7 +111,7 @@ def test_a_plain_diagnosis_does_not_log_in_to_mysql(node):
     n2 = node()
     assert replicas.replica_reports(n2) == ReplicaReports(node="n2")
     service = RunningService("db")
-    assert outage._with_refusal(n2, service, n2.resource, service_of(n2.resource)) == service
+    assert services._with_refusal(n2, service, n2.resource, service_of(n2.resource)) == service
     assert n2.logins == []
 
 
@@ -267,7 +271,7 @@ def test_the_file_with_the_password_of_redis(agent, rule, config):
 def test_the_password_of_redis_only_goes_to_the_agents_socket():
     n2, asked = Node("ocf:heartbeat:redis", {"rundir": "/run/a", "config": "/etc/a.conf"}), []
     n2.on_node = lambda *arguments: asked.append(arguments)
-    outage._ask_redis(n2, n2.resource, service_of(n2.resource))
+    services._ask_redis(n2, n2.resource, service_of(n2.resource))
     assert asked == [(redis_refusal, "/run/a/redis.sock", "/etc/a.conf")]
 
 

@@ -8,17 +8,17 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.inputs import snapshot as saved
-from hadoctor.collect.inputs.snapshot import node_subjects
+from hadoctor.collect.inputs.node_subjects import node_subjects
+from hadoctor.collect.inputs.saved_facts import dump_facts, load_facts
 from hadoctor.collect.probe import node
-from hadoctor.collect.probe.gather import WatchedWorld
+from hadoctor.collect.probe.watched_world import WatchedWorld
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.gaps import Gaps
-from hadoctor.facts.wire import dump_unknown
-from hadoctor.report import board
+from hadoctor.facts.stored_unknown import dump_unknown
 from hadoctor.report.gaps import unchecked_sentences
+from hadoctor.report.layer_status import why_unverified
 from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.frozen import Frozen
 
@@ -105,11 +105,11 @@ def test_nonsense_is_not_an_empty_list(program, failure):
 
 def test_a_slow_firewall_cmd_gets_no_tick():
     world = with_answer("run", "firewall-cmd\0--list-all-zones", FAILURES["late"])
-    snapshot = saved.load_facts(saved.dump_facts(node.probe_node(world).node).encode())
+    snapshot = load_facts(dump_facts(node.probe_node(world).node).encode())
     assert snapshot.facts[Gaps] == Gaps({"FirewallUnits": LATE})
     report = judged(snapshot)
-    assert board.why_unverified(report, "firewall") == f"not certain: {LATE.why}"
-    assert board.why_unverified(report, "time") == ""
+    assert why_unverified(report, "firewall") == f"not certain: {LATE.why}"
+    assert why_unverified(report, "time") == ""
     assert list(unchecked_sentences(report.unseen)) == [
         f"not checked: parts of the host ({LATE.why})"
     ]

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.probe import node
-from hadoctor.collect.probe.gather import WatchedWorld
+from hadoctor.collect.probe.watched_world import WatchedWorld
 from hadoctor.collect.probe.world import COMMAND_TIMEOUT, CommandResult, ProcessInfo
 from hadoctor.facts import Unknown
 from tests.collect.probe.frozen import Frozen

@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.collect.probe.fencing import (
+from hadoctor.collect.probe.fencing.power_button import (
     LOGIND_CONF,
     POWER_KEY_QUERY,
     power_key,
     read_power_key_actions,
-    softdog,
 )
-from hadoctor.facts.node.fencing import PowerKey, Softdog
+from hadoctor.collect.probe.fencing.watchdog import softdog
+from hadoctor.facts.node.power_button import PowerKey
+from hadoctor.facts.node.watchdog import Softdog
 
 from .test_clock import SYSTEMD
 from .test_only_reads import ACTIVE, LOGIND

@@ -1,6 +1,6 @@
 """Reads the output of tc."""
 
-from hadoctor.collect.probe.network import read_qdiscs
+from hadoctor.collect.probe.network.packet_drops import read_qdiscs
 
 # Recorded with iproute2 6.1 on Linux 6.1; the lab's kernel may have no netem.
 SHOWN = """\

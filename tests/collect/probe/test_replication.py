@@ -16,12 +16,13 @@ from typing import Any
 import pytest
 
 from hadoctor.collect.inputs.pacemaker import from_crm
-from hadoctor.collect.probe import tasks
 from hadoctor.collect.probe.replicas import ask_replicas, read_standby_names
 from hadoctor.collect.probe.system import System
+from hadoctor.collect.probe.tasks.redis import redis_min_replicas, redis_replication
 from hadoctor.collect.remote import route
+from hadoctor.collect.remote.agent_source import PROBE_AGENT
 from hadoctor.collect.remote.connection import connect
-from hadoctor.collect.remote.route import PROBE_AGENT, SshRoute
+from hadoctor.collect.remote.route import SshRoute
 from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.facts.node.replication import read_replications, why_not_rejoining
@@ -140,9 +141,7 @@ def test_the_replicas_that_redis_requires(servers: Servers, number: int) -> None
     server = servers.start()
     server.command("config", "set", "min-replicas-to-write", str(number))
     assert ("NOREPLICAS" in server.command("set", "key", "value")) == bool(number)
-    assert (
-        server.on_node(tasks.redis_min_replicas, "/NODE/redis.sock", "/NODE/redis.conf") == number
-    )
+    assert server.on_node(redis_min_replicas, "/NODE/redis.sock", "/NODE/redis.conf") == number
 
 
 @pytest.mark.parametrize(
@@ -239,7 +238,7 @@ def test_over_ssh(
     with connect(SshRoute("n1"), PROBE_AGENT) as connection:
         far = RemoteWorld(connection)
         answers = [
-            far.on_node(tasks.redis_replication, f"{folder}/redis.sock", str(replica.config))
+            far.on_node(redis_replication, f"{folder}/redis.sock", str(replica.config))
             for folder in (primary.folder, replica.folder, tmp_path)
         ]
     assert list(answers[0].online) == [replica.address]

@@ -2,10 +2,10 @@
 
 import pytest
 
-from hadoctor.collect.probe.routes import resolve_names
+from hadoctor.collect.probe.routes.names import resolve_names
 from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.wire import dump_unknown
+from hadoctor.facts.stored_unknown import dump_unknown
 
 from .worlds import world
 

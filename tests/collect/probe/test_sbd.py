@@ -7,11 +7,11 @@ from collections.abc import Iterator
 
 import pytest
 
-from hadoctor.collect.probe.fencing import read_sbd_slots, sbd_disks
+from hadoctor.collect.probe.fencing.sbd import read_sbd_slots, sbd_disks
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.collect.probe.world import FileStat
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.fencing import SbdDisk, SbdDisks, SbdSlot
+from hadoctor.facts.node.sbd import SbdDisk, SbdDisks, SbdSlot
 from tests import required
 from tests.disks import disks, sbd
 

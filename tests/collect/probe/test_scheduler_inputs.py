@@ -8,9 +8,9 @@ import time
 import pytest
 
 from hadoctor.collect.bundle import load
-from hadoctor.collect.probe import file_history
 from hadoctor.collect.probe.changes import cib
 from hadoctor.collect.probe.machine import Machine
+from hadoctor.collect.probe.tasks import cib_backups
 from hadoctor.collect.remote.agent.questions import Node
 from hadoctor.diagnosis.bundles import read_bundle
 from hadoctor.facts.node.changes import Changes, NodeChangeKind
@@ -35,7 +35,7 @@ def version(epoch, port, password="other"):
 def store(tmp_path, monkeypatch):
     """Writes a file with its time, in seconds after T."""
     monkeypatch.setattr(cib, "CIB_FOLDER", f"{tmp_path}/cib")
-    for module in (cib, file_history):
+    for module in (cib, cib_backups):
         monkeypatch.setattr(module, "SCHEDULER_INPUTS", f"{tmp_path}/pengine")
 
     def write(name, data, seconds):
@@ -65,14 +65,14 @@ def test_inputs_continue_where_the_backups_end(store):
 
 
 def test_damaged_files_links_and_bombs_are_left_out(store, monkeypatch):
-    monkeypatch.setattr(file_history, "UNPACKED_MAX", 1 << 20)
+    monkeypatch.setattr(cib_backups, "UNPACKED_MAX", 1 << 20)
     good = store("pe-input-0.bz2", version(1, 80), 0)
     cut = store("pe-input-1.bz2", version(2, 80), 0)
     cut.write_bytes(cut.read_bytes()[:-60])
     link = good.with_name("pe-input-2.bz2")
     link.symlink_to(store("pe-input-3.bz2", version(3, 80), 0))
     bomb = store("pe-input-4.bz2", version(4, " " * (2 << 20)), 0)
-    found = file_history.stored_cibs(Machine(), list(map(str, (cut, link, good, bomb))), None)
+    found = cib_backups.stored_cibs(Machine(), list(map(str, (cut, link, good, bomb))), None)
     assert [one.path for one in found] == [str(good)]
 
 

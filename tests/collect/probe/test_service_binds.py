@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor.collect.probe.applications import service_binds
+from hadoctor.collect.probe.applications.binds import service_binds
 from tests.collect.probe.worlds import world
 
 

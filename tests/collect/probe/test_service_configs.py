@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import json
 
-from hadoctor.collect.probe.applications import service_configs
+from hadoctor.collect.probe.applications.config_digests import service_configs
 from hadoctor.collect.probe.configuration import CIB_PATH
-from hadoctor.collect.probe.routes import read_networks
-from hadoctor.collect.probe.tasks import content_digest
+from hadoctor.collect.probe.routes.ip_route import read_networks
+from hadoctor.collect.probe.tasks.digests import content_digest
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.network import NetworkRoute
+from hadoctor.facts.node.routing import NetworkRoute
 from tests.collect.probe.worlds import ADDRESSES, world
 
 TEXT = b"frontend web\n    bind 10.0.0.1:80\n    # of alpha\n    server alpha.example 10.0.0.1\n"

@@ -9,20 +9,19 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.probe import service_tasks
-from hadoctor.collect.probe.service_tasks import (
+from hadoctor.collect.probe.system import System
+from hadoctor.collect.probe.tasks import action_logs
+from hadoctor.collect.probe.tasks.action_logs import ServiceLogs, read_failed_actions
+from hadoctor.collect.probe.tasks.processes import service_processes
+from hadoctor.collect.probe.tasks.refusals import (
     RefusalPatterns,
-    ServiceLogs,
     lasting_refusal,
-    read_failed_actions,
     read_refusal,
     redis_refusal,
-    service_processes,
 )
-from hadoctor.collect.probe.system import System
-from hadoctor.facts.logs.failures import FailedAction, LogRecords
+from hadoctor.facts.logs.failed_actions import FailedAction, LogRecords
 from hadoctor.facts.logs.records import read_text_log
-from hadoctor.facts.node.traffic import Listener
+from hadoctor.facts.node.listeners import Listener
 from hadoctor.model.pacemaker.services import catalogue_entry
 
 LOGS = Path(__file__).parents[3] / "fixtures/services"
@@ -36,7 +35,7 @@ def quoted(tmp_path, monkeypatch):
         f"{now} n1 pacemaker-controld [7] notice: Result of start operation for db on n1: error\n"
     )
     (tmp_path / "pacemaker").write_text(result)
-    monkeypatch.setattr(service_tasks, "PACEMAKER_LOG", str(tmp_path / "pacemaker"))
+    monkeypatch.setattr(action_logs, "PACEMAKER_LOG", str(tmp_path / "pacemaker"))
 
     def quote(name, *, text=f"{now} 0 [ERROR] the cause\n", mode=0o644, link="", shared=()):
         (tmp_path / name).write_text(text)

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
-from hadoctor.collect.probe.host import read_apt
-from hadoctor.collect.probe.routes import network_setup
-from hadoctor.collect.probe.systemd import CLUSTER_SERVICES, PROPERTIES, read_time_span, services
+from hadoctor.collect.probe.host.package_upgrades import read_apt
+from hadoctor.collect.probe.routes.boot_setup import network_setup
+from hadoctor.collect.probe.systemd.cluster_units import (
+    CLUSTER_SERVICES,
+    PROPERTIES,
+    read_time_span,
+    services,
+)
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.host import Upgrades
-from hadoctor.facts.node.network import NetworkSetup
+from hadoctor.facts.node.automatic_upgrades import Upgrades
+from hadoctor.facts.node.network_setup import NetworkSetup
 from hadoctor.facts.node.services import Services
 from tests.collect.probe.test_clock import SYSTEMD
 from tests.collect.probe.worlds import ADDRESSES, CONF, world

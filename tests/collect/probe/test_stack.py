@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.collect.probe.identity import stack
+from hadoctor.collect.probe.identity.daemons import stack
 from hadoctor.collect.probe.world import ProcessInfo
-from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.processes import Stack
 
 from .worlds import world
 

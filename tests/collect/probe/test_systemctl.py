@@ -1,7 +1,7 @@
 """systemd is only asked about units that may be installed."""
 
-from hadoctor.collect.probe.systemd import show_units
-from hadoctor.collect.probe.tasks import possible_units
+from hadoctor.collect.probe.systemd.show import show_units
+from hadoctor.collect.probe.tasks.units import possible_units
 from hadoctor.collect.probe.world import DirectWorld
 from hadoctor.facts import Missing, Unknown
 from tests.collect.probe.test_clock import SYSTEMD

@@ -2,10 +2,11 @@
 
 import pytest
 
-from hadoctor.collect.probe.node import is_ring_troubled, shows_trouble
+from hadoctor.collect.probe.trouble import is_ring_troubled, shows_trouble
 from hadoctor.facts.node.links import KnetLinks, LinkState, Ring
-from hadoctor.facts.node.running import QuorumState, RunningMap
-from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.votequorum import QuorumState
 
 KEYS = {
     "nodelist.node.0.nodeid": "2",

@@ -2,15 +2,16 @@
 
 import json
 
-from hadoctor.collect.probe.systemd import (
+from hadoctor.collect.probe.systemd.cluster_units import with_overrides
+from hadoctor.collect.probe.systemd.unit_failures import (
     DETAILS,
     explain_services,
     explain_unit,
     lines_to_quote,
-    with_overrides,
 )
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.services import Process, Service, Services, Stack
+from hadoctor.facts.node.processes import Process, Stack
+from hadoctor.facts.node.services import Service, Services
 
 from .frozen import Recorder
 from .test_clock import SYSTEMD

@@ -2,9 +2,9 @@
 
 import pytest
 
-from hadoctor.collect.remote.connection import explain_login_failure
+from hadoctor.collect.remote.errors import explain_login_failure
 from hadoctor.collect.remote.route import SshRoute
-from hadoctor.facts.kinds import ConnectionFailure
+from hadoctor.facts.unreachable import ConnectionFailure
 
 BANNER = (
     "Idle sessions are timed out after 15 minutes.\n"

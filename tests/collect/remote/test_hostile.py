@@ -8,12 +8,13 @@ import pytest
 
 from hadoctor.cli import main
 from hadoctor.collect.remote import connection
-from hadoctor.collect.remote.connection import ConnectionLostError
-from hadoctor.collect.remote.route import PROBE_AGENT, READY, SshRoute
+from hadoctor.collect.remote.agent_source import PROBE_AGENT
+from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.collect.remote.route import READY, SshRoute
 from hadoctor.collect.remote.survey import survey
 from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import ConnectionFailure
+from hadoctor.facts.unreachable import ConnectionFailure
 from tests.collect.remote.standin import RUN, conf
 from tests.generated import rounds
 

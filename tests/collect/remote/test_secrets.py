@@ -8,7 +8,7 @@ import sys
 import pytest
 
 from hadoctor.facts.wire import decode
-from hadoctor.util.secrets import Masks
+from hadoctor.util.masks import Masks
 from tests.collect.remote.standin import ROOT, conf, hadoctor
 from tests.patience import ends
 

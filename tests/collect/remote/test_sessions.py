@@ -7,13 +7,16 @@ import shlex
 import pytest
 
 from hadoctor.collect.remote import route
-from hadoctor.collect.remote.connection import ConnectionLostError, connect
-from hadoctor.collect.remote.route import PROBE_AGENT, READY, SshRoute
+from hadoctor.collect.remote.agent_source import PROBE_AGENT
+from hadoctor.collect.remote.connection import connect
+from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.collect.remote.route import READY, SshRoute
 from hadoctor.collect.remote.world import RemoteWorld
-from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.agent_result import Status
 from hadoctor.repair.journal import EntryState, Unreadable
+from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.sessions import NodeSession, read_journal
-from hadoctor.repair.step import CuredSymptom, Repair, Run, Status, WriteFile
+from hadoctor.repair.step import CuredSymptom, Repair, Run, WriteFile
 from hadoctor.thing import file
 from tests import old_python
 from tests.repair.conftest import files, steps

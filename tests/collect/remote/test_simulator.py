@@ -9,7 +9,7 @@ from hadoctor.collect.remote.route import SshRoute
 from hadoctor.facts.wire import decode
 from hadoctor.scheduler import simulate
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
-from hadoctor.util.secrets import Masks
+from hadoctor.util.masks import Masks
 from tests.collect.remote.standin import hadoctor
 from tests.scheduler.test_reasons import settled
 from tests.scheduler.verdict import available

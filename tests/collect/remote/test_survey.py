@@ -9,9 +9,11 @@ import pytest
 
 from hadoctor.collect.probe.node import probe_node
 from hadoctor.collect.remote import connection
-from hadoctor.collect.remote.route import PROBE_AGENT, READY, SshRoute
+from hadoctor.collect.remote.agent_source import PROBE_AGENT
+from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.collect.remote.route import READY, SshRoute
 from hadoctor.collect.remote.survey import survey
-from hadoctor.facts.kinds import ConnectionFailure
+from hadoctor.facts.unreachable import ConnectionFailure
 from tests.collect.remote.standin import ROOT, conf, hadoctor
 
 pytestmark = pytest.mark.real
@@ -104,7 +106,7 @@ def test_the_start_of_an_agent_may_take_longer_than_a_heartbeat(ssh, monkeypatch
     ssh.script("slow", f"echo {READY}; sleep 2; echo '[0,true,42]'; sleep 99")
     with connection.connect(SshRoute("slow"), PROBE_AGENT) as agent:
         assert agent.ask("first") == 42
-        with pytest.raises(connection.ConnectionLostError, match="stopped answering"):
+        with pytest.raises(ConnectionLostError, match="stopped answering"):
             agent.ask("second")
 
 

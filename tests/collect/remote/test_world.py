@@ -9,18 +9,24 @@ import time
 
 import pytest
 
-from hadoctor.collect.probe import tasks
 from hadoctor.collect.probe.machine import Machine
-from hadoctor.collect.probe.tasks import LogExcerpt, read_log_file, read_old_logs
+from hadoctor.collect.probe.tasks.digests import file_digests, key_summary
+from hadoctor.collect.probe.tasks.excerpts import file_excerpts
+from hadoctor.collect.probe.tasks.old_logs import read_old_logs
+from hadoctor.collect.probe.tasks.recent_logs import LogExcerpt, read_log_file
+from hadoctor.collect.probe.tasks.resolver import timed_resolve
+from hadoctor.collect.probe.tasks.sudo import refused_by_sudo
 from hadoctor.collect.probe.world import SIZE_MAX, Mounts, ProcessorTimes
-from hadoctor.collect.remote import route, world
+from hadoctor.collect.remote import route
+from hadoctor.collect.remote.agent_source import LOADER, PROBE_AGENT, module_source, module_sources
 from hadoctor.collect.remote.connection import connect
-from hadoctor.collect.remote.route import PROBE_AGENT, SshRoute
+from hadoctor.collect.remote.route import SshRoute
+from hadoctor.collect.remote.simulator import SIMULATION_AGENT
 from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.facts.logs.catalogue import search_keys
 from hadoctor.facts.logs.records import Record
-from hadoctor.facts.node.host import Memory
-from hadoctor.repair.executor import TIMER_MODULE
+from hadoctor.facts.node.capacity import Memory
+from hadoctor.repair.rollback_timer import TIMER_MODULE
 from hadoctor.repair.sessions import AGENT
 from tests import old_python
 from tests.lab.polling import until
@@ -39,9 +45,9 @@ def far(request, ssh, monkeypatch):
 
 
 def test_the_far_side_has_the_syntax_of_python_3_6():
-    agents = (PROBE_AGENT, world.SIMULATION_AGENT, AGENT, TIMER_MODULE)
-    for name in {route.LOADER}.union(*map(route.module_sources, agents)):
-        for node in ast.walk(ast.parse(route.module_source(name), name, feature_version=(3, 6))):
+    agents = (PROBE_AGENT, SIMULATION_AGENT, AGENT, TIMER_MODULE)
+    for name in {LOADER}.union(*map(module_sources, agents)):
+        for node in ast.walk(ast.parse(module_source(name), name, feature_version=(3, 6))):
             word = getattr(node, "attr", None) or getattr(node, "arg", None)
             assert word not in ("removeprefix", "removesuffix", "capture_output", "strict"), name
 
@@ -59,13 +65,13 @@ def test_files_and_commands(far, tmp_path):
             *(world.each(one, paths) for one in (world.read, world.stat, world.real, world.names)),
             world.reads(paths, 9),
             [world.tail(path, 300) for path in paths],
-            [world.on_node(tasks.key_summary, path) for path in paths],
+            [world.on_node(key_summary, path) for path in paths],
             world.stats(paths),
             world.listings([str(tmp_path), *paths]),
-            world.on_node(tasks.file_digests, paths, 999, [b"n1"]),
-            world.on_node(tasks.file_excerpts, paths, 999, b"abc"),
-            world.on_node(tasks.refused_by_sudo, "nobody", ["/usr/bin/id -u*"]),
-            world.on_node(tasks.timed_resolve, "localhost")[0],
+            world.on_node(file_digests, paths, 999, [b"n1"]),
+            world.on_node(file_excerpts, paths, 999, b"abc"),
+            world.on_node(refused_by_sudo, "nobody", ["/usr/bin/id -u*"]),
+            world.on_node(timed_resolve, "localhost")[0],
             world.space("/").total,
             world.run("uname", "-a"),
             world.run("uname", "--wrong"),

@@ -6,7 +6,7 @@ Each function returns entries: the seconds after `START`, the node, and the mess
 
 import time
 
-from hadoctor.collect.logs import read_log_folder
+from hadoctor.collect.logs.files import read_log_folder
 from hadoctor.diagnosis.history.run import build_history
 
 START = 1_750_000_000

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.logs import read_log_folder
+from hadoctor.collect.logs.files import read_log_folder
 from hadoctor.diagnosis.history.run import build_history
 
 from .constructed import running, say, start, stop, told

@@ -2,7 +2,7 @@
 
 import pytest
 
-from hadoctor.collect.logs import read_log_folder
+from hadoctor.collect.logs.files import read_log_folder
 from hadoctor.diagnosis.history.run import build_history
 from tests.diagnosis.history.constructed import START, ring, say, told
 from tests.diagnosis.history.scenarios import ALONE, CASES, FENCED

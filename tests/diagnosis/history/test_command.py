@@ -10,8 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.probe import tasks
-from hadoctor.collect.probe.system import System, stream_output
+from hadoctor.collect.probe.programs import stream_output
+from hadoctor.collect.probe.system import System
+from hadoctor.collect.probe.tasks.old_logs import read_old_logs
 from hadoctor.facts.logs.catalogue import search_keys
 
 CUT = Path(__file__).parents[3] / "fixtures/incidents/network-cut"
@@ -60,15 +61,13 @@ def test_an_output_does_not_replace_a_log(tmp_path):
 
 def test_a_node_reads_rotated_logs_and_keeps_other_lines(tmp_path, monkeypatch):
     (tmp_path / "settings").write_text(f"PCMK_logfile={tmp_path}/own.log\n")
-    monkeypatch.setattr(tasks, "_FILES", [])
-    monkeypatch.setattr(tasks, "_journal", lambda *_: iter(()))
+    monkeypatch.setattr("hadoctor.collect.probe.tasks.old_logs._FILES", [])
+    monkeypatch.setattr("hadoctor.collect.probe.tasks.old_logs._journal", lambda *_: iter(()))
     head = time.strftime("%b %d %H:%M:%S n1")
     text = f"{head} shop[1]: private\n{head} crmd[2]: warning: Quorum lost\n".encode()
     (tmp_path / "own.log-20200101.gz").write_bytes(gzip.compress(text))
     (tmp_path / "own.log.2.gz").write_bytes(gzip.compress(text)[:30])
-    found = tasks.read_old_logs(
-        System(), search_keys(), [f"{tmp_path}/settings"], time.time() - 3600, 0
-    )
+    found = read_old_logs(System(), search_keys(), [f"{tmp_path}/settings"], time.time() - 3600, 0)
     (sent,) = (one.text for one in found.scans if one.text)
     assert b"Quorum lost" in sent
     assert b"private" not in sent
@@ -76,11 +75,11 @@ def test_a_node_reads_rotated_logs_and_keeps_other_lines(tmp_path, monkeypatch):
 
 
 def test_an_unreadable_settings_file_is_a_gap_but_a_missing_one_is_not(tmp_path, monkeypatch):
-    monkeypatch.setattr(tasks, "_FILES", [])
-    monkeypatch.setattr(tasks, "_journal", lambda *_: iter(()))
+    monkeypatch.setattr("hadoctor.collect.probe.tasks.old_logs._FILES", [])
+    monkeypatch.setattr("hadoctor.collect.probe.tasks.old_logs._journal", lambda *_: iter(()))
     (tmp_path / "loop").symlink_to("loop")
     settings = [f"{tmp_path}/loop", f"{tmp_path}/absent"]
-    found = tasks.read_old_logs(System(), search_keys(), settings, time.time() - 3600, 0)
+    found = read_old_logs(System(), search_keys(), settings, time.time() - 3600, 0)
     (gap,) = (one for one in found.gaps if str(tmp_path) in one)
     assert gap.startswith(settings[0])
     assert gap.endswith("a log that it names may be missing")

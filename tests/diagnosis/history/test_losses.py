@@ -4,9 +4,9 @@ import random
 
 import pytest
 
-from hadoctor.collect.logs import read_log_folder
-from hadoctor.diagnosis.history.nodes import find_losses
-from hadoctor.diagnosis.history.nodes.splits import EventIndex
+from hadoctor.collect.logs.files import read_log_folder
+from hadoctor.diagnosis.history.nodes.event_index import EventIndex
+from hadoctor.diagnosis.history.nodes.losses import find_losses
 from tests.diagnosis.history.constructed import (
     START,
     boot,

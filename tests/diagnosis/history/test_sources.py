@@ -12,11 +12,12 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.inputs import snapshot
+from hadoctor.collect.inputs.saved_facts import dump_facts
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
-from hadoctor.collect.logs import read_log_files
-from hadoctor.collect.logs.hosts import Period, parse_moment
-from hadoctor.diagnosis.history.run import build_history, history_of_period
+from hadoctor.collect.logs.files import read_log_files
+from hadoctor.collect.logs.period import Period, parse_moment
+from hadoctor.diagnosis.history.period import history_of_period
+from hadoctor.diagnosis.history.run import build_history
 from hadoctor.facts.logs import scan
 from hadoctor.facts.logs.events import NodeLog
 from hadoctor.facts.node.log import Log
@@ -105,7 +106,7 @@ def test_the_mark_between_two_boots(tmp_path):
 
 def test_saved_facts(tmp_path):
     (log,) = read(tmp_path / "log", {"syslog": f"Dec 25 10:00:00 n1 {DOWN}"}).nodes
-    data = snapshot.dump_facts(NodeSnapshot("n1", NOW, {}, {Log: Log(events=log.events)}))
+    data = dump_facts(NodeSnapshot("n1", NOW, {}, {Log: Log(events=log.events)}))
     (found,) = read(tmp_path / "facts", {"n1.json": data}).nodes
     assert found == NodeLog("n1", log.events)
     (whole,), (selection,) = (build_history([one]).incidents for one in (log, found))

@@ -5,13 +5,8 @@ import re
 import pytest
 
 from hadoctor.condition import Condition
-from hadoctor.facts.logs.catalogue import (
-    NODE_PLACEHOLDER,
-    explain_kind,
-    explain_message,
-    match_line,
-    message_kinds,
-)
+from hadoctor.facts.logs.catalogue import match_line, message_kinds
+from hadoctor.facts.logs.explanations import NODE_PLACEHOLDER, explain_kind, explain_message
 from tests.patience import ends
 
 EVERY = message_kinds()

@@ -2,7 +2,7 @@
 
 import pytest
 
-from hadoctor.facts.logs.events import quote_best_line
+from hadoctor.facts.logs.quoting import quote_best_line
 
 SCHEDULING = (
     "corosync:   [MAIN  ] Could not set SCHED_RR at priority 99: Operation not permitted (1)"

@@ -75,7 +75,7 @@ CASES = (
         clear=f"systemctl disable systemd-networkd-wait-online; {_NETWORKD.clear}",
     ),
     Case(
-        "planners.host.free_disk_space",
+        "planners.storage.free_disk_space",
         f"free disk space on {_STATE}",
         f"mount -t tmpfs -o size=200m lab {_STATE}; fallocate -l 200m {_STATE}/big",
         ("vacuum",),
@@ -83,7 +83,7 @@ CASES = (
         clear=f"umount {_STATE}",
     ),
     Case(
-        "planners.host.free_disk_space",
+        "planners.storage.free_disk_space",
         f"make {_STATE} writable again",
         f"mount -t tmpfs -o ro,size=200m lab {_STATE}",
         ("remount",),
@@ -99,7 +99,7 @@ CASES = (
         typical=True,
     ),
     Case(
-        "plan._retry_procedure",
+        "failed_before._retry_procedure",
         "start corosync",
         f"{_LIMIT}; hadoctor diagnose --fix --yes --allow failover --select RUN001;"
         " systemctl reset-failed",
@@ -124,7 +124,7 @@ CASES = (
         plan=PACEMAKER,
     ),
     Case(
-        "planners.host._enable_sysctl",
+        "planners.sysctl._enable_sysctl",
         "let services bind an IPv4 address that is on another node (net.ipv4.ip_nonlocal_bind)",
         MENDS["service-binds-the-address"].inject
         + "; echo net.ipv4.ip_nonlocal_bind=0 > /etc/sysctl.d/lab.conf",
@@ -134,7 +134,7 @@ CASES = (
         plan=PACEMAKER,
     ),
     Case(
-        "planners.host.hold_packages",
+        "planners.upgrades.hold_packages",
         "exclude the cluster's packages from automatic upgrades",
         f"{_UPGRADES.inject}; echo > {_APT}",
         ("UPGRADE",),
@@ -144,7 +144,7 @@ CASES = (
         plan=PACEMAKER,
     ),
     Case(
-        "planners.host._create_account",
+        "planners.storage._create_account",
         "create Pacemaker's user and group",
         "systemctl stop pacemaker; usermod -l former hacluster; groupmod -n former haclient",
         told={
@@ -153,7 +153,7 @@ CASES = (
         plan=PACEMAKER,
     ),
     Case(
-        "planners.host.keep_hostname",
+        "planners.hostname.keep_hostname",
         "correct the hostname",
         "hostname localhost",
         ("NAME",),

@@ -102,7 +102,7 @@ CASES = (
         told={"copy it from": f"scp root@n2:{CONF} {CONF}"},
     ),
     Case(
-        "planners.host.correct_hosts_file",
+        "planners.hosts_file.correct_hosts_file",
         "find out which address n2 has",
         f"{_KEEP}; systemctl stop corosync; sed -i 's/^.* n2$/10.10.0.99 n2/' /etc/hosts",
         told={"Correct the wrong one": f"{_BACK}; {RESTART}"},
@@ -110,7 +110,7 @@ CASES = (
         options=("--select", "NET010"),
     ),
     Case(
-        "planners.host.correct_hosts_file",
+        "planners.hosts_file.correct_hosts_file",
         "add the addresses of the nodes to /etc/hosts",
         f"{_KEEP}; sed /n2/d /etc/hosts > /etc/names; ln -sf names /etc/hosts;"
         f" sed -i s/10.10.0.2$/n2/ {CONF}",
@@ -130,7 +130,7 @@ CASES = (
         fails=_SETTLING,
     ),
     Case(
-        "planners.quorum.find_missing_nodes",
+        "planners.missing_nodes.find_missing_nodes",
         "find out why n2 is missing",
         "ssh root@n2 systemctl stop corosync",
         told={"status corosync": "ssh root@n2 systemctl start corosync"},
@@ -138,7 +138,7 @@ CASES = (
         peers=("processes",),
     ),
     Case(
-        "planners.quorum.find_missing_nodes",
+        "planners.missing_nodes.find_missing_nodes",
         "use the same key and crypto settings as n2",
         f"corosync-keygen; {RESTART}",
         told={"If they differ": f"scp root@n2:{KEY} {KEY}; {RESTART}"},
@@ -182,28 +182,28 @@ CASES = (
         peers=("processes", f"file {CONF}"),
     ),
     Case(
-        "planners.firewall.rule_procedure",
+        "planners.firewall_procedures.rule_procedure",
         "allow cluster traffic",
         f"{_FIREWALLD}; firewall-cmd --panic-on",
         fails=("hadoctor",),
         clear=_NO_FIREWALLD,
     ),
     Case(
-        "planners.firewall.review_permanent",
+        "planners.firewall_procedures.review_permanent",
         "apply or remove firewalld's permanent port 5406/udp",
         f"{_FIREWALLD}; firewall-cmd --permanent --add-port=5406/udp",
         ("--add",),
         clear=_NO_FIREWALLD,
     ),
     Case(
-        "planners.firewall.keep_one_manager",
+        "planners.firewall_procedures.keep_one_manager",
         "manage the firewall with only one program",
         "ufw allow from 10.10.0.0/16; ufw --force enable; systemctl enable ufw nftables",
         ("disable nftables",),
         clear=f"ufw disable; systemctl disable ufw; {_FLUSH}",
     ),
     Case(
-        "planners.firewall.check_uncertain_rules",
+        "planners.firewall_procedures.check_uncertain_rules",
         "check whether the firewall drops udp/5406 from 10.10.1.2",
         f"nft '{_INPUT.format('udp dport 5406 meta length > 1 drop')}'",
         told={"must be accepted": "nft insert rule inet lab i ip saddr 10.10.1.2 accept"},
@@ -218,7 +218,7 @@ CASES = (
         clear="systemctl disable nftables; mv /tmp/kept /etc/nftables.conf",
     ),
     Case(
-        "planners.firewall.allow_neighbour_discovery",
+        "planners.firewall_procedures.allow_neighbour_discovery",
         "allow IPv6 neighbour discovery",
         f"nft '{_INPUT.format('meta l4proto ipv6-icmp drop')}'; ip -6 neigh flush all",
         clear=_FLUSH,

@@ -32,7 +32,7 @@ _SLOW = (
 """Keeps the cluster busy while it is probed."""
 CASES = (
     _case(
-        "planners.cib._manual",
+        "planners.cib._manual_procedure",
         "startup-fencing",
         "crm_attribute --name startup-fencing --update false",
         ("--delete",),
@@ -58,7 +58,7 @@ CASES = (
         clear=f"{AS_BEFORE}; crm_resource --delete -r slow -t primitive",
     ),
     _case(
-        "planners.cib._cleanup_procedure",
+        "planners.failures._cleanup_procedure",
         "get 'app' running again",
         f"sed -i '1a test $1 = start && exit 5 # lab' {_AGENT}; crm_resource --move -r web -N n1;"
         f" {WAIT}; crm_resource --fail -r app -N n1; sleep 1; {WAIT}; crm_resource --clear -r web",
@@ -66,7 +66,7 @@ CASES = (
         told={"cause is fixed": f"sed -i '/# lab$/d' {_AGENT}"},
     ),
     _case(
-        "planners.host.repair_remote_key",
+        "planners.cluster_files.repair_remote_key",
         "copy the Pacemaker Remote key to all nodes",
         f"rm -f {_REMOTE_KEY}; ssh root@n2 rm -f {_REMOTE_KEY}; crm -F configure primitive far"
         " ocf:pacemaker:remote params server=10.10.0.9 meta target-role=Stopped",
@@ -86,7 +86,7 @@ CASES = (
         clear=POWER_KEY.clear,
     ),
     _case(
-        "planners.quorum.purge_node",
+        "planners.forgotten_nodes.purge_node",
         "remove the node ghost from Pacemaker, if it is gone for good",
         f'{AS_RHEL}; cibadmin -C -o nodes -X \'<node id="77" uname="ghost"/>\'',
         ("pcs cluster node clear",),
@@ -94,7 +94,7 @@ CASES = (
         clear=AS_BEFORE,
     ),
     _case(
-        "planners.quorum.purge_node",
+        "planners.forgotten_nodes.purge_node",
         "remove the node x$(touch /run/hit) y from Pacemaker",
         """cibadmin -C -o nodes -X '<node id="78" uname="x$(touch /run/hit) y"/>'""",
         ("crm_node --force --remove",),
@@ -120,7 +120,7 @@ CASES = (
         ("--signal=CONT",),
     ),
     _case(
-        "planners.fencing.decide_on_sbd",
+        "planners.sbd.decide_on_sbd",
         "decide whether the cluster uses SBD",
         f"{_WATCHDOG} --update 10s; while pidof pacemakerd; do sleep 1; done",
         ("--delete", "systemctl start"),

@@ -19,7 +19,7 @@ CASES = (
         packages=("chrony",),
     ),
     Case(
-        "planners.firewall.rule_procedure",
+        "planners.firewall_procedures.rule_procedure",
         "allow cluster traffic",
         f"mkdir /etc/fail2ban; printf '{_JAIL}' > /etc/fail2ban/jail.local;"
         " apt-get install fail2ban python3-systemd;"
@@ -30,7 +30,7 @@ CASES = (
         packages=("fail2ban", "python3-systemd"),
     ),
     Case(
-        "planners.firewall.rule_procedure",
+        "planners.firewall_procedures.rule_procedure",
         "allow cluster traffic",
         "mkdir /etc/crowdsec; echo '# offline' > /etc/crowdsec/online_api_credentials.yaml;"
         " apt-get install crowdsec; apt-get install crowdsec-firewall-bouncer;"
@@ -49,7 +49,7 @@ CASES = (
         packages=("network-manager", "dnsmasq-base"),
     ),
     Case(
-        "planners.quorum.find_missing_nodes",
+        "planners.missing_nodes.find_missing_nodes",
         "find out why n2 is missing",
         "apt-get install tcpdump; ssh root@n2 systemctl stop corosync",
         told={"status corosync": "ssh root@n2 systemctl start corosync"},

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.model.cib.schema import validate
-from hadoctor.model.cib.schema.grammar import ALL_SHAPES
-from hadoctor.model.cib.schema.shape import ID
+from hadoctor.model.cib.schema.attribute_types import ID
+from hadoctor.model.cib.schema.forms import ALL_SHAPES
 from hadoctor.source import Source
 from hadoctor.syntax.xml import parse
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from hadoctor.model.cib.load import SCHEMA_NAMES
+from hadoctor.model.cib.releases import SCHEMA_NAMES
 from hadoctor.model.cib.schema import SCHEMAS, validate
 from hadoctor.model.refusal import ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.source import Source

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hadoctor.source import Source
 from hadoctor.syntax.element import Element, ElementComment, Value
-from hadoctor.syntax.xml import canonical, render
+from hadoctor.syntax.xml_output import canonical, render
 
 SOURCE = Source("cib.xml", b"")
 

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from hadoctor.model.crm.load import Assembly, assemble
-from hadoctor.model.crm.objects import Dialect
+from hadoctor.model.crm.assembly import Assembly, assemble
+from hadoctor.model.crm.dialect import Dialect
 from hadoctor.model.crm.reading import read_statement
 from hadoctor.model.refusal import ConfigRefusal
 from hadoctor.source import Source
 from hadoctor.syntax.crm import parse
 from hadoctor.syntax.element import Element
-from hadoctor.syntax.xml import canonical
+from hadoctor.syntax.xml_output import canonical
 from hadoctor.target import CRMSH_TARGETS, PACEMAKER_TARGETS
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor.model.crm.objects import Dialect
+from hadoctor.model.crm.dialect import Dialect
 from hadoctor.model.crm.reading import read_statement
 from hadoctor.model.refusal import ConfigRefusal
 from hadoctor.source import Source

@@ -81,8 +81,8 @@ class TestMissingMembers:
         assert assembly.refusals[0].suggestion == "webserver"
 
     def test_a_statement_that_could_not_be_read_is_not_missed(self) -> None:
-        from hadoctor.model.crm.load import assemble
-        from hadoctor.model.crm.objects import Dialect
+        from hadoctor.model.crm.assembly import assemble
+        from hadoctor.model.crm.dialect import Dialect
         from hadoctor.model.crm.reading import read_statement
         from hadoctor.source import Source
         from hadoctor.syntax.crm import parse

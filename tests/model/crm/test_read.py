@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hadoctor.model.crm.objects import Dialect, schema_values
+from hadoctor.model.crm.dialect import Dialect, schema_values
 from hadoctor.model.crm.reading import KEYWORDS, read_statement, script_errors
 from hadoctor.model.refusal import ConfigRefusal
 from hadoctor.source import Source

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.model.distributions import BOOT_FILES
-from hadoctor.model.firewall.managers import mentions_path
+from hadoctor.model.firewall.boot_rules import mentions_path
 
 
 @pytest.mark.parametrize(

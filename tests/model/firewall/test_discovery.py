@@ -8,7 +8,8 @@ import pytest
 from hadoctor.rules.firewall._discovery import find_blocked_discovery
 
 from hadoctor.model.firewall import nft
-from hadoctor.model.firewall.packets import Direction, Host
+from hadoctor.model.firewall.corosync_traffic import Host
+from hadoctor.model.firewall.packets import Direction
 
 from .lab import literal
 from .test_traffic import ONE_LINK, corosync

@@ -9,9 +9,9 @@ from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.firewall.corosync_traffic import Host
 from hadoctor.model.firewall.iptables import read
-from hadoctor.model.firewall.obstacles import Passage
-from hadoctor.model.firewall.packets import Host
+from hadoctor.model.firewall.passage import Passage
 from hadoctor.target import DEFAULT_TARGETS
 
 CONF = """totem {

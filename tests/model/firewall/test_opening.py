@@ -8,15 +8,14 @@ from collections.abc import Iterator
 import pytest
 
 from hadoctor.model.firewall import iptables, nft
-from hadoctor.model.firewall.managers import (
+from hadoctor.model.firewall.accept_rules import (
     AcceptRule,
-    Manager,
     accept_rules,
     blocking_chains,
     group_flows,
-    parse_zones,
-    zone_of,
 )
+from hadoctor.model.firewall.firewalld_zones import parse_zones, zone_of
+from hadoctor.model.firewall.managers import Manager
 from hadoctor.model.firewall.packets import Direction, Packet, single_port
 from hadoctor.model.firewall.ruleset import RuleSet, combine_rulesets
 

@@ -7,8 +7,9 @@ import re
 import pytest
 
 from hadoctor.model.firewall.evaluate import Allowed, Blocked, Undecided, verdict
-from hadoctor.model.firewall.obstacles import accepted_from_anywhere, judge
+from hadoctor.model.firewall.exposed_ports import accepted_from_anywhere
 from hadoctor.model.firewall.packets import Packet
+from hadoctor.model.firewall.passage import judge
 
 from .recorded import GROUP, JOIN, KNET, KNET6, KNET_OUT, incoming, recorded, text
 

@@ -8,20 +8,17 @@ from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall import iptables
-from hadoctor.model.firewall.obstacles import Passage, judge, obstacles
-from hadoctor.model.firewall.packets import (
+from hadoctor.model.firewall.corosync_traffic import Host, packets
+from hadoctor.model.firewall.obstacles import obstacles
+from hadoctor.model.firewall.packets import ConnectionState, DestinationKind, Direction, reverse
+from hadoctor.model.firewall.passage import Passage, judge
+from hadoctor.model.firewall.service_traffic import (
     BOOTH,
     PCSD,
     REMOTE,
     REMOTE_NODE,
-    ConnectionState,
-    DestinationKind,
-    Direction,
-    Host,
     first_link_connections,
-    packets,
     qnetd_packets,
-    reverse,
     service_packets,
 )
 from hadoctor.target import DEFAULT_TARGETS

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hadoctor.model.firewall.ruleset import parse_network
+from hadoctor.model.firewall.value_notation import parse_network
 
 
 @st.composite

@@ -7,7 +7,7 @@ import pytest
 
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.edit import apply
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Applicability, Edit
 from hadoctor.model.pacemaker import edits

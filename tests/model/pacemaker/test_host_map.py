@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.model.pacemaker.fencing import (
+from hadoctor.model.pacemaker.fence_parameters import (
     commas_between_pairs,
     parse_delay_base,
     parse_host_list,

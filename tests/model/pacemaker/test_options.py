@@ -20,7 +20,7 @@ from hadoctor.model.pacemaker.options import (
     rows_of_all_releases,
     suggest_option,
 )
-from hadoctor.model.pacemaker.options.resource import REPLACEMENTS
+from hadoctor.model.pacemaker.options.retired import REPLACEMENTS
 from hadoctor.target import PACEMAKER_TARGETS, Target, release
 from tests.model.pacemaker.simulated import pacemaker
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
+from hadoctor.model.pacemaker.bans import banned_from, bans
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import banned_from, bans
 from hadoctor.target import DEFAULT_TARGETS
 
 TEXT = """node alice

@@ -6,8 +6,12 @@ import pytest
 
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
+from hadoctor.model.pacemaker.constraint_graphs import (
+    ConstraintGraphs,
+    is_colocated_with,
+    starts_before,
+)
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.relations import ConstraintGraphs, is_colocated_with, starts_before
 from hadoctor.target import DEFAULT_TARGETS
 
 PRIMITIVES = "".join(f"primitive {name} Dummy\n" for name in "ABCDE")

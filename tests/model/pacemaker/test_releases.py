@@ -5,12 +5,8 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.model.pacemaker import agents
-from hadoctor.model.pacemaker.agent_history import (
-    accepts_parameter,
-    correct_agent_name,
-    required_parameters,
-    suggest_parameter,
-)
+from hadoctor.model.pacemaker.agent_history import accepts_parameter, required_parameters
+from hadoctor.model.pacemaker.misspellings import correct_agent_name, suggest_parameter
 
 
 @pytest.mark.parametrize(

@@ -6,9 +6,9 @@ from pathlib import Path
 
 from hadoctor.collect.inputs.files import subjects_at_paths
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.input_facts import SbdFile
 from hadoctor.facts.subject import Subject
-from hadoctor.model.pacemaker.fencing import read_sbd_config
+from hadoctor.model.pacemaker.sbd_config import read_sbd_config
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS
 

@@ -19,42 +19,39 @@ from typing import NamedTuple
 
 import pytest
 
-from hadoctor.cli import main, terminal
+from hadoctor.cli import main, prompts
 from hadoctor.collect.inputs.snapshot import CONF, NodeSnapshot, NodeText
-from hadoctor.collect.remote.connection import ConnectionLostError
+from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.collect.snapshots import Snapshots, make_member
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Report
-from hadoctor.facts.kinds import ConnectionFailure
+from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.finding import Finding, Reported, Severity
-from hadoctor.repair.apply import FileOrigin, Fingerprint, InstallOrder, StoppedError
+from hadoctor.repair.agent_result import Result, Status
 from hadoctor.repair.consent import Consent
-from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute import LiveHost, Transfer
-from hadoctor.repair.executor import EntryInfo
+from hadoctor.repair.file_versions import LiveHost
 from hadoctor.repair.health import LiveLoss, LossKind
+from hadoctor.repair.install import FileOrigin, Fingerprint, InstallOrder
 from hadoctor.repair.jobs import Job, RepairPlan, Scope
 from hadoctor.repair.journal import EntryState, JournalEntry
 from hadoctor.repair.loop import RepairLoop
+from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.operations import Operations
-from hadoctor.repair.plan import Plan
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.refusal import RefusedError
+from hadoctor.repair.reversibility import Reversibility
+from hadoctor.repair.rollback import EntryInfo
 from hadoctor.repair.rollout import actions
-from hadoctor.repair.rollout.actions import Rollout, RolloutRun, RunOutcome, RunState, WhileStopped
+from hadoctor.repair.rollout.actions import Rollout, WhileStopped
+from hadoctor.repair.rollout.record import RolloutRun, RunOutcome, RunState
 from hadoctor.repair.sessions import RepairHistory, Sessions
+from hadoctor.repair.signals import StoppedError
 from hadoctor.repair.status import NodeAccess
-from hadoctor.repair.step import (
-    CuredSymptom,
-    Disruption,
-    Repair,
-    Result,
-    Reversibility,
-    Run,
-    Status,
-)
+from hadoctor.repair.step import CuredSymptom, Disruption, Repair, Run
+from hadoctor.repair.transfer import Transfer
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS
 
@@ -463,7 +460,7 @@ def run_command(line, typed=None, *, terminals=("stdin", "stdout"), is_root=True
             stream.is_terminal = typed is not None and name in terminals
             patch.setattr(sys, name, stream)
         patch.setattr(os, "geteuid", lambda: 0 if is_root else 1000)
-        patch.setattr(terminal, "select", SimpleNamespace(select=lambda *files: files[:3]))
+        patch.setattr(prompts, "select", SimpleNamespace(select=lambda *files: files[:3]))
         try:
             with pytest.raises(SystemExit) as ended:
                 main(line.split())

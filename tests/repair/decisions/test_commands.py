@@ -12,12 +12,13 @@ from hadoctor.cli import repair_conclusion
 from hadoctor.cli import undo as undo_command
 from hadoctor.cli.exit import Exit
 from hadoctor.collect.probe.node import probe_configurations
-from hadoctor.facts.kinds import ConnectionFailure, Unreachable
+from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
+from hadoctor.repair.agent_result import Status
 from hadoctor.repair.journal import EntryState
 from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.rollout.actions import RunState
-from hadoctor.repair.status import refuse_any
-from hadoctor.repair.step import Disruption, Status
+from hadoctor.repair.refusal import refuse_any
+from hadoctor.repair.rollout.record import RunState
+from hadoctor.repair.step import Disruption
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table
 

@@ -8,21 +8,23 @@ from types import SimpleNamespace
 
 import pytest
 
-from hadoctor.cli import observe
+from hadoctor.cli import collector
 from hadoctor.cli.exit import Exit
-from hadoctor.collect.inputs.snapshot import NodeText, pacemaker_of
+from hadoctor.collect.inputs.node_subjects import pacemaker_of
+from hadoctor.collect.inputs.snapshot import NodeText
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
-from hadoctor.facts.node.running import QuorumState
+from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair import drill, drill_start
-from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.drill import DrillOutcome, DrillPreview
+from hadoctor.repair.drill import DrillOutcome
+from hadoctor.repair.drill_preview import DrillPreview
 from hadoctor.repair.journal import EntryState
+from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.status import PacemakerStatus
-from hadoctor.scheduler.moves import DownResource
 from hadoctor.scheduler.simulate import SchedulerError
+from hadoctor.scheduler.stopped import DownResource
 from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.tables import table
 
@@ -105,12 +107,12 @@ class Scene(AbstractContextManager):
 @pytest.fixture
 def run(monkeypatch):
     def run_drill(scene, options, typed=None, **how):
-        monkeypatch.setattr(observe, "Collector", scene.collector)
+        monkeypatch.setattr(collector, "Collector", scene.collector)
         monkeypatch.setattr(drill_start, "pacemaker_status", scene.pacemaker_status)
         monkeypatch.setattr(drill_start, "live_cib", lambda _: scene.cib)
         monkeypatch.setattr(drill_start, "NodeSession", scene.lock)
         monkeypatch.setattr(drill, "local_node_name", lambda _: scene.runs_on)
-        monkeypatch.setattr(drill, "standby_preview", scene.standby_preview)
+        monkeypatch.setattr(drill_start, "standby_preview", scene.standby_preview)
         monkeypatch.setattr(drill, "replica_risks", lambda _: scene.replica_risks)
         monkeypatch.setattr(drill, "run_drill", scene.run_drill)
         done = run_command(f"drill --color never {options}", typed, **how)

@@ -6,13 +6,14 @@ import signal
 
 import pytest
 
+from hadoctor.repair.agent_result import Status
 from hadoctor.repair.health import Approval, LiveLoss, LossKind
 from hadoctor.repair.job_result import JobResult
 from hadoctor.repair.job_run import SETTLE_SECONDS, JobRun
 from hadoctor.repair.jobs import Scope
 from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.rollout.actions import RunState
-from hadoctor.repair.step import Disruption, MakeFolder, Run, Status
+from hadoctor.repair.rollout.record import RunState
+from hadoctor.repair.step import Disruption, MakeFolder, Run
 from hadoctor.report.job_result import result_lines
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table

@@ -7,13 +7,14 @@ import signal
 import pytest
 
 from hadoctor.repair import events
+from hadoctor.repair.agent_result import Status
 from hadoctor.repair.consent import Consent
-from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.jobs import Scope
 from hadoctor.repair.journal import EntryState
 from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.rollout.actions import RunState
-from hadoctor.repair.step import Disruption, Run, Status
+from hadoctor.repair.refusal import RefusedError
+from hadoctor.repair.rollout.record import RunState
+from hadoctor.repair.step import Disruption, Run
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table
 

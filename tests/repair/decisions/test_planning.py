@@ -8,8 +8,9 @@ from types import SimpleNamespace
 import pytest
 
 from hadoctor.cli import repair as repair_command
-from hadoctor.cli.options import Options, parse_targets
+from hadoctor.cli.options import Options
 from hadoctor.cli.repair_dialogue import RepairDialogue
+from hadoctor.cli.targets import parse_targets
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Cause, Report
@@ -17,12 +18,13 @@ from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Severity
 from hadoctor.repair import planning
-from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute import ChosenVersion, FileVersion, LiveHost, Proposal
+from hadoctor.repair.distribute import Proposal
+from hadoctor.repair.file_versions import ChosenVersion, FileVersion, LiveHost
 from hadoctor.repair.jobs import Scope
-from hadoctor.repair.plan import Plan
+from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.procedure import Procedure
+from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.status import NodeAccess
 from hadoctor.repair.step import Disruption
 from hadoctor.target import DEFAULT_TARGETS
@@ -69,7 +71,7 @@ class Scene:
             "with_upgrade": self._with_upgrade,
         }.items():
             monkeypatch.setattr(planning, name, fake)
-        monkeypatch.setattr(planning.wanted, "cluster_procedures", self._cluster_procedures)
+        monkeypatch.setattr(planning.cluster_plan, "cluster_procedures", self._cluster_procedures)
 
     def planner(self, scope, **fields):
         options = Options(**fields)

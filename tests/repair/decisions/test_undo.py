@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.repair.agent_result import Status
 from hadoctor.repair.consent import StopConsent
-from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.health import Approval
 from hadoctor.repair.journal import EntryState, Unreadable
 from hadoctor.repair.operator import UsageError
 from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.rollout.actions import RunState
-from hadoctor.repair.step import Disruption, Reversibility, Status
+from hadoctor.repair.refusal import RefusedError
+from hadoctor.repair.reversibility import Reversibility
+from hadoctor.repair.rollout.record import RunState
+from hadoctor.repair.step import Disruption
 from hadoctor.repair.undo import UndoRun, UndoState, must_ask
 from hadoctor.repair.undo_items import UndoItem, undo_items
 from tests.repair.tables import table

@@ -6,10 +6,11 @@ from hadoctor.collect.inputs.corosync import corosync_subject
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.node.files import AUTHKEY, Authkey, FileState
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.running import QuorumState, RunningMap
-from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.repair.distribute import LiveHost
+from hadoctor.repair.file_versions import LiveHost
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_COROSYNC
 

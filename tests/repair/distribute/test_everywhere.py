@@ -2,7 +2,7 @@
 
 import pytest
 
-from hadoctor.cli.options import parse_targets
+from hadoctor.cli.targets import parse_targets
 from hadoctor.repair.distribute import proposals
 
 from .hosts import GOOD, cluster

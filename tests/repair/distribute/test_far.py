@@ -4,10 +4,10 @@ import pytest
 
 from hadoctor.facts.serialize import dump
 from hadoctor.repair.agent import RepairRunner
-from hadoctor.repair.apply import FileOrigin, Fingerprint, InstallOrder
 from hadoctor.repair.disk import digest
-from hadoctor.repair.executor import undo
+from hadoctor.repair.install import FileOrigin, Fingerprint, InstallOrder
 from hadoctor.repair.journal import EntryState, Journal
+from hadoctor.repair.rollback import undo
 
 OLD, NEW = b"old\n", b"new\n"
 

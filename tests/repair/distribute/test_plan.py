@@ -8,16 +8,10 @@ from hypothesis import strategies as st
 
 from hadoctor.facts.interfaces import read_interfaces
 from hadoctor.facts.node.files import ClusterFiles, FileState
-from hadoctor.repair.distribute import (
-    ChosenVersion,
-    FileVersion,
-    NoChoice,
-    choose_version,
-    proposals,
-    why_unverified,
-)
+from hadoctor.repair.cluster_plan import manual_steps
+from hadoctor.repair.distribute import proposals, why_unverified
+from hadoctor.repair.file_versions import ChosenVersion, FileVersion, NoChoice, choose_version
 from hadoctor.repair.step import Disruption
-from hadoctor.repair.wanted import manual_steps
 from hadoctor.source import Source
 
 from .hosts import GOOD, OTHER_KEY, cluster, conf, host

@@ -3,12 +3,14 @@
 import pytest
 
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.running import QuorumState, RunningMap
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Reported, Severity
-from hadoctor.repair import wanted as planner
+from hadoctor.repair import cluster_plan as planner
 from hadoctor.repair.distribute import proposals
-from hadoctor.repair.rollout.actions import Need, Reload, Require, Start, WhileStopped, violations
+from hadoctor.repair.rollout.actions import Need, Reload, Require, Start, WhileStopped
+from hadoctor.repair.rollout.allowlist import violations
 
 from .hosts import GOOD, OTHER_KEY, cluster, conf, host
 

@@ -7,11 +7,16 @@ import pytest
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, Failure, NodeState, ResourceState
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
-from hadoctor.facts.node.running import QuorumState
+from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Finding, Reported, Severity
-from hadoctor.repair import drill
-from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.drill import check_members
+from hadoctor.repair.drill_objections import (
+    blocking_errors,
+    fencing_objections,
+    quorum_objections,
+    state_objections,
+)
+from hadoctor.repair.drill_wait import check_members
+from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.status import PacemakerStatus
 from hadoctor.source import Source, Span
 
@@ -22,7 +27,7 @@ SOUND = ClusterState(
 
 
 def why(cluster: ClusterState, controller: str = "S_IDLE") -> list[str]:
-    return list(drill.state_objections(PacemakerStatus(cluster, controller), "n1"))
+    return list(state_objections(PacemakerStatus(cluster, controller), "n1"))
 
 
 def two(*, online: bool = True, **of_second: bool) -> ClusterState:
@@ -72,16 +77,14 @@ def test_a_remote_node_takes_nothing_over_for_a_member() -> None:
 
 
 def test_votes_and_fencing() -> None:
-    assert list(drill.quorum_objections(QuorumState(quorate=True))) == []
-    assert "1 of 5" in next(
-        drill.quorum_objections(QuorumState(quorate=False, expected=5, total=1))
-    )
+    assert list(quorum_objections(QuorumState(quorate=True))) == []
+    assert "1 of 5" in next(quorum_objections(QuorumState(quorate=False, expected=5, total=1)))
     assert "cannot check" in next(
-        drill.quorum_objections(Unknown("corosync-quorumtool is not installed"))
+        quorum_objections(Unknown("corosync-quorumtool is not installed"))
     )
     event = FenceEvent("n2", "reboot", "pending")
-    assert "'n2'" in next(drill.fencing_objections(FenceHistory((event,))))
-    assert list(drill.fencing_objections(FenceHistory((event._replace(status="success"),)))) == []
+    assert "'n2'" in next(fencing_objections(FenceHistory((event,))))
+    assert list(fencing_objections(FenceHistory((event._replace(status="success"),)))) == []
 
 
 def test_errors_of_diagnose() -> None:
@@ -96,8 +99,8 @@ def test_errors_of_diagnose() -> None:
         found("FEN004", Severity.WARNING),
         found("SEC003", Severity.ERROR),
     ]
-    assert [said[:6] for said in drill.blocking_errors(findings)] == ["RUN004", "FEN001"]
-    assert "(override with --ignore RUN004)" in next(drill.blocking_errors(findings))
+    assert [said[:6] for said in blocking_errors(findings)] == ["RUN004", "FEN001"]
+    assert "(override with --ignore RUN004)" in next(blocking_errors(findings))
 
 
 def test_a_node_that_is_lost_ends_a_drill() -> None:

@@ -8,8 +8,13 @@ import time
 
 import pytest
 
-from hadoctor.collect.probe.outage import REQUEST_INTERVAL, Poller, PortPoller, longest_silence
-from hadoctor.collect.probe.packets import SMALL_PING, echo_request, reply_number
+from hadoctor.collect.probe.icmp import SMALL_PING, echo_request, reply_number
+from hadoctor.collect.probe.outage.pollers import (
+    REQUEST_INTERVAL,
+    Poller,
+    PortPoller,
+    longest_silence,
+)
 from hadoctor.model.address import IpLiteral, parse
 
 

@@ -7,11 +7,13 @@ import pytest
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.repair.drill import DrillPreview, preview_objections, standby_preview
+from hadoctor.repair.drill_objections import preview_objections
+from hadoctor.repair.drill_preview import DrillPreview, standby_preview
+from hadoctor.scheduler.initial_cib import build_initial_cib
 from hadoctor.scheduler.moves import Move
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
-from hadoctor.scheduler.start import build_initial_cib, without_monitors
+from hadoctor.scheduler.without_monitors import without_monitors
 from hadoctor.target import DEFAULT_TARGETS
 from tests.scheduler.verdict.available import each_scheduler  # noqa: F401 a fixture
 from tests.scheduler.verdict.clusters import DATABASE, GROUP, THREE, TWO, UNFENCED

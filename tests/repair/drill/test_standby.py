@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.collect.probe import system
-from hadoctor.collect.remote.route import standalone_script
+from hadoctor.collect.remote.agent_source import standalone_script
 from hadoctor.repair.apply import apply
-from hadoctor.repair.cib_patch import standby_repair
-from hadoctor.repair.executor import TIMER_MODULE, undo
 from hadoctor.repair.journal import EntryState, Journal
+from hadoctor.repair.rollback import undo
+from hadoctor.repair.rollback_timer import TIMER_MODULE
+from hadoctor.repair.standby import standby_repair
 
 pytestmark = pytest.mark.real
 
@@ -33,7 +33,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     program = tmp_path / "crm_attribute"
     program.write_text(PROGRAM.format(folder=tmp_path))
     program.chmod(0o755)
-    monkeypatch.setattr(system, "PROGRAM_FOLDERS", (str(tmp_path),))
+    monkeypatch.setattr("hadoctor.collect.probe.programs.PROGRAM_FOLDERS", (str(tmp_path),))
     return tmp_path
 
 

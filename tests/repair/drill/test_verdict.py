@@ -6,18 +6,26 @@ import signal
 
 import pytest
 
-from hadoctor.collect.probe.outage import DrillOutage, OutageMeter, Silence
+from hadoctor.collect.probe.outage.meter import DrillOutage, OutageMeter
+from hadoctor.collect.probe.outage.pollers import Silence
 from hadoctor.collect.probe.pacemaker import live_cib, query_cluster
 from hadoctor.facts import Unknown
-from hadoctor.repair import drill
-from hadoctor.repair.apply import StoppedError
-from hadoctor.repair.drill import MAX_RETRIES, DrillOutcome, DrillPlan, DrillPreview, run_drill
+from hadoctor.repair import drill, drill_wait
+from hadoctor.repair.agent_result import Result, Status
+from hadoctor.repair.drill import MAX_RETRIES, DrillOutcome, DrillPlan, run_drill
+from hadoctor.repair.drill_objections import (
+    fencing_objections,
+    preview_objections,
+    state_objections,
+)
+from hadoctor.repair.drill_preview import DrillPreview
 from hadoctor.repair.health import resource_health
-from hadoctor.repair.step import Result, Status
+from hadoctor.repair.signals import StoppedError
 from hadoctor.scheduler import simulate
-from hadoctor.scheduler.moves import DownResource, Move
+from hadoctor.scheduler.moves import Move
 from hadoctor.scheduler.preview import BusyError
 from hadoctor.scheduler.simulate import SchedulerError
+from hadoctor.scheduler.stopped import DownResource
 from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.fake_cluster import APP, DATABASE, Cluster
@@ -45,7 +53,7 @@ class Drill:
         self.calls: list[str] = []
         monkeypatch.setattr(drill, "standby_preview", self._predict)
         monkeypatch.setattr(drill, "replica_risks", self._risks)
-        monkeypatch.setattr(drill, "require_idle", self._idle_state)
+        monkeypatch.setattr(drill_wait, "require_idle", self._idle_state)
 
     def _predict(self, cib: bytes, node: str, pacemaker) -> DrillPreview:
         assert (cib, node) == (live_cib(self.world), "n1")
@@ -137,7 +145,7 @@ def test_the_state_is_checked_again_at_the_start(trial, change, expected):
 @table("on, expected", {"it runs": ("1", "'app' is not managed"), "it is stopped": ("", "")})
 def test_an_unmanaged_resource(on, expected):
     cluster = Cluster().running(APP._replace(on=on, flags={"managed": "false"}))
-    assert_objects(drill.state_objections(cluster.status.pacemaker()[1], "n1"), expected)
+    assert_objects(state_objections(cluster.status.pacemaker()[1], "n1"), expected)
 
 
 def test_somebody_elses_standby_attribute_is_not_overwritten(trial):
@@ -185,7 +193,7 @@ def test_no_drill_without_the_scheduler(trial, monkeypatch):
     "a resource would be down": ({"down": DOWN}, ""),
 })  # fmt: skip
 def test_objections_to_a_preview(trial, fields, expected):
-    assert_objects(drill.preview_objections(trial.preview._replace(**fields)), expected)
+    assert_objects(preview_objections(trial.preview._replace(**fields)), expected)
 
 
 @table("begun, endings, field, calls", {
@@ -254,7 +262,7 @@ def test_a_node_that_is_lost_right_after_the_cluster_was_idle_is_noticed(trial, 
 
 
 def test_a_pending_action_means_that_the_cluster_has_not_settled(trial, monkeypatch):
-    monkeypatch.setattr(drill, "require_idle", raising(BusyError("start app is pending")))
+    monkeypatch.setattr(drill_wait, "require_idle", raising(BusyError("start app is pending")))
     outcome = trial.run()
     assert_reason(outcome.aborted, "start app is pending")
     assert_objects(outcome.problems, "after the drill: the cluster has not settled")
@@ -303,7 +311,7 @@ def test_the_time_to_return(trial, seconds, expected, clock):
 
 
 def test_an_unknown_fence_history_is_no_objection():
-    assert_objects(drill.fencing_objections(Unknown("no answer")), "")
+    assert_objects(fencing_objections(Unknown("no answer")), "")
 
 
 def test_a_node_cannot_take_over_from_itself(trial):

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.repair.rollout.actions import DEVICE, RolloutRun
+from hadoctor.repair.rollout.actions import DEVICE
+from hadoctor.repair.rollout.record import RolloutRun
 from tests.repair.changes import (
     RUN_ID,
     create,

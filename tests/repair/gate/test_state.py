@@ -5,7 +5,14 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.repair import gate
+from hadoctor.repair.objections import (
+    reload_objections,
+    start_objections,
+    stop_objections,
+    why_not_idle,
+    why_not_joined,
+    why_offline,
+)
 from hadoctor.repair.prediction import Simulation
 from hadoctor.repair.rollout.actions import (
     CONF,
@@ -274,7 +281,7 @@ def test_a_rollout_in_the_present_state(cluster, actions, expected):
 
 def test_an_unreachable_node_would_be_fenced_by_the_first_pacemaker():
     status = Cluster("", down="123").on("3", reachable=False).status
-    assert_objects(gate.start_objections(status, start("12")), "would fence n3")
+    assert_objects(start_objections(status, start("12")), "would fence n3")
 
 
 @table("maintenance, expected", {
@@ -282,9 +289,7 @@ def test_an_unreachable_node_would_be_fenced_by_the_first_pacemaker():
     "frozen": ({"maintenance": True}, SBD_RESETS),
 })  # fmt: skip
 def test_a_stop_assumes_no_maintenance_mode(maintenance, expected):
-    assert_objects(
-        gate.stop_objections(with_sbd(APP).status, restart("1"), **maintenance), expected
-    )
+    assert_objects(stop_objections(with_sbd(APP).status, restart("1"), **maintenance), expected)
 
 
 KEYFILE = "/etc/corosync/new.key"
@@ -314,7 +319,7 @@ def with_keyfile() -> Cluster:
     "the HA manager of Proxmox is active": (proxmox("lrm n1 (active, now)"), HA_IN_USE),
 })  # fmt: skip
 def test_a_reload(cluster, expected):
-    assert_objects(gate.reload_objections(cluster.access, cluster.status, "n1"), expected)
+    assert_objects(reload_objections(cluster.access, cluster.status, "n1"), expected)
 
 
 def busy(partitions: str = "123", **settings) -> Cluster:
@@ -347,7 +352,7 @@ def busy(partitions: str = "123", **settings) -> Cluster:
     "it does not answer an excused node": (Cluster().on("2", hangs="crmadmin"), "2", ""),
 })  # fmt: skip
 def test_whether_the_cluster_is_idle(cluster, excused, expected):
-    assert_objects(gate.why_not_idle(cluster.status, names(excused)), expected)
+    assert_objects(why_not_idle(cluster.status, names(excused)), expected)
 
 
 @table("cluster, nodes, expected", {
@@ -360,7 +365,7 @@ def test_whether_the_cluster_is_idle(cluster, excused, expected):
     "corosync hangs": (Cluster().on("1", hangs="corosync-quorumtool"), "1", "corosync does not answer"),
 })  # fmt: skip
 def test_whether_nodes_have_joined(cluster, nodes, expected):
-    assert_objects(gate.why_not_joined(cluster.status, names(nodes)), expected)
+    assert_objects(why_not_joined(cluster.status, names(nodes)), expected)
 
 
 @table("cluster, expected", {
@@ -376,4 +381,4 @@ def test_whether_nodes_have_joined(cluster, nodes, expected):
     "no answer": (Cluster().on("12", hangs="crm_mon"), "Pacemaker on n2 does not answer"),
 })  # fmt: skip
 def test_whether_nodes_are_online(cluster, expected):
-    assert_objects(gate.why_offline(cluster.status, names("12")), expected)
+    assert_objects(why_offline(cluster.status, names("12")), expected)

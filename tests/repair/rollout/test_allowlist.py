@@ -15,8 +15,8 @@ from hadoctor.repair.rollout.actions import (
     Reload,
     Require,
     SetProperty,
-    violations,
 )
+from hadoctor.repair.rollout.allowlist import violations
 from hadoctor.repair.step import FILE_ARG
 from tests.repair.changes import (
     STACK,

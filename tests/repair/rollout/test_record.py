@@ -18,20 +18,20 @@ from hadoctor.repair.rollout.actions import (
     Reload,
     Require,
     Rollout,
-    RolloutRun,
-    RunProgress,
-    RunState,
     SetProperty,
     Start,
     TextEdit,
     WhileStopped,
-    all_tasks,
+)
+from hadoctor.repair.rollout.record import (
+    RolloutRun,
+    RunProgress,
+    RunState,
     encode_record,
     merge_records,
     read_record,
-    reverse_tasks,
-    tasks_of,
 )
+from hadoctor.repair.rollout.tasks import all_tasks, reverse_tasks, tasks_of
 from hadoctor.repair.step import Disruption
 
 ID = "20260101T000000Z-all-00ff"

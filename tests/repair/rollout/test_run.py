@@ -7,11 +7,10 @@ from collections.abc import Callable
 import pytest
 
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.repair.apply import StoppedError
-from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import SYNC_TIME, Approval, LiveLoss, LossKind
 from hadoctor.repair.prediction import Prediction, Simulation
+from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollout.actions import (
     CONF,
     COROSYNC,
@@ -22,13 +21,13 @@ from hadoctor.repair.rollout.actions import (
     Need,
     Reload,
     Require,
-    RunOutcome,
-    RunState,
     SetProperty,
 )
+from hadoctor.repair.rollout.fallback import ONLINE_UNIT, START_UNIT, UNDO_UNIT
+from hadoctor.repair.rollout.monitor import ATTRIBUTE_TIMEOUT, WAIT_TIMEOUT
+from hadoctor.repair.rollout.record import RunOutcome, RunState
 from hadoctor.repair.rollout.run import predict_undo, read_runs, resume, run_rollout, undo_run
-from hadoctor.repair.rollout.steps import ATTRIBUTE_TIMEOUT, WAIT_TIMEOUT
-from hadoctor.repair.rollout.store import ONLINE_UNIT, START_UNIT, UNDO_UNIT
+from hadoctor.repair.signals import StoppedError
 from hadoctor.repair.step import FILE_ARG, Disruption
 from tests.repair.changes import (
     copy,

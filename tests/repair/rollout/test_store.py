@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollout.store import Store
 
 ID = "20260101T000000Z-all-00ff"

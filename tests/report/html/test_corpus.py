@@ -5,7 +5,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from hadoctor.scheduler.start import build_initial_cib
+from hadoctor.scheduler.initial_cib import build_initial_cib
 from hadoctor.scheduler.verdict import survive
 from hadoctor.target import DEFAULT_TARGETS
 from tests.differential.scheduler import Text, simulator

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.scheduler.graph import TRANSITION_KEY, parameter_digest
+from hadoctor.scheduler.recording import TRANSITION_KEY, parameter_digest
 from tests.scheduler.plan.planning import CLUSTER, plan, words  # noqa: F401 a fixture
 from tests.scheduler.verdict.available import each_scheduler  # noqa: F401 a fixture
 

@@ -9,7 +9,6 @@ import pytest
 
 import hadoctor
 from hadoctor.scheduler import simulate
-from hadoctor.scheduler.plan.pacemaker import trial
 from tests.scheduler.plan.planning import CLUSTER, plan  # noqa: F401 a fixture
 from tests.scheduler.verdict import available
 
@@ -125,7 +124,7 @@ def test_two_edits_that_only_act_together(plan):
 
 @pytest.mark.real
 def test_the_search_says_when_it_reached_its_limit(plan, monkeypatch):
-    monkeypatch.setattr(trial, "MAX_TRIES", 0)
+    monkeypatch.setattr("hadoctor.scheduler.plan.pacemaker.action_causes.MAX_TRIES", 0)
     done = plan("location a app -inf: n1\nlocation b app -inf: n2\n", form="human")
     assert done.code == 1
     assert "reached its limit" in done.out

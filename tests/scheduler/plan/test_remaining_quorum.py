@@ -6,7 +6,8 @@ import pytest
 
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
-from hadoctor.scheduler.plan.stop import corosync_members, quorum_after_stop, with_stopped_offline
+from hadoctor.scheduler.plan.stop import corosync_members, with_stopped_offline
+from hadoctor.scheduler.remaining_quorum import quorum_after_stop
 from tests.scheduler.plan.votes import cluster, conf, device, running, table
 
 HOLDS, LOST, UNKNOWN = "holds", "is lost", "cannot tell"

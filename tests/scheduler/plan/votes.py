@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.facts.node.cluster import ClusterState, NodeState
-from hadoctor.facts.node.running import QuorumState, Voter
+from hadoctor.facts.node.votequorum import QuorumState, Voter
 from hadoctor.model.corosync import Corosync
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse

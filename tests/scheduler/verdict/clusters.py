@@ -5,7 +5,7 @@ from __future__ import annotations
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
 from hadoctor.scheduler.verdict import Loss, Verdict
-from hadoctor.scheduler.verdict.survive import verdicts
+from hadoctor.scheduler.verdict.configurations import verdicts
 from hadoctor.target import DEFAULT_TARGETS
 
 FENCED = """

@@ -2,8 +2,8 @@
 
 import pytest
 
-from hadoctor.scheduler import graph as history
 from hadoctor.scheduler import preview
+from hadoctor.scheduler.recording import record_transition
 from hadoctor.scheduler.verdict import Placement, survive
 from tests.scheduler.verdict.available import each_scheduler  # noqa: F401
 from tests.scheduler.verdict.clusters import DATABASE, FENCED, GROUP, TWO, corosync, judged, without
@@ -27,7 +27,7 @@ def test_same_verdict(more, conf, recorded, monkeypatch):
     used = []
 
     def record(cib, graph):
-        found = history.record_transition(cib, graph)
+        found = record_transition(cib, graph)
         used.append(found is not None)
         return found
 
@@ -52,4 +52,4 @@ def test_the_scheduler_has_nothing_to_correct(monkeypatch):
 def test_actions_that_wait_forever_are_not_recorded(awaited):
     graph = f"""<transition_graph><synapse><action_set><pseudo_event id="1"/></action_set>
       <inputs><trigger><pseudo_event id="{awaited}"/></trigger></inputs></synapse></transition_graph>"""
-    assert history.record_transition(b"<cib/>", graph.encode()) is None
+    assert record_transition(b"<cib/>", graph.encode()) is None

@@ -7,9 +7,9 @@ import pytest
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.scheduler.start import without_monitors
 from hadoctor.scheduler.verdict import survive
-from hadoctor.syntax.xml import render
+from hadoctor.scheduler.without_monitors import without_monitors
+from hadoctor.syntax.xml_output import render
 from hadoctor.target import DEFAULT_TARGETS
 from tests.scheduler.verdict import available
 from tests.scheduler.verdict.clusters import DATABASE, FENCED, GROUP, THREE, judged

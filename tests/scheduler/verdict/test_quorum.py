@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.model.corosync import Corosync
-from hadoctor.scheduler.verdict.survive import quorum_after_loss, quorum_assumption
+from hadoctor.scheduler.remaining_quorum import quorum_after_loss, quorum_assumption
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
 from hadoctor.target import DEFAULT_COROSYNC

@@ -11,7 +11,8 @@ import pytest
 
 import hadoctor
 from hadoctor.report import human, renderer
-from hadoctor.scheduler.moves import DownResource, Move
+from hadoctor.scheduler.moves import Move
+from hadoctor.scheduler.stopped import DownResource
 from hadoctor.scheduler.verdict import Loss, Verdict
 from tests.examples import check
 from tests.scheduler.verdict import available

@@ -8,15 +8,16 @@ import pytest
 
 from hadoctor.cli.cluster_input import read_cluster
 from hadoctor.collect.probe import takeover
-from hadoctor.collect.probe.applications import LocalCluster
+from hadoctor.collect.probe.local_cluster import LocalCluster
 from hadoctor.collect.probe.system import System
 from hadoctor.collect.probe.takeover import _NodeInspector
 from hadoctor.facts import Unknown, serialize
-from hadoctor.facts.node.applications import BoundPort, NeedKind, OutageCause, Readiness
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.scheduler import status
+from hadoctor.facts.node.failover import OutageCause
+from hadoctor.facts.node.readiness import BoundPort, NeedKind, Readiness
+from hadoctor.scheduler import cib_xml
 from hadoctor.scheduler.simulate import Scheduler
-from hadoctor.scheduler.verdict.survive import check_takeovers
+from hadoctor.scheduler.verdict.takeovers import check_takeovers
 from tests.scheduler.verdict import available
 from tests.scheduler.why.clusters import cib
 
@@ -38,7 +39,7 @@ def failover(folder, text, on_bob=lambda: None, attributes=()):
     """The loss of alice. This machine is alice until `on_bob` has changed it, and then bob."""
     path = cib(folder, text.format(folder))
     for attribute in attributes:
-        path.write_bytes(status.with_attribute(path.read_bytes(), *attribute))
+        path.write_bytes(cib_xml.with_attribute(path.read_bytes(), *attribute))
     cluster = read_cluster([str(path)])
     state = cluster.state()._replace(dc="alice", quorate=True)
     readiness = {}

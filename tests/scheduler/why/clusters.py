@@ -8,10 +8,12 @@ from pathlib import Path
 
 from hadoctor.cli.cluster_input import read_cluster
 from hadoctor.facts.node.shell import Shell
-from hadoctor.scheduler.graph import idle_outcome
-from hadoctor.scheduler.preview import build_situation, settle
+from hadoctor.scheduler.outcome import idle_outcome
+from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
-from hadoctor.scheduler.why import explain_node, explain_resource
+from hadoctor.scheduler.situation import build_situation
+from hadoctor.scheduler.why.node import explain_node
+from hadoctor.scheduler.why.resource import explain_resource
 from hadoctor.scheduler.why.search import MAX_RUNS, Search
 from tests.required import require_crm
 from tests.shell.available import QUICK_START

@@ -4,10 +4,10 @@ import pytest
 
 from hadoctor.cli.cluster_input import read_cluster
 from hadoctor.facts.node.replication import CopyState, ReplicaReport
-from hadoctor.scheduler import status
+from hadoctor.scheduler import cib_xml
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
-from hadoctor.scheduler.why import explain_resource
+from hadoctor.scheduler.why.resource import explain_resource
 from hadoctor.scheduler.why.search import Search
 from tests.collect.remote.standin import hadoctor
 from tests.scheduler.verdict import available
@@ -30,15 +30,15 @@ def replicated(folder, agent, attributes, *, failed=False):
     """The CIB of a database that is promoted on alice, with these attributes on bob. With `failed`, it
     can no longer start on alice."""
     path = cib(folder, f"primitive db {agent}; clone dbs db meta promotable=true; {ADDRESS}")
-    data = status.with_attribute(path.read_bytes(), "alice", "master-db", "1001")
+    data = cib_xml.with_attribute(path.read_bytes(), "alice", "master-db", "1001")
     if agent == PGSQL:
-        data = status.with_attribute(data, "alice", "db-data-status", "LATEST")
+        data = cib_xml.with_attribute(data, "alice", "db-data-status", "LATEST")
     for name, value in attributes.items():
-        data = status.with_attribute(data, "bob", name, value)
+        data = cib_xml.with_attribute(data, "bob", name, value)
     with Scheduler(60) as simulator:
         data = settle(simulator, data).cib
         if failed:
-            data = status.with_attribute(data, "alice", "fail-count-db#start_0", "INFINITY")
+            data = cib_xml.with_attribute(data, "alice", "fail-count-db#start_0", "INFINITY")
         path.write_bytes(settle(simulator, data).cib)
     return path
 

@@ -16,14 +16,14 @@ import re
 from importlib import import_module
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.collect.inputs.foreign import PROGRAM_SUFFIXES
-from hadoctor.collect.inputs.restore import is_pcs_output
+from hadoctor.collect.inputs.pcs_output import is_pcs_output
+from hadoctor.collect.inputs.unsupported import PROGRAM_SUFFIXES
 from hadoctor.source import Source, TooLargeError
 
 if TYPE_CHECKING:
     from hadoctor.facts.subject import Alternatives
     from hadoctor.finding import Finding
-    from hadoctor.syntax.derived import SuppressionComment
+    from hadoctor.syntax.suppression_comments import SuppressionComment
 
 MAX_PARTS = 200
 DOCUMENTS = (".md", ".markdown", ".mdx", ".adoc", ".asciidoc", ".rst")

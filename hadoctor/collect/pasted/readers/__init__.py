@@ -1,25 +1,20 @@
 """Recognises and reads each kind of pasted output, in a module for each program."""
 
+from hadoctor.collect.pasted.readers.configurations import CIB_READERS, CONFIGURATION_READERS
 from hadoctor.collect.pasted.readers.corosync import (
     CMAP_READERS,
     DAEMON_DOWN_READERS,
     LINK_READERS,
     QUORUM_READERS,
 )
-from hadoctor.collect.pasted.readers.host import (
-    DRBD_READERS,
-    HANA_READERS,
-    IP_READERS,
-    PROXMOX_READERS,
-    SBD_READERS,
-    SYSTEMD_READERS,
-)
+from hadoctor.collect.pasted.readers.drbd import DRBD_READERS
+from hadoctor.collect.pasted.readers.hana import HANA_READERS
+from hadoctor.collect.pasted.readers.ip import IP_READERS
 from hadoctor.collect.pasted.readers.log import LOG_READERS, TOOL_ERROR_READERS
-from hadoctor.collect.pasted.readers.pacemaker import (
-    CIB_READERS,
-    CONFIGURATION_READERS,
-    STATUS_READERS,
-)
+from hadoctor.collect.pasted.readers.pacemaker import STATUS_READERS
+from hadoctor.collect.pasted.readers.proxmox import PROXMOX_READERS
+from hadoctor.collect.pasted.readers.sbd import SBD_READERS
+from hadoctor.collect.pasted.readers.systemd import SYSTEMD_READERS
 
 READERS = (
     *CIB_READERS,

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.pasted.part import Part, PartData, Reader
+from hadoctor.collect.pasted.part import Part, PartData, Reader, has_omissions
 from hadoctor.collect.probe.corosync import (
     read_addresses,
     read_links,
@@ -15,10 +15,10 @@ from hadoctor.collect.probe.corosync import (
     read_voters,
 )
 from hadoctor.facts.logs.events import shorten_and_mask
+from hadoctor.facts.node.daemon_status import Daemons, Unreachable
 from hadoctor.facts.node.links import KnetLinks, LinkState, RingAddress, RingAddresses
-from hadoctor.facts.node.membership import Members, Quorate
-from hadoctor.facts.node.running import QdeviceState, QuorumState, Voters
-from hadoctor.facts.node.services import Daemons, Unreachable
+from hadoctor.facts.node.membership import Members
+from hadoctor.facts.node.votequorum import QdeviceState, Quorate, QuorumState, Voters
 from hadoctor.model.address import HostName, parse
 
 # Rows of the systemd unit that is down, the tool, and its message. Other errors of corosync's libraries are
@@ -103,11 +103,6 @@ def _read_cmap(part: Part) -> Iterator[PartData]:
     )
     if shown:
         yield PartData(facts={KnetLinks: KnetLinks(shown)})
-
-
-def has_omissions(part: Part) -> bool:
-    """Returns whether a part has a marker for omitted lines."""
-    return re.search(r"(?m)^ {0,40}[\[(<]?(?:\.\.\.|…|snip)", part.text) is not None
 
 
 CMAP_READERS = (

@@ -7,54 +7,17 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Iterator, Mapping, Sequence
-from functools import lru_cache
+from collections.abc import Iterator
 
-from hadoctor.collect.inputs.restore import Alteration, restored_stream
 from hadoctor.collect.pasted.part import Part, PartData, Reader
-from hadoctor.facts.logs.catalogue import NODE_PLACEHOLDER, clues, search_keys
-from hadoctor.facts.logs.events import (
-    Complaint,
-    NodeLog,
-    failed_executions,
-    find_complaints,
-    is_understood,
-    is_unrecognised,
-    logged_values,
-    read_action_in_text,
-    read_events,
-    with_action_logs,
-)
-from hadoctor.facts.logs.failures import (
-    FAILED_RESULT,
-    MAX_FAILURE_DELAY,
-    SERVICE_STAMP,
-    ActionLog,
-    Execution,
-    service_time,
-)
-from hadoctor.facts.logs.records import MONTH, Record, known_host, read_json_log, read_text_log
+from hadoctor.facts.logs.records import known_host, read_json_log
 from hadoctor.facts.logs.scan import (
-    BLOCK_SIZE,
-    CLUE_MARK,
-    SKIPPED,
-    Scanner,
-    has_times,
     with_numeric_pid,
 )
-from hadoctor.facts.logs.unread import TROUBLE_CLUES, is_from_cluster, trouble_in
-from hadoctor.facts.node.cluster import (
-    ClusterState,
-    Failure,
-    failed_action,
-    with_action_log,
-    without_instance_number,
-)
-from hadoctor.facts.node.log import Log
-from hadoctor.host_name import short_name
+from hadoctor.facts.logs.service_logs import SERVICE_STAMP
+from hadoctor.facts.logs.timestamps import MONTH
+from hadoctor.facts.logs.trouble import trouble_in
 
-ORIGIN = "the pasted log"
-MAX_EXPLAINED_FAILURES = 20
 CLUSTER_PROGRAMS = (
     "corosync|pacemaker|crmd|pengine|stonith|lrmd|cib|attrd|sbd|pmxcfs|pve-ha-|watchdog-mux|fence_"
     "|dlm_controld|kernel"
@@ -111,14 +74,6 @@ _FORMS = (
     SERVICE_STAMP,
 )
 _FIRST_LINE = re.sub(r"\?P<\w+>", "?:", rf" {{0,12}}(?:{'|'.join(_FORMS)})")
-_RELEVANT_PROGRAM = re.compile(
-    rf"/?(?:{CLUSTER_PROGRAMS})|chronyd|audit|httpd|apache|nginx|rpc\.idmapd|{AGENT_LOG_TAG}: "
-    "|emerg:|crit:|error:|warning:|notice:|Error:|ERROR:|Warning: Agent '"
-    r"|\S+: (?:Failure|State change failed): \("
-    rf"|\S+: (?:(?:{CLUSTER_PROGRAMS})[\w-]*\.service: |Failed to start|Dependency failed)"
-)
-"""The start of a line from a program that matters to the cluster. Other programs use some of the same
-words."""
 _PERSONAL = re.compile(
     r"\b(?:I|[Ww]e|[Mm]y|[Oo]ur|me|us|[Tt]hanks|anyone)\b(?![/=-])|[?:]$|^(?:#|Subject: )"
 )
@@ -152,157 +107,12 @@ def read_log_lines(part: Part) -> Iterator[PartData]:
         yield PartData(name, log="".join(lines))
 
 
-def pasted_log(text: str, now: float, node: str = "") -> Log:
-    """Returns the `Log` fact for all lines of one host. Times stay as the lines state them, whatever their
-    zone.
-
-    `node` is the name that findings use for the host."""
-    all_records = pasted_records(text, {**dict.fromkeys(TROUBLE_CLUES, 0), **clues()}, now)
-    records = [record for record in all_records if _is_relevant(record)]
-    other_programs = [record for record in all_records if not _is_relevant(record)]
-    log_events = tuple(read_events(ORIGIN, records, 0))
-    end = max((record.time for record in records), default=0) or now
-    log = Log(origins=(ORIGIN,), now=end, events=log_events, corosync_running=False, pasted=True)
-    node_complaints = (
-        complaint._replace(
-            values={**complaint.values, NODE_PLACEHOLDER: _affected_node(complaint.line) or node}
-        )
-        for complaint in _with_service_errors(find_complaints(records, other_programs), text, now)
-    )
-    return log.summarized()._replace(complaints=tuple(node_complaints))
-
-
-def _affected_node(line: str) -> str:
-    """Returns the node on which the action in a line ran; empty if the line does not say. The scheduler and
-    the controller also log the failures of other nodes."""
-    named = re.search(
-        r"\b(?:(?:start|stop|monitor|probe|promote|demote) of|operation for) [\w.:-]+ on (\w[\w.-]*)",
-        line,
-    )
-    return named[1].rstrip(".") if named else ""
-
-
-def _is_relevant(record: Record) -> bool:
-    return not record.is_from_shared_log or bool(_RELEVANT_PROGRAM.match(record.line))
-
-
-@lru_cache(maxsize=2)
-def _all_records(text: str, now: float) -> list[Record]:
-    """Returns a record for every line. A line that is copied from a service's own log file gets its time from
-    the service's timestamp in it."""
-    return [
-        record._replace(time=service_time(record.line, now, 0) or record.time)
-        for record in pasted_records(text, {" - ": 0}, now)
-    ]
-
-
-@lru_cache(maxsize=2)
-def _action_logs(text: str, now: float) -> list[tuple[Execution, ActionLog]]:
-    """Returns each failed resource action whose result is logged in `text`, with the lines that explain
-    it."""
-    records = _all_records(text, now) if FAILED_RESULT.search(text.encode(errors="replace")) else []
-    return [
-        (run, read_action_in_text(run.action(), ORIGIN, records))
-        for run in failed_executions(records)
-    ]
-
-
-_RESULT_KINDS = (
-    "action-failed",
-    "agent-not-installed",
-    "action-timed-out",
-    "mysql-not-started",
-    "paf-not-started",
-    "postgres-not-started",
-)
-"""The kinds of messages that only say that an action failed."""
-
-
-def _with_service_errors(
-    complaints: Sequence[Complaint], text: str, now: float
-) -> Iterator[Complaint]:
-    """Yields the complaints. If a service has logged why an action on it failed, that error is added to the
-    `values` of the first complaint about the action, and the service's other lines of that time are left
-    out."""
-    # `by_service` means that the first explaining line was logged by the service itself.
-    explained = [(run, log) for run, log in _action_logs(text, now) if log.by_service]
-    unused = {
-        run.resource: (run, log) for run, log in reversed(_action_logs(text, now)) if log.lines
-    }
-    unused |= {run.resource: (run, log) for run, log in reversed(explained)}
-    for complaint in complaints:
-        resource = complaint.values.get("resource", "")
-        # Agents also return "not installed" for other reasons, so any message outranks that code.
-        if resource in unused and complaint.kind in (
-            _RESULT_KINDS if unused[resource][1].by_service else ("agent-not-installed",)
-        ):
-            run, log = unused.pop(resource)
-            when = time.strftime("%b %d %H:%M:%S", time.gmtime(log.lines[0].time or log.time))
-            action = {"task": run.task, "where": run.node, "logged_at": when}
-            yield complaint._replace(values={**complaint.values, **action, **logged_values(log)})
-        # An "unread" complaint only quotes a line that looks like trouble, but whose meaning is not known.
-        elif not (
-            is_unrecognised(complaint)
-            and not is_from_cluster(complaint.line)
-            and any(log.lines[0].time <= complaint.last <= run.ended for run, log in explained)
-        ):
-            yield complaint
-
-
-def with_logged_lines(state: ClusterState, node: str, text: str, now: float) -> ClusterState:
-    """Returns the cluster's status `state`, with the log lines from `text` that explain each failure on
-    `node`."""
-    agents = {without_instance_number(resource.id): resource.agent for resource in state.resources}
-
-    def explained(failure: Failure) -> Failure:
-        if node and short_name(failure.node) != node:
-            return failure
-        action, records = failed_action(failure), _all_records(text, now)
-        if not any(abs(record.time - action.time) < MAX_FAILURE_DELAY for record in records):
-            # The status and the log may be in different zones or years.
-            action = action._replace(time=0.0)
-        agent = agents.get(action.resource, "")
-        return with_action_log(failure, read_action_in_text(action, ORIGIN, records, agent))
-
-    first, others = state.failures[:MAX_EXPLAINED_FAILURES], state.failures[MAX_EXPLAINED_FAILURES:]
-    return state._replace(failures=(*map(explained, first), *others))
-
-
-def has_understood_line(text: str) -> bool:
-    """Returns whether hadoctor knows the meaning of at least one line in the output of `read_log_lines`."""
-    return any(is_understood(record.line) for record in pasted_records(text, {" - ": 0}, 0))
-
-
 def read_stray_lines(part: Part) -> Iterator[PartData]:
     """Yields the lines that no reader knows and that look like trouble, as log lines without a time."""
     lines = (line.strip() for line in part.text.split("\n"))
     stray = (line for line in lines if trouble_in(line) and not _PERSONAL.search(line))
     if log := "".join(f"{_NO_TIME} - {line}\n" for line in stray):
         yield PartData(log=log)
-
-
-def pasted_node_log(node: str, text: str, now: float) -> NodeLog:
-    """Returns the log of a node for `hadoctor history`.
-
-    People paste selected lines, so the log covers no time range in which silence would mean anything."""
-    records = [record._replace(number=0) for record in pasted_records(text, clues("history"), now)]
-    timed_events = (event for event in read_events(ORIGIN, records, 0, history=True) if event.time)
-    log = NodeLog(node, tuple(sorted(timed_events, key=lambda event: event.time)))
-    return with_action_logs(log, (action for _, action in _action_logs(text, now)))
-
-
-def pasted_records(text: str, wanted: Mapping[str, int], now: float) -> list[Record]:
-    """Parses the lines that contain a text in `wanted`, from the output of `read_log_lines`. `wanted` maps
-    each text to the number of lines before a match that are parsed too. The text ` - ` is in every line.
-
-    A record that is not in the form of syslog holds its whole line, so the `TIME - ` that `read_log_lines`
-    has added is removed from it."""
-    return [
-        record
-        if record.is_from_shared_log
-        else record._replace(line=record.line.partition(" - ")[2])
-        for record in read_text_log(text, wanted, now, 0)
-    ]
 
 
 def _normalize_timestamp(match: re.Match[str]) -> str:
@@ -328,35 +138,6 @@ LOG_READERS = (Reader("log lines", _FIRST_LINE, "-- ", read_log_lines, _COMMANDS
 # The pattern `(?!)` matches nothing.
 STRAY_READER = Reader("other lines", r"(?!)", r"(?!)", read_stray_lines)
 """The reader for the lines that the others leave over."""
-
-
-LARGE_LOG_BYTES = 2 * 1024 * 1024
-_UNTIMED = re.compile(rb"\n(?!2\d{3}-\d\d-\d\d[T ]\d|[A-Z][a-z]{2} [ \d]\d \d\d:)([^\n]*)")
-_KEPT_HEAD_BYTES = 16 * 1024
-
-
-def condense_log(data: bytes) -> tuple[bytes, bool]:
-    """Returns a large log without its routine lines, and whether other lines are lost too. It uses the
-    scanner of `hadoctor history`. Any other text is returned unchanged."""
-    if len(data) < LARGE_LOG_BYTES or not has_times(data[:BLOCK_SIZE]):
-        return data, False
-    starts = range(0, len(data), BLOCK_SIZE)
-    chunks, alterations = restored_stream(data[at : at + BLOCK_SIZE] for at in starts)
-    text = b"".join(chunks) if alterations else data
-    begin = text.find(b"\n", _KEPT_HEAD_BYTES) + 1
-    # The lines without a time may be a status or a configuration, so all of them stay.
-    untimed = b"\n".join(match[1] for match in _UNTIMED.finditer(text, max(begin - 1, 0)))
-    if len(untimed) > len(text) // 2:
-        return data, False
-    scanner = Scanner(search_keys(pasted=True), (0, 0), time.time())
-    starts = range(begin, len(text), BLOCK_SIZE)
-    scanner.add(ORIGIN, (text[at : at + BLOCK_SIZE] for at in starts))
-    # Each line of the scanner's text is a line number, a mark and the log line. CLUE_MARK marks a line that
-    # matched a search key, and SKIPPED marks the edge of a part that the scanner had to drop.
-    kept = re.findall(r"(?m)^\d+(.)(.*\n)", scanner.scans()[0].text.decode())
-    lines = "".join(line for mark, line in kept if mark == CLUE_MARK).encode()
-    lost = Alteration.CUT in alterations or any(mark == SKIPPED for mark, _ in kept)
-    return b"".join((text[:begin], lines, b"\n", untimed)), lost
 
 
 _TOOL_ERROR = (

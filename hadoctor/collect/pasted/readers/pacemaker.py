@@ -6,18 +6,16 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from hadoctor.collect.bundle.world import read_plain_fence_history
-from hadoctor.collect.inputs.language import CONF, CRM, PCS, PCS_CONFIG
-from hadoctor.collect.inputs.snapshot import HOSTS, SBD
+from hadoctor.collect.bundle.fence_history import read_plain_fence_history
 from hadoctor.collect.pasted.crm_mon import FIRST_LINE, FURTHER_LINE, parse_status, status_entries
 from hadoctor.collect.pasted.part import Part, PartData, Reader
 from hadoctor.collect.pasted.readers.log import read_log_lines
-from hadoctor.collect.probe.fencing import read_history
-from hadoctor.collect.probe.pacemaker import read_cluster
+from hadoctor.collect.probe.crm_mon_xml import read_cluster
+from hadoctor.collect.probe.fencing.fencer import read_history
 from hadoctor.facts.logs.events import shorten_and_mask
 from hadoctor.facts.node.cluster import ClusterState, NoCluster
 from hadoctor.facts.node.fencing import FenceHistory
-from hadoctor.facts.node.membership import Quorate
+from hadoctor.facts.node.votequorum import Quorate
 from hadoctor.source import Source
 
 _STATUS_COMMANDS = (
@@ -97,115 +95,4 @@ STATUS_READERS = (
         _STATUS_COMMANDS,
     ),
     Reader("Pacemaker's status as XML", _XML, r"\s{0,80}<", _read_status),
-)
-
-
-def _read_cib(part: Part) -> Iterator[PartData]:
-    start, end = part.text.find("<cib"), part.text.rfind("</cib>")
-    if 0 <= start < end:
-        date = re.search(r' execution-date="(\d{1,10})"', part.text)
-        text = f"{part.text[start:end]}</cib>\n"
-        yield PartData(
-            collected_at=float(date[1]) if date else 0.0, outputs={"cibadmin --query": text}
-        )
-
-
-CIB_READERS = (
-    Reader(
-        "a CIB",
-        r"(?:<\?xml [^>]{0,80}>)?<cib[ >]",
-        r"""\s{0,80}(?:<|[\w-]{1,40}=["'])""",
-        _read_cib,
-        r"cibadmin (?:-Q|--query)|pcs cluster cib$|crm configure show xml",
-    ),
-)
-
-
-SECTIONS = "totem|nodelist|quorum|logging|system|resources|nozzle|qb|uidgid|service|amf|aisexec"
-STATEMENTS = (
-    "node|primitive|rsc_template|group|clone|ms|master|bundle|location|colocation|order|rsc_ticket"
-    "|property|rsc_defaults|op_defaults|fencing_topology|role|acl_target|tag|alert|xml"
-)
-CONFIGURE = r"crm conf\w{0,9} "
-_SHOW_FILE = r"(?:cat|less|more|head|tail|vim?|nano|e?grep) .{0,200}"
-_ID = r"[\w.:$=\"-]{1,200}"
-_STATEMENT = (
-    rf"(?:primitive|rsc_template) {_ID} +(?:[\w-]+:\S|@|[\w-]+ *(?:\\|$|params |op |meta ))"
-    rf"|node (?:\d+: \S+|\$id=\S+ \S+)(?: \\)?$|node {_ID} \\$"
-    rf"|(?:property|rsc_defaults|op_defaults) (?:{_ID}(?: *\\$|:$)|(?:\S+ )?[\w-]+=)"
-    rf"|(?:colocation|order) {_ID} (?:[+-]?\w+: |inf )|location {_ID} \S+ (?:\\$|rule |role=|\S+: \S+$)"
-    rf"|(?:group|clone|ms) (?:{_ID} ){{2,40}}\\$"
-)
-_PCS_CONFIG = (
-    r"(?:Corosync|Pacemaker) Nodes:$|Cluster Name: \S*$|Resource: \S+ +\(class="
-    r"|(?:Group|Clone|Master|Bundle): \S+$|Stonith Devices:$"
-    r"|(?:Location|Order|Ordering|Colocation|Ticket)(?: Set)? Constraints:$"
-    r"|Cluster Properties:|(?:Resources|Operations) Defaults:$"
-)
-_PCS_FURTHER = (
-    r"\s+\S|(?:Resources|Fencing Levels|Alerts|Tags|Quorum|Attributes|Operations|Meta Att\w+):"
-    r"|[\w.-]+=|(?:start|stop|monitor|promote|demote|notify|reload|migrate_\w+):? "
-)
-_PCS = (
-    r"pcs(?: -f \S+)? (?:(?:resource|stonith) (?:create|clone|promotable|master|group add) "
-    r"|property set |constraint (?:order|colocation|location) \S+ \S+ \S)"
-)
-
-
-def _read_nothing(_part: Part) -> tuple[PartData, ...]:
-    return ()
-
-
-CONFIGURATION_READERS = (
-    Reader(
-        CONF,
-        rf"(?:{SECTIONS}|node|interface|device) ?\{{",
-        r"[\w.]+ ?\{|\}|#|[a-z][a-z\d_.]*:(?: *\S+(?: \S+)?)?$",
-        _read_nothing,
-        rf"{_SHOW_FILE}corosync\.conf",
-        CONF,
-    ),
-    Reader(
-        "crm configuration",
-        _STATEMENT,
-        rf"(?:{STATEMENTS})(?: \S+){{1,40}}(?<![.?,])$|(?:params|op|meta|attributes|utilization|rule) "
-        r"|[\w.$-]+=|.*\\$",
-        _read_nothing,
-        r"crm conf\w* show(?! xml)",
-        CRM,
-    ),
-    Reader(
-        "pcs config",
-        _PCS_CONFIG,
-        _PCS_FURTHER,
-        _read_nothing,
-        r"pcs (?:config|(?:resource|stonith) (?:config|show \S)|constraint|property)",
-        PCS_CONFIG,
-    ),
-    Reader(
-        "crm commands",
-        rf"{CONFIGURE}(?:{STATEMENTS}) ",
-        r"(?!)",
-        _read_nothing,
-        "",
-        CRM,
-        is_command=True,
-    ),
-    Reader("pcs commands", _PCS, r"(?!)", _read_nothing, config_notation=PCS, is_command=True),
-    Reader(
-        "SBD settings",
-        r"SBD_[A-Z_]+=",
-        "#",
-        _read_nothing,
-        rf"{_SHOW_FILE}(?:sysconfig|default)/sbd",
-        SBD,
-    ),
-    Reader(
-        HOSTS,
-        r"127\.0\.[01]\.1\s+[A-Za-z][\w.-]*(?:\s+[\w.-]+){0,9}$",
-        r"#|(?:[\d.]{7,15}|[\da-f]{0,4}:[\da-f:]{2,40})\s+[A-Za-z]",
-        _read_nothing,
-        rf"{_SHOW_FILE}/etc/hosts$",
-        HOSTS,
-    ),
 )

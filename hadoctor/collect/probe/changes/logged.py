@@ -11,10 +11,10 @@ from typing import Any
 
 from hadoctor import thing
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
-from hadoctor.collect.probe.changes.files import ResourceDependencies
-from hadoctor.collect.probe.file_history import redact_line
-from hadoctor.collect.probe.host import PACKAGE_LOGS
-from hadoctor.collect.probe.tasks import LogExcerpt, read_journal, read_log_file
+from hadoctor.collect.probe.changes.dependencies import ResourceDependencies
+from hadoctor.collect.probe.host.package_upgrades import PACKAGE_LOGS
+from hadoctor.collect.probe.tasks.recent_logs import LogExcerpt, read_journal, read_log_file
+from hadoctor.collect.probe.tasks.redaction import redact_line
 from hadoctor.collect.probe.world import World
 from hadoctor.facts.logs import catalogue
 from hadoctor.facts.logs.events import LOOKBACK_SECONDS, SAME_EVENT_SECONDS, Event, shorten_and_mask
@@ -101,13 +101,15 @@ def _setting_change(event: Event) -> Change | None:
     change, get = partial(Change, NodeChangeKind.SETTING, event.time), event.values.get
     match event.kind:
         case "conf-reloaded":
-            return change("corosync was reloaded", "corosync", ChangeTopic.COROSYNC, applies=True)
+            return change(
+                "corosync was reloaded", "corosync", ChangeTopic.COROSYNC, applies_edits=True
+            )
         case "rules-changed":
             text = f"{get('program')} changed the firewall's rules"
-            return change(text, topic=ChangeTopic.FIREWALL, applies=True)
+            return change(text, topic=ChangeTopic.FIREWALL, applies_edits=True)
         case "connection-changed":
             text = f"the connection '{get('name')}' was changed"
-            return change(text, topic=ChangeTopic.NETWORK, applies=True)
+            return change(text, topic=ChangeTopic.NETWORK, applies_edits=True)
         case "clock-stepped" | "clock-set":
             return change("the clock was stepped", topic=ChangeTopic.HOST)
     return None

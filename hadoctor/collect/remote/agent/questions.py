@@ -11,21 +11,23 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from typing import Any
 
-from hadoctor.collect.probe.file_history import diff_with_copy, stored_cibs
-from hadoctor.collect.probe.isolation import TAKEOVER_TASKS, ConfigTest
 from hadoctor.collect.probe.packets import send
-from hadoctor.collect.probe.service_tasks import SERVICE_TASKS, read_failed_actions, read_refusal
-from hadoctor.collect.probe.system import (
-    ProcessList,
-    System,
-    add_process_details,
-    end_running_programs,
-    measure,
-)
-from hadoctor.collect.probe.tasks import TASKS, LogExcerpt, OldLogs, file_excerpts
+from hadoctor.collect.probe.process_list import ProcessList
+from hadoctor.collect.probe.procfs import add_process_details, measure
+from hadoctor.collect.probe.programs import end_running_programs
+from hadoctor.collect.probe.system import System
+from hadoctor.collect.probe.tasks import SERVICE_TASKS, TAKEOVER_TASKS, TASKS
+from hadoctor.collect.probe.tasks.action_logs import read_failed_actions
+from hadoctor.collect.probe.tasks.changed_files import diff_with_copy
+from hadoctor.collect.probe.tasks.cib_backups import stored_cibs
+from hadoctor.collect.probe.tasks.excerpts import file_excerpts
+from hadoctor.collect.probe.tasks.old_logs import OldLogs
+from hadoctor.collect.probe.tasks.recent_logs import LogExcerpt
+from hadoctor.collect.probe.tasks.refusals import read_refusal
+from hadoctor.collect.probe.tasks.sandbox import ConfigTest
 from hadoctor.collect.probe.world import ProcessInfo
 from hadoctor.facts import Missing, Unknown
-from hadoctor.util.secrets import Masks
+from hadoctor.util.masks import Masks
 
 CIB_FOLDER = "/var/lib/pacemaker/cib"
 MAX_CIBS = 5

@@ -11,11 +11,11 @@ from collections.abc import Iterator
 from functools import lru_cache
 from xml.etree.ElementTree import Element, ParseError, fromstring, tostring
 
-from hadoctor.collect.probe.system import end_running_programs, find_program, run_program
+from hadoctor.collect.probe.programs import end_running_programs, find_program, run_program
 from hadoctor.collect.probe.world import ENVIRONMENT, SCRATCH_VARIABLES
 from hadoctor.facts import Unknown
+from hadoctor.util.masks import Masks
 from hadoctor.util.sandbox import Sandbox, SandboxJob, SandboxResult
-from hadoctor.util.secrets import Masks
 
 PROGRAMS = frozenset(("crm_simulate", "crm_mon"))
 _STARS = re.compile(r"\*{3}|\A\*+\Z")

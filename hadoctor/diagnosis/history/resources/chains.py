@@ -11,21 +11,17 @@ from collections.abc import Callable, Container, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 
-from hadoctor.diagnosis.history.incident import ROUNDING_ERROR
-from hadoctor.diagnosis.history.nodes import NodeLoss
+from hadoctor.diagnosis.history.merged_events import ROUNDING_ERROR
+from hadoctor.diagnosis.history.nodes.losses import NodeLoss
+from hadoctor.diagnosis.history.resources.change_index import ChangeIndex, PlanTiming
 from hadoctor.diagnosis.history.resources.changes import (
     LONG_DELAY,
     SHORT_DELAY,
-    ChangeIndex,
     LoggedChange,
     LoggedChangeKind,
-    PlanTiming,
 )
-from hadoctor.diagnosis.history.resources.operations import (
-    LoggedOperation,
-    SchedulerAction,
-    SchedulerPlan,
-)
+from hadoctor.diagnosis.history.resources.operations import LoggedOperation
+from hadoctor.diagnosis.history.resources.plans import SchedulerAction, SchedulerPlan
 from hadoctor.facts.logs.incidents import Trigger
 
 INCIDENT_GAP = 900.0

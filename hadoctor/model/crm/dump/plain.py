@@ -9,9 +9,11 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Mapping
 
+from hadoctor.model.crm.dialect import node_types
+from hadoctor.model.crm.dump.printing import PrintContext
 from hadoctor.model.crm.dump.resources import CONTAINER_LISTS, NODE_LISTS, PRIMITIVE_LISTS
-from hadoctor.model.crm.dump.tree import PrintContext, TreeNode
-from hadoctor.model.crm.objects import MEMBERS, node_types
+from hadoctor.model.crm.dump.tree import TreeNode
+from hadoctor.model.crm.object_kinds import MEMBERS
 from hadoctor.model.pacemaker.agents import ocf_providers
 
 NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]*\Z")

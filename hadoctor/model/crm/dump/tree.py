@@ -7,12 +7,12 @@ tree node keeps its elements in `children` and its comments separately."""
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.model.crm.objects import MEMBERS, node_types
+from hadoctor.model.crm.dialect import node_types
+from hadoctor.model.crm.object_kinds import MEMBERS
 from hadoctor.syntax.element import Element
-from hadoctor.syntax.xml import VALUE_ESCAPES
 from hadoctor.target import Target
 
 CONTAINERS = frozenset({"group", "clone", "master", "bundle", "ms"})
@@ -199,146 +199,3 @@ def _move_comments(node: TreeNode, comments: list[TreeComment]) -> list[TreeComm
 def _with_hash_sign(text: str) -> str:
     text = text.strip()
     return text if text.startswith("#") else f"# {text}"
-
-
-class UnprintableError(Exception):
-    """The crm language cannot express an object, or the shell crashes while printing it."""
-
-
-class PrintContext(NamedTuple):
-    """Everything besides the object itself that affects how it is printed."""
-
-    crmsh: Target
-    nodes: tuple[str, ...] = ()
-    """The names of the cluster's nodes, sorted."""
-    references: Mapping[str, str] = {}
-    """The ids that the shell has seen referenced, each with the tag of the referring list."""
-    masked: bool = False
-    """Whether secrets are replaced by stars, as in output for people."""
-
-    def is_referenced(self, kind: str, identity: str | None) -> bool:
-        return identity is not None and self.references.get(identity) == kind
-
-
-def require_value(value: str | None) -> str:
-    """Returns a value that the crm syntax requires. Raises UnprintableError if it is missing."""
-    if value is None:
-        raise UnprintableError
-    return value
-
-
-UNQUOTED_VALUE = re.compile(r"^[\w.-]+$")
-"""A value that needs no quotes. Letters of any alphabet are allowed."""
-
-SECRET_PREFIX = "passw"
-"""Values of names with this prefix are replaced by stars (the shell's default pattern is `passw*`)."""
-
-STARS = "******"
-
-
-def quote(value: str) -> str:
-    """Returns the value, in double quotes if it needs them.
-
-    Only the double quote is escaped. A backslash is printed as it is, so it cannot be read back."""
-    if UNQUOTED_VALUE.match(value):
-        return value
-    return '"' + value.replace('"', '\\"') + '"'
-
-
-def format_pair(name: str, value: str | None) -> str:
-    """Returns `name=value`, or only the name if there is no value."""
-    if value is None:
-        return name
-    if UNQUOTED_VALUE.match(value):
-        return f"{name}={value}"
-    return f"{name}={quote(value)}"
-
-
-def format_nvpair(node: TreeNode, context: PrintContext) -> str:
-    """Returns an `<nvpair>` as a pair, as a pair with its id, or as a reference to another pair."""
-    attributes = node.attributes
-    name = attributes.get("name")
-    value = attributes.get("value")
-    if context.masked and name is not None and value is not None and name.startswith(SECRET_PREFIX):
-        value = STARS
-    reference = attributes.get("id-ref")
-    if reference is not None:
-        return f"@{reference}" if name is None else f"@{reference}:{name}"
-    if name is None:
-        raise UnprintableError
-    identity = attributes.get("id")
-    if context.references and context.is_referenced("nvpair", identity):
-        return f"${identity}:{format_pair(name, value)}"
-    return format_pair(name, value)
-
-
-def format_set_id(identity: str) -> str:
-    """Returns the id of a property set as it is written at the start of its statement."""
-    return f"{identity}:" if UNQUOTED_VALUE.match(identity) else f'$id="{identity}"'
-
-
-def format_xml_statement(node: TreeNode) -> str:
-    """Returns the statement `xml <element ...>`. Every line except the last ends in a backslash."""
-    lines = [line for line in format_xml(node).split("\n") if line]
-    return "xml " + " \\\n".join(lines)
-
-
-def format_xml(root: TreeNode) -> str:
-    """Returns the element as libxml2 prints it with indentation.
-
-    Comments keep the white space that followed them in the CIB, and an element that contains such text is
-    not indented any further. Non-ASCII characters become character references, which are hexadecimal in the
-    attributes of the root element."""
-    output: list[str] = []
-    # An entry is text to output, or an element with its level, whether to indent it, and whether it is the
-    # root.
-    todo: list[tuple[TreeNode, int, bool, bool] | str] = [(root, 0, True, True)]
-    while todo:
-        item = todo.pop()
-        if isinstance(item, str):
-            output.append(item)
-            continue
-        node, level, pretty, is_root = item
-        output.append(f"<{node.tag}")
-        for name, value in node.attributes.items():
-            output.append(f' {name}="{_escape_attribute(value, is_root)}"')
-        if not node.children and not node.comments:
-            output.append("/>")
-            continue
-        output.append(">")
-        # A `tail` is text inside the element, and libxml2 does not indent an element that contains text.
-        pretty = pretty and not (node.comments and any(comment.tail for comment in node.comments))
-        todo.append(f"</{node.tag}>")
-        line_break = "\n" + INDENT * (level + 1) if pretty else ""
-        parts: list[tuple[TreeNode, int, bool, bool] | str] = []
-        comments = list(node.comments or ())
-        next_comment = 0
-        for number, child in enumerate(node.children):
-            while next_comment < len(comments) and comments[next_comment].child_index <= number:
-                parts.append(
-                    f"{line_break}<!--{_escape_non_ascii(comments[next_comment].text)}-->{comments[next_comment].tail}"
-                )
-                next_comment += 1
-            parts.append(line_break)
-            parts.append((child, level + 1, pretty, False))
-        parts.extend(
-            f"{line_break}<!--{_escape_non_ascii(comment.text)}-->{comment.tail}"
-            for comment in comments[next_comment:]
-        )
-        if pretty:
-            parts.append("\n" + INDENT * level)
-        todo.extend(reversed(parts))
-    return "".join(output)
-
-
-def _escape_attribute(value: str, hexadecimal: bool) -> str:
-    value = value.translate(VALUE_ESCAPES)
-    if value.isascii():
-        return value
-    if hexadecimal:
-        return "".join(char if char < "\x80" else f"&#x{ord(char):X};" for char in value)
-    return _escape_non_ascii(value)
-
-
-def _escape_non_ascii(value: str) -> str:
-    return value.encode("ascii", "xmlcharrefreplace").decode("ascii")

@@ -14,7 +14,8 @@ import re
 from collections.abc import Callable
 from typing import NamedTuple, NoReturn
 
-from hadoctor.model.crm.objects import KINDS, Dialect
+from hadoctor.model.crm.dialect import Dialect
+from hadoctor.model.crm.object_kinds import KINDS
 from hadoctor.model.crm.reading.cluster import (
     read_acl_group,
     read_acl_target,
@@ -45,7 +46,8 @@ from hadoctor.model.crm.reading.resources import (
 )
 from hadoctor.model.crm.session import COMMANDS
 from hadoctor.model.refusal import ConfigRefusal, RefusalStage
-from hadoctor.source import Span, suggest
+from hadoctor.source import Span
+from hadoctor.spelling import suggest
 from hadoctor.syntax.crm import CrmScript, Statement
 from hadoctor.syntax.element import Element
 

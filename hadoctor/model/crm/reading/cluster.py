@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 from typing import NamedTuple, NoReturn
 
-from hadoctor.model.crm.objects import node_types
+from hadoctor.model.crm.dialect import node_types
 from hadoctor.model.crm.reading.cursor import Cursor, one_of, read_pairs
 from hadoctor.model.crm.reading.resources import ALERT_LISTS, NODE_LISTS, read_sections
 from hadoctor.model.crm.reading.rules import read_rules

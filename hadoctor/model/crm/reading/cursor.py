@@ -7,10 +7,11 @@ import re
 from collections.abc import Mapping
 from typing import NoReturn
 
-from hadoctor.model.crm.objects import Dialect
+from hadoctor.model.crm.dialect import Dialect
 from hadoctor.model.crm.session import COMMANDS
 from hadoctor.model.refusal import ConfigRefusal, RefusalStage
-from hadoctor.source import Span, suggest
+from hadoctor.source import Span
+from hadoctor.spelling import suggest
 from hadoctor.syntax.crm import CrmWord, Statement
 from hadoctor.syntax.element import NO_CHILDREN, NOWHERE, Element, Value
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Container, Mapping
 
-from hadoctor.model.crm.objects import container_types, default_provider
+from hadoctor.model.crm.dialect import container_types, default_provider
 from hadoctor.model.crm.reading.cursor import (
     SCORE,
     TERMINATORS,

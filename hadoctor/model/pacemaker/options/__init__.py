@@ -14,16 +14,12 @@ from types import MappingProxyType
 
 from hadoctor.model.pacemaker.option import PacemakerOption, Place
 from hadoctor.model.pacemaker.options import cluster, fencing
-from hadoctor.model.pacemaker.options.resource import (
-    BUNDLE_OPTIONS,
-    CLONE_OPTIONS,
-    GROUP_OPTIONS,
-    NODE_OPTIONS,
-    OPERATION_OPTIONS,
-    REPLACEMENTS,
-    RESOURCE_OPTIONS,
-)
-from hadoctor.source import suggest
+from hadoctor.model.pacemaker.options.bundle import BUNDLE_OPTIONS
+from hadoctor.model.pacemaker.options.node import NODE_OPTIONS
+from hadoctor.model.pacemaker.options.operation import OPERATION_OPTIONS
+from hadoctor.model.pacemaker.options.resource import CLONE_OPTIONS, GROUP_OPTIONS, RESOURCE_OPTIONS
+from hadoctor.model.pacemaker.options.retired import REPLACEMENTS
+from hadoctor.spelling import suggest
 from hadoctor.target import DEFAULT_TARGETS, Target
 
 OPTIONS: tuple[PacemakerOption, ...] = (

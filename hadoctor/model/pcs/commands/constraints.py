@@ -18,20 +18,19 @@ from hadoctor.model.pcs.arguments import (
 from hadoctor.model.pcs.catalogue import unexpected_word
 from hadoctor.model.pcs.cib import (
     RESOURCES,
-    ROLES,
     Attributes,
     Cib,
     OldForm,
-    add_rule,
-    parse_rule,
     remove_named,
     require_constraint_resource,
     require_element,
-    stored_role,
 )
 from hadoctor.model.pcs.commands import command
+from hadoctor.model.pcs.roles import ROLES, stored_role
+from hadoctor.model.pcs.rule_elements import add_rule, parse_rule
 from hadoctor.syntax.element import Element
-from hadoctor.syntax.pcs import Expression, Invocation, Word
+from hadoctor.syntax.pcs import Invocation, Word
+from hadoctor.syntax.pcs_rule import Expression
 
 _RULE_OPTIONS = ("id", "role", "score", "score-attribute")
 _CONSTRAINT_OPTIONS = ("constraint-id", "resource-discovery")

@@ -8,23 +8,25 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from hadoctor.finding import Unchecked
-from hadoctor.model.corosync import DEFAULT_QDEVICE_ALGORITHM
 from hadoctor.model.pcs.arguments import (
-    LINK_NUMBERS,
-    UNKNOWN_VALUE,
-    ConfSection,
-    CorosyncConf,
     InvalidCommandError,
     NotUnderstoodError,
     command_name_span,
-    generated_setting,
     parse_pairs,
-    setting_from_word,
     split_at_keywords,
     words_by_keyword,
 )
 from hadoctor.model.pcs.cib import Cib, OldForm
 from hadoctor.model.pcs.commands import command
+from hadoctor.model.pcs.corosync_conf import (
+    LINK_NUMBERS,
+    UNKNOWN_VALUE,
+    ConfSection,
+    CorosyncConf,
+    generated_setting,
+    setting_from_word,
+)
+from hadoctor.model.qdevice import DEFAULT_QDEVICE_ALGORITHM
 from hadoctor.source import Span
 from hadoctor.syntax.pcs import Invocation, PcsPair, Word
 

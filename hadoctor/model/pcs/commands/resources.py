@@ -18,9 +18,18 @@ from hadoctor.model.pcs.arguments import (
     span_of_words,
     split_at_keywords,
 )
-from hadoctor.model.pcs.cib import RESOURCES, Attributes, Cib, OldForm, stored_role
+from hadoctor.model.pcs.cib import RESOURCES, Attributes, Cib, OldForm
 from hadoctor.model.pcs.commands import command
-from hadoctor.model.pcs.resources import CHECK_LEVEL, CLONES, META, PARAMETERS, OperationSpec
+from hadoctor.model.pcs.operations import (
+    CHECK_LEVEL,
+    OperationSpec,
+    add_op_element,
+    interval_seconds,
+    operations_named,
+    parse_operations,
+)
+from hadoctor.model.pcs.resources import CLONES, META, PARAMETERS
+from hadoctor.model.pcs.roles import stored_role
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Invocation, Word
@@ -202,7 +211,7 @@ def update(cib: Cib, invocation: Invocation) -> None:
             )
             same_role_ops = (
                 op
-                for op in resources.operations_named(resource, operation.name.text)
+                for op in operations_named(resource, operation.name.text)
                 if op.get("role") == role
             )
             _add_operation(cib, resource, operation, next(same_role_ops, None))
@@ -215,7 +224,7 @@ def _add_operation(
     if replaced is not None:
         index = cib.parent(replaced).children.index(replaced)
         cib.remove(replaced)
-    op = resources.add_op_element(cib, primitive, operation, index)
+    op = add_op_element(cib, primitive, operation, index)
     if level := operation.settings.get(CHECK_LEVEL):
         nvset = cib.add(op, PARAMETERS, level.at, {"id": cib.new_id(f"params-{op.id}")})
         id_ = cib.new_id(f"{op.id}-{CHECK_LEVEL}-{level.value.text}")
@@ -225,17 +234,17 @@ def _add_operation(
 @command("resource op add", "stonith op add")
 def add_operation(cib: Cib, invocation: Invocation) -> None:
     action = invocation.words[1]
-    (operation,) = resources.parse_operations(None, invocation.words[1:])
+    (operation,) = parse_operations(None, invocation.words[1:])
     primitive = resources.require_resource(cib, invocation, invocation.words[0], "primitive")
     if primitive is None:
         return
-    interval = resources.interval_seconds(operation.interval)
+    interval = interval_seconds(operation.interval)
     # An operation whose name is not in the text is one that pcs took from the agent.
     duplicates = (
         op
-        for op in resources.operations_named(primitive, action.text)
+        for op in operations_named(primitive, action.text)
         if not op.attributes["name"].is_in_text
-        and resources.interval_seconds(op.get("interval") or "") == interval
+        and interval_seconds(op.get("interval") or "") == interval
     )
     from_agent = next(duplicates, None)
     # pcs refuses a second operation with the same name and interval. hadoctor reports this only for the
@@ -263,11 +272,11 @@ def remove_operation(cib: Cib, invocation: Invocation) -> None:
         else:
             cib.notices.undefined_names.append(name.at)
         return
-    (wanted,) = resources.parse_operations(None, invocation.words[1:])
+    (wanted,) = parse_operations(None, invocation.words[1:])
     primitive = resources.require_resource(cib, invocation, name, "primitive")
     if primitive is None:
         return
-    for op in resources.operations_named(primitive, wanted.name.text):
+    for op in operations_named(primitive, wanted.name.text):
         attributes = {
             key: value.text for key, value in op.attributes.items() if key not in ("id", "name")
         }
@@ -378,5 +387,5 @@ def _switch_monitors(
     """Sets `enabled` on the monitors of a resource if the command has `--monitor`. None removes the
     attribute."""
     if "--monitor" in invocation.options:
-        for op in resources.operations_named(resource, "monitor"):
+        for op in operations_named(resource, "monitor"):
             cib.update(op, {"enabled": enabled})

@@ -6,33 +6,34 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Sequence
 
-from hadoctor.model.cib.load import newest_schema, schema_version_text
+from hadoctor.model.cib.releases import newest_schema, schema_version_text
+from hadoctor.model.crm.dialect import Dialect, schema_values
 from hadoctor.model.crm.ids import IdRegistry
-from hadoctor.model.crm.merging import correct_parameter_names
-from hadoctor.model.crm.objects import DEFAULTS, KINDS, OPTION_SETS, Dialect, schema_values
+from hadoctor.model.crm.object_kinds import DEFAULTS, KINDS, OPTION_SETS
+from hadoctor.model.crm.parameter_names import correct_parameter_names
 from hadoctor.model.crm.reading import read_statement
 from hadoctor.model.crm.session import COMMANDS
 from hadoctor.model.pcs import resources
 from hadoctor.model.refusal import ConfigRefusal
 from hadoctor.scheduler.plan.pacemaker.draft import (
-    LIFETIME_ASSUMPTION,
-    SET_TAGS,
     ConfigurationDraft,
     ExistsError,
     RejectedError,
     UnpredictableError,
+    refusal_note,
+    unknown_name_error,
+)
+from hadoctor.scheduler.plan.pacemaker.object_edits import delete_object, put_object, rename_object
+from hadoctor.scheduler.plan.pacemaker.operations import (
+    LIFETIME_ASSUMPTION,
+    SET_TAGS,
     all_nodes,
     ban_resource,
     clean_up,
     clear_constraints,
-    delete_object,
     move_resource,
-    put_object,
-    refusal_note,
-    rename_object,
     set_node_attribute,
     set_resource_attribute,
-    unknown_name_error,
 )
 from hadoctor.source import Span
 from hadoctor.syntax.crm import Statement

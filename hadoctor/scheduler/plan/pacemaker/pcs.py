@@ -10,29 +10,32 @@ from posixpath import basename
 from hadoctor.model.pcs import resources
 from hadoctor.model.pcs.arguments import InvalidCommandError, NotUnderstoodError
 from hadoctor.model.pcs.catalogue import find_handler, run_command
-from hadoctor.model.pcs.load import cib_file_name
-from hadoctor.model.versions import changed_parts, config_objects
+from hadoctor.model.pcs.cib_copies import cib_file_name
+from hadoctor.model.versions.edits import changed_parts
+from hadoctor.model.versions.parts import config_objects
 from hadoctor.phrase import did_you_mean
 from hadoctor.scheduler.plan.pacemaker import PredictionNote
 from hadoctor.scheduler.plan.pacemaker.draft import (
-    LIFETIME_ASSUMPTION,
     ConfigurationDraft,
     ExistsError,
     RejectedError,
     UnpredictableError,
+    refusal_note,
+)
+from hadoctor.scheduler.plan.pacemaker.operations import (
+    LIFETIME_ASSUMPTION,
     all_nodes,
     ban_resource,
     clean_up,
     clear_constraints,
     move_resource,
-    refusal_note,
     running_nodes,
     set_node_attribute,
 )
 from hadoctor.source import Span
 from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.pcs import Invocation
-from hadoctor.syntax.xml import canonical
+from hadoctor.syntax.xml_output import canonical
 
 _READ_ONLY_COMMAND = re.compile(
     # Commands that never change the CIB, and a single word without a subcommand.

@@ -2,18 +2,14 @@
 
 from __future__ import annotations
 
-import os
-import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.collect.inputs.language import CIB, CRM
-from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.replication import why_not_rejoining
-from hadoctor.facts.subject import Subject, Template
-from hadoctor.model.cib.load import (
+from hadoctor.model.cib.element_copies import deep_copy
+from hadoctor.model.cib.releases import (
     SCHEMA_NAMES,
     SHIPPED_SCHEMAS,
     first_release_with_schema,
@@ -21,12 +17,12 @@ from hadoctor.model.cib.load import (
     schema_version,
 )
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.crm.objects import DEFAULTS, SECTIONS, copy_without_children, deep_copy
-from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pcs.arguments import implied_setting
 from hadoctor.model.pcs.cib import Cib
-from hadoctor.model.versions import is_masked
+from hadoctor.model.versions.descriptions import is_masked
 from hadoctor.phrase import listed
+from hadoctor.scheduler.initial_cib import FEATURE_SET
 from hadoctor.scheduler.plan.pacemaker import (
     ActionKind,
     Effects,
@@ -34,32 +30,39 @@ from hadoctor.scheduler.plan.pacemaker import (
     PacemakerPrediction,
     PredictionNote,
 )
+from hadoctor.scheduler.plan.pacemaker.commands import Commands
 from hadoctor.scheduler.plan.pacemaker.draft import (
     ConfigurationDraft,
     ExistsError,
     RejectedError,
-    put_object,
     refusal_note,
 )
-from hadoctor.scheduler.plan.pacemaker.script import Commands, ScriptInterpreter, read_commands
-from hadoctor.scheduler.plan.pacemaker.status import SimulatedStatus, parse_xml
-from hadoctor.scheduler.plan.pacemaker.trial import (
+from hadoctor.scheduler.plan.pacemaker.load_text import load_text
+from hadoctor.scheduler.plan.pacemaker.proposed_change import (
+    ConfigurationText,
+    ProposedChange,
+    choose_mode,
+    is_new_version,
+)
+from hadoctor.scheduler.plan.pacemaker.reaction import changed_primitives
+from hadoctor.scheduler.plan.pacemaker.script import ScriptInterpreter
+from hadoctor.scheduler.plan.pacemaker.simulated_cluster import (
     SimulatedCluster,
-    changed_primitives,
     without_maintenance_settings,
 )
-from hadoctor.scheduler.preview import build_situation, has_status
+from hadoctor.scheduler.plan.pacemaker.simulated_status import SimulatedStatus, parse_xml
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError
-from hadoctor.scheduler.start import FEATURE_SET, without_monitors
+from hadoctor.scheduler.situation import build_situation, has_status
 from hadoctor.scheduler.verdict import Verdict
 from hadoctor.scheduler.verdict.survive import Configuration, simulate_losses
-from hadoctor.source import Source
+from hadoctor.scheduler.without_monitors import without_monitors
 from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.element import Element
 from hadoctor.target import leading_release
 
 if TYPE_CHECKING:
     from hadoctor.collect.remote.route import SshRoute
+
 
 TIMEOUT = 120.0
 """The timeout in seconds for all runs of the scheduler together."""
@@ -370,189 +373,3 @@ def _simulate_losses(
     schemas = ("none", schema) if simulation.status.schema_is_current else (schema,)
     configuration = Configuration("", pacemaker, old.corosync, old.text.file.cib, schemas)
     return simulate_losses(configuration, route=old.route)
-
-
-AUTOMATIC_PROPERTIES = frozenset(
-    "dc-version cluster-infrastructure cluster-name have-watchdog last-lrm-refresh".split()
-)
-"""Properties that the cluster writes itself."""
-_CRM_BATCH_COMMAND = (
-    r"(?m)^[ \t]*(?:(?:resource|node) (?:start|stop|restart|move|ban|clear|cleanup|standby|online) \S"
-    r"|(?:configure )?(?:delete|rename|modgroup|set) [\w.-]+(?: |$)|configure\b|commit$)"
-)
-"""Matches a line that shows a text to be commands for the crm shell, and not a configuration."""
-
-
-class ConfigurationText(NamedTuple):
-    """A Pacemaker configuration, as `hadoctor check` reads it."""
-
-    pacemaker: Pacemaker
-    file: PacemakerFile
-    is_template: bool = False
-
-
-class ProposedChange(NamedTuple):
-    """The proposed change: a configuration, commands, or both."""
-
-    text: ConfigurationText | None
-    commands: Commands | Source | None
-    """The commands of a script, a document or a playbook; or input for the crm shell."""
-    corosync_predicted_separately: bool = False
-
-
-def read_change(
-    source: Source, texts: Sequence[ConfigurationText], *, corosync_predicted_separately: bool
-) -> ProposedChange | None:
-    """Returns the change in a source, or None if it has nothing for Pacemaker.
-
-    `texts` are the configurations in the source."""
-    text = texts[0] if texts else None
-    script: Commands | Source | None = read_commands(
-        source, any_script=not (text or corosync_predicted_separately)
-    )
-    if script is None and (text is None or text.file.notation == CRM):
-        is_batch = re.search(_CRM_BATCH_COMMAND, source.text) or (
-            text and text.file.first_session_sign
-        )
-        script = source if is_batch and (text or not corosync_predicted_separately) else None
-    return ProposedChange(text, script, corosync_predicted_separately) if text or script else None
-
-
-def configuration_text(subject: Subject) -> ConfigurationText | None:
-    pacemaker, file = subject.facts.get(Pacemaker), subject.facts.get(PacemakerFile)
-    if isinstance(pacemaker, Unknown) or isinstance(file, Unknown):
-        return None
-    return ConfigurationText(pacemaker, file, isinstance(subject.facts.get(Template), Template))
-
-
-def choose_mode(change: ProposedChange, old: ConfigurationText) -> LoadMode:
-    """Returns how to apply a change whose mode the user has not chosen.
-
-    A text that lists most of the resources is taken for the whole configuration. In case of doubt the mode
-    is REPLACE, the more cautious one, as it predicts more stops."""
-    if change.commands or change.text is None:
-        return LoadMode.COMMANDS
-    new, file, _ = change.text
-    if file.notation == CIB:
-        return LoadMode.REPLACE if not is_generated_wrapper(new.configuration) else LoadMode.UPDATE
-    # A text that may have further statements, or that refers to names it does not define, is only a part.
-    if HiddenParts.STATEMENTS in new.hidden_parts or file.undefined_names:
-        return LoadMode.UPDATE
-    if file.notation != CRM or (new.is_complete and new.nodes and new.primitives):
-        return LoadMode.REPLACE
-    return LoadMode.REPLACE if is_new_version(change.text, old) else LoadMode.UPDATE
-
-
-def is_new_version(text: ConfigurationText, old: ConfigurationText) -> bool:
-    """Returns whether `text` seems to be a new version of `old`, and not an addition to it.
-
-    It must be as complete as the old text. It must also have the same file name, or repeat at least half of
-    the old primitives."""
-    new, before = text.pacemaker, old.pacemaker
-    repeated = sum(primitive.id in new.resources for primitive in before.primitives)
-    names = {os.path.basename(file.source.name) for file in (text.file, old.file)}
-    # A partial text is complete enough if it lists nodes, or if the old one is partial too and not a CIB.
-    complete = not new.is_partial or bool(new.nodes) or (before.is_partial and old.file.cib is None)
-    return complete and (len(names) == 1 or 0 < len(before.primitives) <= 2 * repeated)
-
-
-def is_generated_wrapper(element: Element) -> bool:
-    """Returns whether the XML reader has generated the element, to wrap a bare section or object."""
-    return element.start == element.end
-
-
-def load_text(draft: ConfigurationDraft, text: ConfigurationText, mode: LoadMode) -> None:
-    """Applies a whole text in one commit."""
-    simulation, (new, file, is_template) = draft.simulation, text
-    at = file.source.span(0, 0)
-    if is_template:
-        simulation.unknown.append(
-            PredictionNote("it has placeholders: pass the rendered file", original_span(at))
-        )
-    elif mode is LoadMode.UPDATE and not re.search(r"(?m)^[ \t]*[^#\s]", file.source.text):
-        why = "it has no statements; to predict an empty configuration, add --load replace"
-        simulation.unknown.append(PredictionNote(why, original_span(at)))
-    elif mode is LoadMode.UPDATE and file.notation == CRM:
-        ScriptInterpreter(draft).load(file.source, update=True)
-    elif refused := [refusal for refusal in file.refusals if refusal.rejects_configuration]:
-        # Report at most ten refusals.
-        simulation.rejected += map(refusal_note, refused[:10])
-    elif mode is LoadMode.REPLACE:
-        draft.cib = Cib.of(_replacement_configuration(simulation.pacemaker, new), draft.targets)
-        draft.commit(at)
-    else:
-        _update(draft, deep_copy(new.configuration), whole_sections=file.notation == CIB)
-        draft.commit(at)
-    unread = (*file.not_understood, *file.unchecked)
-    simulation.unknown += (
-        PredictionNote(skipped.why, skipped.at and original_span(skipped.at)) for skipped in unread
-    )
-    simulation.unknown += (
-        PredictionNote("the value of a variable is not known", original_span(at))
-        for at in file.statements_with_variables
-    )
-    if mode is LoadMode.REPLACE:
-        simulation.rejected += (
-            PredictionNote(f"'{at.text}' is not defined", original_span(at))
-            for at in file.undefined_names
-        )
-
-
-def _update(draft: ConfigurationDraft, configuration: Element, *, whole_sections: bool) -> None:
-    """Merges a configuration into the draft.
-
-    With `whole_sections`, a section replaces that of the cluster, as with `cibadmin --replace --scope`."""
-    for section in configuration.children:
-        if whole_sections and not is_generated_wrapper(section):
-            draft.cib.remove(draft.cib.section(section.tag))
-            draft.cib.insert(section, draft.cib.configuration)
-        elif section.tag in (*DEFAULTS, "fencing-topology"):
-            put_object(draft, section)
-        else:
-            for child in section.children:
-                put_object(draft, child)
-
-
-def _replacement_configuration(old: Pacemaker, new: Pacemaker) -> Element:
-    """Returns the new configuration, with the nodes and properties that Pacemaker would put back."""
-    copy = deep_copy(new.configuration)
-    missing = (tag for tag in SECTIONS if copy.first(tag) is None)
-    copy.children += [Element(tag, copy.source, 0, 0) for tag in missing]
-    if new.notation != CIB:
-        # The shells change objects in place, so the old order is kept: it affects where resources run.
-        ranks = {id_: number for number, id_ in enumerate(old.resources)}
-        next(copy.all("resources")).children.sort(
-            key=lambda resource: ranks.get(resource.id, len(ranks))
-        )
-    nodes, properties = (next(copy.all(tag)) for tag in ("nodes", "crm_config"))
-    new_nodes = {child.get("uname"): child for child in nodes.children}
-    for node in (node.element for node in old.nodes):
-        new_node = new_nodes.get(node.get("uname"))
-        if new_node is None:
-            nodes.children.append(new_node := copy_without_children(node))
-        new_node.attributes["id"] = node.attributes["id"]
-        for tag, hidden in (
-            ("instance_attributes", HiddenParts.NODE_ATTRIBUTES),
-            ("utilization", HiddenParts.CAPACITIES),
-        ):
-            # If the new text cannot show these settings, or has no nodes, the old settings are kept.
-            if (hidden in new.hidden_parts or not new_nodes) and new_node.first(tag) is None:
-                new_node.children = [*new_node.children, *map(deep_copy, node.all(tag))]
-    for nvset in properties.children:
-        nvset.children = [
-            child for child in nvset.children if child.get("name") not in AUTOMATIC_PROPERTIES
-        ]
-    for old_set in (
-        child for section in old.configuration.all("crm_config") for child in section.children
-    ):
-        kept = [
-            deep_copy(child)
-            for child in old_set.children
-            if child.get("name") in AUTOMATIC_PROPERTIES
-        ]
-        new_set = next((child for child in properties.children if child.id == old_set.id), None)
-        if kept and new_set is None:
-            properties.children.append(new_set := copy_without_children(old_set))
-        if new_set is not None:
-            new_set.children += kept
-    return copy

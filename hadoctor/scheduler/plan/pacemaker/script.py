@@ -5,32 +5,26 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager, suppress
-from getopt import GetoptError, gnu_getopt
 from itertools import takewhile
-from posixpath import normpath
-from typing import NamedTuple
 
-from hadoctor.collect.inputs.embedded import container_kind, document, is_script, playbook, script
-from hadoctor.collect.inputs.embedded.flow import SHELL, Call, OtherLine
-from hadoctor.collect.inputs.embedded.script import join_steps
-from hadoctor.model.crm.objects import KINDS
+from hadoctor.collect.inputs.embedded import container_kind
+from hadoctor.collect.inputs.embedded.shell_flow import Call, OtherLine
+from hadoctor.model.crm.object_kinds import KINDS
 from hadoctor.model.crm.session import CRM_PROMPT
-from hadoctor.model.pcs.arguments import implied_setting
 from hadoctor.scheduler.plan.pacemaker import PredictionNote
+from hadoctor.scheduler.plan.pacemaker.commands import Commands
 from hadoctor.scheduler.plan.pacemaker.crm import CONFIGURE, CrmInterpreter, is_read_only_crm
 from hadoctor.scheduler.plan.pacemaker.draft import (
-    LIFETIME_ASSUMPTION,
-    SET_TAGS,
     ConfigurationDraft,
     ExistsError,
     RejectedError,
     UnpredictableError,
-    ban_resource,
-    clean_up,
-    clear_constraints,
-    move_resource,
-    set_node_attribute,
-    set_resource_attribute,
+)
+from hadoctor.scheduler.plan.pacemaker.harmless_commands import changes_files, is_harmless
+from hadoctor.scheduler.plan.pacemaker.pacemaker_tools import (
+    PACEMAKER_TOOLS,
+    apply_tool,
+    parse_options,
 )
 from hadoctor.scheduler.plan.pacemaker.pcs import PcsInterpreter, is_for_corosync, is_read_only_pcs
 from hadoctor.source import Source, Span
@@ -314,217 +308,3 @@ def _inline_command_notes(source: Source) -> Iterator[PredictionNote]:
 
 def _join_words(words: Iterable[Sequence[Piece]]) -> list[Piece]:
     return [piece for word in words for piece in (added_piece(" ", word[0].start), *word)]
-
-
-_HARMLESS_PROGRAMS = frozenset(
-    ": [ [[ basename cat cd chmod cp crm_diff crm_mon crm_verify cut date df diff dirname echo egrep"
-    " exit false getent grep head hostname id journalctl jq logger ls mkdir mktemp ping printf ps"
-    " pwd read return rm seq set shift sleep sort stat tail tee test touch tr true umask uname uniq"
-    " unset uptime wait wc which whoami".split()
-)
-_READ_ONLY_ARGUMENTS = {
-    "awk": r"(?!.*(?:system|getline|\| *\"|-f)).*",
-    "sed": r"(?:-[nEr]+ )*(?:[\d,$]+[pd]|/[^/]*/[pd]|s/[^/]*/[^/]*/[gp]*)(?: [^-\s]\S*)*",
-    "systemctl": r"(?:-[\w-]+ )*(?:status|is-\w+|show|cat|list-[\w-]+)(?: .*)?",
-    "ip": r"(?:-\w+ )*(?:a|addr|address|l|link|r|route)(?: (?:show|list|s)(?: .*)?)?",
-    "cibadmin": r"(?:-l |--local )?(?:-Ql?|--query)(?: (?:-[lnoA]|--(?:local|scope|xpath)\S*|[^-\s]\S*))*",
-    "corosync-cfgtool": r"-[sbn]+(?: -[sbn]+)*",
-    "corosync-quorumtool": r"(?:-[slpiHa]+ ?)*",
-    "crm_node": r"-[lnipq]|--(?:list|name|cluster-id|partition|quorum)",
-    "crm_simulate": r"(?:(?:-[LRSsUQV]+|--(?:live-check|run|simulate|show-\w+)) ?)*",
-}
-"""The programs that can also change something, with the arguments that only read."""
-_CLUSTER_PATH = re.compile(
-    r"/etc/(?:corosync|pacemaker|pve)(?:/(?:authkey|\*))?|/etc/(?:sysconfig|default)/(?:pacemaker|corosync|sbd)"
-    r"|/(?:var/lib/(?:pacemaker|corosync)|usr/lib/ocf|(?:var/)?run/resource-agents|proc|sys)(?:/.*)?"
-    r"|/dev/(?!null|std|tty|fd/).*"
-)
-"""Matches the files that the cluster, an agent or the kernel acts on, other than corosync.conf."""
-_COROSYNC_CONF = re.compile(r"(?:/etc/(?:corosync|pve)/)?corosync\.conf")
-
-
-def is_harmless(call: Call) -> bool:
-    """Returns whether the command changes nothing, apart from the files that it writes."""
-    name, words = call.program.name, " ".join(argument.text for argument in call.program.arguments)
-    return name in _HARMLESS_PROGRAMS or (
-        name in _READ_ONLY_ARGUMENTS
-        and bool(re.fullmatch(_READ_ONLY_ARGUMENTS[name], words, re.DOTALL))
-    )
-
-
-def changes_files(call: Call, *, corosync_predicted_separately: bool) -> bool:
-    """Returns whether the command writes or removes a file that the cluster, an agent or the kernel acts
-    on."""
-    predicted = corosync_predicted_separately and call.program.name in ("cat", "tee")
-    paths = map(normpath, _written_paths(call))
-    return any(
-        _CLUSTER_PATH.fullmatch(path) or (_COROSYNC_CONF.fullmatch(path) and not predicted)
-        for path in paths
-    )
-
-
-def _written_paths(call: Call) -> Iterator[str]:
-    yield from (path for path, _ in call.outputs)
-    name = call.program.name
-    operands = [
-        argument.text for argument in call.program.arguments if not argument.text.startswith("-")
-    ]
-    if name == "cp":
-        yield from operands[-1:]
-    elif name in ("chmod", "rm", "tee", "touch"):
-        yield from operands
-
-
-Options = dict[str, str]
-"""The values of options, by their long names."""
-_OPTIONS = {
-    "crm_resource": "r:resource= N:node= H:host= f:force Q:quiet V:verbose T:timeout= :output-as="
-    " M:move B:ban U:clear u:lifetime= :promoted :master C:cleanup R:refresh m:meta z:utilization"
-    " p:set-parameter= d:delete-parameter= v:parameter-value= g:get-parameter= L:list l:list-raw"
-    " W:locate Y:why q:query-xml a:constraints A:stack O:list-operations :wait",
-    "crm_attribute": "n:name= N:node= t:type= l:lifetime= q:quiet V:verbose z:utilization"
-    " v:update= D:delete G:query d:default=",
-}
-"""The supported options as `short:long`, with `=` if they take a value. Any other option is not
-predicted."""
-_CHANGING_OPTIONS = (
-    "move ban clear cleanup refresh set-parameter delete-parameter update delete".split()
-)
-PACEMAKER_TOOLS = frozenset(_OPTIONS)
-_UNKNOWN_EFFECT = "the effect of {} with these options is unknown"
-
-
-def parse_options(program: str, words: Sequence[str]) -> Options:
-    """Returns the options of a command; empty if it only reads."""
-    table = [option.split(":") for option in _OPTIONS[program].split()]
-    # In the notation of getopt, a colon follows each short option that takes a value.
-    shorts = "".join(f"{short}:" if long.endswith("=") else short for short, long in table if short)
-    names = {f"-{short}": f"--{long.rstrip('=')}" for short, long in table}
-    try:
-        parsed, operands = gnu_getopt(list(words), shorts, [long for _, long in table])
-    except GetoptError:
-        raise UnpredictableError(_UNKNOWN_EFFECT.format(program)) from None
-    options = {names.get(name, name)[2:]: value for name, value in parsed}
-    changes = options.keys() & _CHANGING_OPTIONS
-    if operands or len(changes) > 1:
-        raise UnpredictableError(_UNKNOWN_EFFECT.format(program))
-    return options if changes else {}
-
-
-def apply_tool(draft: ConfigurationDraft, program: str, options: Options, at: Span) -> None:
-    if not (_apply_crm_resource if program == "crm_resource" else _apply_crm_attribute)(
-        draft, options, at
-    ):
-        raise UnpredictableError(_UNKNOWN_EFFECT.format(program))
-
-
-def _apply_crm_resource(draft: ConfigurationDraft, options: Options, at: Span) -> bool:
-    """Applies a command of crm_resource. Returns False if its effect is unknown."""
-    name, node = options.get("resource", ""), options.get("node") or options.get("host", "")
-    promoted = "promoted" in options or "master" in options
-    if "lifetime" in options:
-        draft.simulation.assumed.append(LIFETIME_ASSUMPTION)
-    if "cleanup" in options or "refresh" in options:
-        clean_up(draft, name, node, at)
-    elif not name or ("set-parameter" in options and not options.get("parameter-value")):
-        return False
-    elif "move" in options:
-        move_resource(draft, name, node, at, promoted=promoted, force="force" in options)
-    elif "ban" in options:
-        ban_resource(draft, name, node, at, promoted=promoted)
-    elif "clear" in options:
-        clear_constraints(draft, name, node, at)
-    else:
-        kind = next((option for option in ("meta", "utilization") if option in options), "param")
-        key = options.get("set-parameter") or options.get("delete-parameter", "")
-        value = options["parameter-value"] if "set-parameter" in options else ""
-        set_resource_attribute(draft, name, kind, key, value, at)
-    return True
-
-
-def _apply_crm_attribute(draft: ConfigurationDraft, options: Options, at: Span) -> bool:
-    """Applies a command of crm_attribute. Returns False if its effect is unknown."""
-    name, value = options.get("name", ""), options.get("update", "")
-    for_node = not {"node", "utilization"}.isdisjoint(options)
-    section = (
-        options.get("lifetime") or options.get("type") or ("nodes" if for_node else "crm_config")
-    )
-    # Pacemaker calculates a value such as `value++` or `value+=2` from the old one, which is not predicted.
-    if not name or not (value or "delete" in options) or "++" in value or "+=" in value:
-        return False
-    if section in ("nodes", "forever"):
-        tag = SET_TAGS["utilization" if "utilization" in options else "param"]
-        set_node_attribute(draft, options.get("node", "").split(), name, value, at, tag)
-    elif section == "crm_config":
-        with draft.command(at) as cib:
-            crm_config, attributes = cib.section(section), {"id": "cib-bootstrap-options"}
-            matching_sets = (
-                child
-                for child in crm_config.children
-                if any(pair.get("name") == name for pair in child.children)
-            )
-            nvset = next(matching_sets, None) or cib.find(attributes["id"])
-            nvset = nvset or cib.add(crm_config, "cluster_property_set", at, attributes)
-            cib.set_pairs(nvset, [implied_setting(name, value, at)])
-        draft.commit(at)
-    else:
-        return False
-    return True
-
-
-_CLUSTER_PROGRAMS = {"crm", "pcs", "crm_resource", "crm_attribute"}
-_OTHER_CLUSTER_COMMAND = rb"(?m)crm\(|^[^#\n<]{0,80}\bcrm_(?:resource|attribute) +-"
-"""A prompt of the crm shell, or a call of crm_resource or crm_attribute. These are searched for in a text
-that `container_kind` does not recognise."""
-
-
-class Commands(NamedTuple):
-    """The commands of a file, in the order in which they run."""
-
-    source: Source
-    """The text that the pieces of the steps refer to."""
-    steps: tuple[Call | OtherLine, ...]
-    unread_spans: tuple[Span, ...] = ()
-    """The places of the tasks of a playbook that do something without a command, and of a text that is too
-    long to follow."""
-
-
-def read_commands(source: Source, *, any_script: bool = False) -> Commands | None:
-    """Returns the commands of a text; None if it runs none of the cluster's programs. With `any_script`,
-    the commands of a shell script are returned in any case."""
-    is_wanted_script = any_script and is_script(source)
-    kind, blocks = container_kind(source), None
-    unread: list[Span] = []
-    if kind == "document":
-        source, blocks = join_steps(*document.commands(source))
-    elif kind == "playbook":
-        steps, unread = playbook.commands(source)
-        source, blocks = join_steps(source, steps)
-    # `blocks` is empty for a document or playbook without commands, and None for any other text.
-    if blocks == [] or not (
-        kind or is_wanted_script or re.search(_OTHER_CLUSTER_COMMAND, source.data)
-    ):
-        return None
-    flow = script.follow_script(source, blocks or ())
-    all_steps = flow.finish()
-    # The budget limits the work of following a script. If it is used up, the rest was not read.
-    if flow.budget <= 0:
-        unread.append(source.file.span(0, 0))
-
-    def is_followed(call: Call) -> bool:
-        """Returns whether a call is of a shell or a function whose commands are already in the list."""
-        name, arguments, _ = call.program
-        if name == SHELL:
-            return bool(arguments or call.input)
-        return name in flow.functions and name not in ("crm", "pcs")
-
-    kept = [step for step in all_steps if isinstance(step, OtherLine) or not is_followed(step)]
-    names = {step.kind if isinstance(step, OtherLine) else step.program.name for step in kept}
-    # Commands in a line with a shell error are left out, as they would not do what they seem to do. `plan`
-    # reports them as rejected.
-    faults = () if blocks else script.faults(source, flow, all_steps)
-    lines = {id(fault.calls): fault.calls for fault in faults}
-    damaged = {id(call) for calls in lines.values() for call in calls}
-    kept = [step for step in kept if id(step) not in damaged]
-    wanted = is_wanted_script or names & _CLUSTER_PROGRAMS
-    return Commands(flow.source, tuple(kept), tuple(unread)) if wanted else None

@@ -9,12 +9,14 @@ from functools import partial
 from hadoctor.command import sh
 from hadoctor.facts.node.cluster import NodeState
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.placement import ping_resources
+from hadoctor.model.pacemaker.node_attributes import ping_resources
 from hadoctor.model.pacemaker.settings import AttributeSets
 from hadoctor.phrase import listed
-from hadoctor.scheduler.start import full_ping_score
+from hadoctor.scheduler.initial_cib import full_ping_score
 from hadoctor.scheduler.why.answer import Factor, FactorKind, RemedyStep
-from hadoctor.scheduler.why.obstacles import CibDraft, ClusterView, Obstacle, RemedyOption
+from hadoctor.scheduler.why.obstacles import Obstacle, RemedyOption
+from hadoctor.scheduler.why.obstacles.cib_draft import CibDraft
+from hadoctor.scheduler.why.obstacles.cluster_view import ClusterView
 
 UNLIMITED_CAPACITY = 10**9
 _HEALTH_PREFIX = "#health"

@@ -1,0 +1,203 @@
+"""Takes snapshots of this node, of all nodes or from files, and diagnoses them."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Sequence
+from functools import partial
+from importlib import import_module
+from typing import TYPE_CHECKING
+
+from hadoctor.cli.exit import Exit, fail, say
+from hadoctor.cli.options import Options
+from hadoctor.cli.progress import counting_progress, showing_progress
+from hadoctor.cli.settings import load_config_and_rules
+from hadoctor.cli.targets import parse_targets, targets_for_node
+from hadoctor.collect.inputs.snapshot import NodeSnapshot
+from hadoctor.collect.recent_log import with_recent_log
+from hadoctor.command import sh
+from hadoctor.diagnosis.current_transition import with_transition
+from hadoctor.diagnosis.run import Diagnosis
+
+if TYPE_CHECKING:
+    from hadoctor.collect.probe.world import World
+    from hadoctor.collect.remote.survey import NodeResult
+    from hadoctor.collect.remote.world import RemoteWorld
+    from hadoctor.collect.snapshots import Snapshots
+
+
+class Collector:
+    """Collects snapshots and diagnoses them, as often as needed and always with the same rules.
+
+    `on` has the values of --on, and is empty for --all. Without `on` and `bundles`, it collects from this
+    node. With `account`, the report also gets an account of what has happened and what the cluster is doing
+    now: the incidents in the logs of live nodes, and Pacemaker's running transition. Repairs do not need
+    that. With `for_planned_work`, it also asks the controller whether it is idle and PostgreSQL about its
+    replicas, and leaves it to the caller to say why no node answers."""
+
+    def __init__(
+        self,
+        options: Options,
+        on: Sequence[str] | None = None,
+        bundles: Sequence[str] = (),
+        *,
+        account: bool = False,
+        for_planned_work: bool = False,
+    ) -> None:
+        self.options, self.on, self.bundles, self.account = options, on, bundles, account
+        self.for_planned_work = for_planned_work
+        config, self.rules = load_config_and_rules(options)
+        self.settings = config.settings()
+
+    def poll(self, *, progress: bool = False, thorough: bool = False) -> Diagnosis:
+        """Collects new snapshots, and returns their diagnosis. With `progress`, the terminal shows how many
+        probes of this node have ended. With `thorough`, it also collects the inventory: a record of how each
+        host is set up, which only --compare needs."""
+        if self.bundles:
+            diagnosis = self._diagnose_files()
+        elif self.on is None:
+            diagnosis = self._apply_rules(self._snapshot_this_node(progress, thorough))
+        else:
+            diagnosis = self._apply_rules(self._snapshot_all_nodes(self.on, thorough))
+        return self._with_upgrade(self._with_transition(diagnosis) if self.account else diagnosis)
+
+    def _with_transition(self, diagnosis: Diagnosis) -> Diagnosis:
+        """Adds Pacemaker's running transition to a diagnosis. If the account has a line about a recent
+        incident (`recent`), the `hadoctor history` command that shows the incident is appended to that
+        line."""
+        account = with_transition(diagnosis.report.account, diagnosis.snapshots)
+        on = self.on
+        node_options = ["--on", ",".join(on)] if on else [] if on is None else ["--all"]
+        command = sh("hadoctor history {}", node_options).strip()
+        # If files are diagnosed, the report shows their incidents in full, so the line is dropped.
+        recent = f"{account.recent}: {command}" if account.recent and not self.bundles else ""
+        return diagnosis._replace(
+            report=diagnosis.report._replace(account=account._replace(recent=recent))
+        )
+
+    def _with_upgrade(self, diagnosis: Diagnosis) -> Diagnosis:
+        """Adds the result of the upgrade check to a diagnosis, if --target names a distribution."""
+        targets = parse_targets(self.options.target)
+        if not targets.distribution:
+            return diagnosis
+        from hadoctor.engine.upgrade import with_upgrade
+
+        absent = [f"{name} is in no bundle" for name in diagnosis.snapshots.absent]
+        report = with_upgrade(diagnosis.report, targets, self.rules, self.settings, absent)
+        return diagnosis._replace(report=report)
+
+    def poll_again(self, earlier: Diagnosis) -> Diagnosis:
+        """Diagnoses all nodes again, by the routes that worked for the `earlier` diagnosis."""
+        return self.diagnose(
+            self._snapshot_all_nodes(self.on or (), False, earlier.snapshots.ssh_results)
+        )
+
+    def diagnose(self, snapshots: Snapshots) -> Diagnosis:
+        return self._with_upgrade(self._apply_rules(snapshots))
+
+    def _apply_rules(self, snapshots: Snapshots) -> Diagnosis:
+        with showing_progress("applying the rules"):
+            from hadoctor.diagnosis.run import diagnose
+
+            return diagnose(snapshots, self.rules, self.settings)
+
+    def _preload(self) -> None:
+        """Loads the rules and modules that are needed after the probes, while the probes are still
+        waiting."""
+        self.rules.load(peers=self.on is not None)
+        for module in ("diagnosis.run", "collect.inputs.node_subjects", "report.diagnosis"):
+            import_module(f"hadoctor.{module}")
+
+    def _with_account(self, world: World, node: NodeSnapshot) -> NodeSnapshot:
+        """Returns the node with the facts that tell what has happened, and what the cluster is doing."""
+        node = with_recent_log(world, node)
+        # The gauges for the loss of a node depend on the replicas that a database needs for its writes.
+        formats = (self.options.format, *(text.partition("=")[0] for text in self.options.output))
+        if not (self.for_planned_work or "prometheus" in formats):
+            return node
+        from hadoctor.collect.probe.settled_state import with_settled_state
+
+        return with_settled_state(world, node, for_planned_work=self.for_planned_work)
+
+    def _snapshot_this_node(self, progress: bool, thorough: bool) -> Snapshots:
+        from hadoctor.collect.probe.machine import Machine
+        from hadoctor.collect.probe.node import probe_node
+
+        world = Machine(list_processes_once=True)
+        run_probes = partial(
+            probe_node, world, intrusive=self.options.probe, while_waiting=self._preload
+        )
+        if progress:
+            with counting_progress() as advance:
+                probed = run_probes(advance)
+        else:
+            with showing_progress("checking the node"):
+                probed = run_probes()
+        if self.account:
+            with showing_progress("reading the logs"):
+                probed = probed._replace(node=self._with_account(world, probed.node))
+        if thorough:
+            from hadoctor.collect.probe.inventory import with_inventory
+
+            probed = probed._replace(node=with_inventory(world, probed.node))
+        from hadoctor.collect.inputs.snapshot import installed_targets
+        from hadoctor.collect.snapshots import local_snapshots
+
+        targets = targets_for_node(self.options.target, installed_targets(probed.node))
+        return local_snapshots(probed.node, targets, max(probed.seconds.values(), default=0.0))
+
+    def _snapshot_all_nodes(
+        self, on: Sequence[str], thorough: bool, earlier: Sequence[NodeResult] = ()
+    ) -> Snapshots:
+        from hadoctor.cli.all_nodes import poll_all_nodes
+        from hadoctor.collect.remote.survey import run_all_probes
+
+        def poll(world: RemoteWorld) -> NodeSnapshot:
+            node = run_all_probes(world, thorough=thorough)
+            return self._with_account(world, node) if self.account else node
+
+        survey = poll_all_nodes(on, self._preload, poll, earlier, quiet=self.for_planned_work)
+        from hadoctor.collect.inputs.snapshot import installed_targets
+        from hadoctor.collect.snapshots import Snapshots, make_member
+
+        members = tuple(
+            make_member(
+                result.name,
+                result.node,
+                targets_for_node(self.options.target, installed_targets(result.node)),
+            )
+            for result in survey.node_results
+        )
+        # The route to this machine has no ssh destination.
+        local_name = next(
+            (result.name for result in survey.node_results if not result.route.destination), ""
+        )
+        return Snapshots(
+            members, tuple(survey.unreachable), local_name, survey.seconds, survey.node_results
+        )
+
+    def _diagnose_files(self) -> Diagnosis:
+        from hadoctor.collect.inputs.file_content import read_stdin
+        from hadoctor.diagnosis.bundles import UnrelatedError, snapshots_of_captures
+        from hadoctor.diagnosis.input_files import read_inputs
+
+        if "-" in self.bundles and sys.stdin.isatty():
+            say("paste, then Ctrl-D")
+        stdin = read_stdin() if "-" in self.bundles else b""
+        targets = partial(targets_for_node, self.options.target)
+        with showing_progress("reading the input"):
+            inputs = read_inputs(list(dict.fromkeys(self.bundles)), stdin)
+        if not inputs.captures and not inputs.parts:
+            fail([f"{entry.path}: {entry.error}" for entry in inputs.unreadable], Exit.INPUT)
+        if not inputs.captures:
+            from hadoctor.diagnosis.pasted import diagnose
+
+            with showing_progress("applying the rules"):
+                return diagnose(inputs.parts, inputs.unreadable, targets, self.rules, self.settings)
+        try:
+            with showing_progress("reading the bundles"):
+                bundled = snapshots_of_captures(inputs.captures, inputs.unreadable, targets)
+        except UnrelatedError as error:
+            fail(str(error), Exit.USAGE)
+        diagnosis = self._apply_rules(bundled)
+        return diagnosis._replace(history=diagnosis.report.account.history)

@@ -1,0 +1,91 @@
+"""Runs a plain `hadoctor diagnose`: it shows one diagnosis with the possible repairs, and exits."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, NoReturn
+
+from hadoctor.cli.collector import Collector
+from hadoctor.cli.diagnose_compare import read_saved_facts, with_comparisons
+from hadoctor.cli.exit import say
+from hadoctor.cli.exit_code import exit_code
+from hadoctor.cli.options import Options
+from hadoctor.cli.output import print_gaps, write_outputs, write_report
+from hadoctor.cli.progress import showing_progress
+from hadoctor.cli.report_options import parse_outputs
+from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.finding import Severity
+
+if TYPE_CHECKING:
+    from hadoctor.engine import Report
+    from hadoctor.repair.node_plan import Plan
+
+
+def run_diagnose(
+    options: Options,
+    on: Sequence[str] | None = None,
+    bundles: Sequence[str] = (),
+    compare: str | None = None,
+) -> NoReturn:
+    destinations = parse_outputs(options)
+    collector = Collector(options, on, bundles, account=True)
+    if compare is None:
+        diagnosis = collector.poll(progress=True)
+    else:
+        saved = read_saved_facts(compare)
+        diagnosis = with_comparisons(collector.poll(progress=True, thorough=True), compare, saved)
+    for_people = "human" in (options.format, *(destination.format for destination in destinations))
+    plan = (
+        possible_repairs(diagnosis)
+        if for_people and not bundles and diagnosis.snapshots.is_local_only
+        else None
+    )
+    write_report(diagnosis, options, sys.stdout, plan)
+    if bundles and options.format != "human":
+        from hadoctor.report.bundles import caveats
+
+        for line in caveats(diagnosis):
+            say(line)
+    print_gaps(diagnosis.report, options)
+    write_outputs(diagnosis, options, destinations, plan)
+    sys.exit(
+        exit_code(
+            _without_expected_gaps(diagnosis.report) if bundles else diagnosis.report, options
+        )
+    )
+
+
+def _without_expected_gaps(report: Report) -> Report:
+    """Returns the report without the gaps (parts of a node's state that could not be checked) that some
+    bundle tools always leave, so that these do not change the exit code."""
+    from hadoctor.collect.bundle.collected_node import NOT_COLLECTED
+    from hadoctor.facts.node.gaps import ClusterPart
+
+    optional = ClusterPart.MEMBERSHIP, ClusterPart.QUORUM, ClusterPart.FENCING
+    # `unseen` lists the gaps. Each is a tuple, and contains `NOT_COLLECTED` if that is its reason.
+    unseen = (gap for gap in report.unseen if gap.part not in optional or NOT_COLLECTED not in gap)
+    return report._replace(unseen=tuple(unseen))
+
+
+def possible_repairs(diagnosis: Diagnosis) -> Plan | None:
+    """Returns what --fix could do on this node. Returns None if there are only warnings about deliberate
+    choices, as planning takes time."""
+    from hadoctor.diagnosis.urgency import may_be_deliberate
+
+    report = diagnosis.report
+    problems = [reported for reported in report.findings if reported.severity > Severity.INFO]
+    if all(map(may_be_deliberate, problems)) and report.count(Severity.ERROR) == 0:
+        return None
+    from hadoctor.collect.probe.machine import Machine
+    from hadoctor.repair.failed_before import defer_failed_here
+    from hadoctor.repair.journal import Journal
+    from hadoctor.repair.node_plan import plan_node
+    from hadoctor.repair.urgency import sort_by_urgency
+
+    (node,) = diagnosis.snapshots.members
+    with showing_progress("looking for repairs"):
+        planned = defer_failed_here(
+            plan_node(report, node.facts, Machine(), node.targets), Journal()
+        )
+    return sort_by_urgency(planned, report)

@@ -1,0 +1,40 @@
+"""Prints the output of the commands that change a cluster: a dialogue for people, or one JSON document."""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Any
+
+from hadoctor.cli.output import use_color
+from hadoctor.report.terminal import print_text
+from hadoctor.report.text import printable
+
+if TYPE_CHECKING:
+    from hadoctor.cli.options import Options
+    from hadoctor.report.text import Piece
+
+
+class Dialogue:
+    """Prints the messages of a command so that they do not mix with its JSON output."""
+
+    def __init__(self, options: Options) -> None:
+        self.human = options.format == "human"
+        self._color = use_color(options.color)
+
+    def say(self, text: str) -> None:
+        """Prints a message on standard output, or on standard error if the format is JSON."""
+        print_text(printable(text), sys.stdout if self.human else sys.stderr, flush=True)
+
+    def show(self, lines: Iterator[list[Piece]]) -> None:
+        """Prints styled lines, but only in the human format."""
+        from hadoctor.report.terminal import write_terminal
+
+        if self.human:
+            write_terminal(lines, sys.stdout, color=self._color)
+            sys.stdout.flush()
+
+
+def print_json(document: dict[str, Any]) -> None:
+    print(json.dumps(document, indent=2))

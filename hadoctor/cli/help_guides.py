@@ -1,0 +1,207 @@
+"""Has what `--help` and the man page add to the options: their groups, examples and the exit codes."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from hadoctor.cli.exit import Exit
+
+COMMON = "Common options"
+"""The heading of the options that most users need. A command with many options begins with it."""
+VARIANTS = "Variants of other options"
+"""The heading of the options whose job another option does too. Only the man page lists them."""
+
+
+class Guide(NamedTuple):
+    """The groups of options and the examples of one command."""
+
+    groups: dict[str, str]
+    """The long names of the options by heading, separated by blanks. For hadoctor itself, these include the
+    commands."""
+    examples: dict[str, str]
+    """The command lines by their purpose."""
+
+
+EXIT_MEANINGS = {
+    Exit.CLEAN: "No findings, or only below the severity of --fail-on.",
+    Exit.FINDINGS: "Findings, incidents, or a change that disturbs running resources.",
+    Exit.USAGE: "A mistake in the command line or the settings.",
+    Exit.INPUT: "An input or the state of a node could not be read or checked.",
+    Exit.INTERNAL: "hadoctor itself failed.",
+    Exit.CHANGE_FAILED: "A fix or repair failed or left the cluster worse, a repair cannot be undone, or a"
+    " drill was aborted.",
+}
+_SETTINGS_GROUP = {"Settings": "--config --no-config"}
+
+GUIDES = {
+    "": Guide(
+        {
+            "When something is wrong": "diagnose why history undo",
+            "Before you make a change": "check plan drill generate",
+            "Look something up": "rule explain",
+            "Tools": "show convert lsp",
+            "Options": "--version --install-completion --show-completion",
+        },
+        {
+            "What is wrong with the cluster? This changes nothing": "hadoctor diagnose --all",
+            "Why does the resource web not run?": "hadoctor why web",
+            "What happened last night?": "hadoctor history --since yesterday",
+            "Is this configuration right?": "hadoctor check corosync.conf cluster.crm",
+            "What will this change do?": "hadoctor plan new.crm",
+            "The options and examples of a command": "hadoctor diagnose --help",
+        },
+    ),
+    "check": Guide(
+        {
+            COMMON: "--verbose --fix --diff --ignore --format",
+            "What to check": "--target --verdict --select --platform --profile",
+            "Input": "--count --show-files --stdin-name --pre-commit",
+            "Fixes": "--ask --unsafe-fixes --fixable --unfixable",
+            "Report": "--open --output --statistics --color",
+            "Exit code": "--fail-on --exit-zero",
+            "Known findings": "--write-baseline --baseline --no-baseline",
+            **_SETTINGS_GROUP,
+            VARIANTS: "--full --pedantic",
+        },
+        {
+            "Check this node's corosync.conf": "hadoctor check",
+            "Check all configurations in a folder": "hadoctor check clusters/",
+            "Check the resources of the running cluster": "cibadmin --query | hadoctor check -",
+            "Preview the safe fixes": "hadoctor check --diff corosync.conf",
+            "Find what blocks an upgrade": "hadoctor check --target debian13 corosync.conf cib.xml",
+            "Write a report for CI": "hadoctor check --output sarif=hadoctor.sarif .",
+        },
+    ),
+    "diagnose": Guide(
+        {
+            COMMON: "--all --on --verbose --fix --fix-cluster --dry-run",
+            "Where to look": "--probe --compare --watch --wait --interval",
+            "Repairs": "--yes --allow --stop-cluster",
+            "What to check": "--select --ignore --target --platform --profile",
+            "Report": "--format --output --open --color --fail-on",
+            **_SETTINGS_GROUP,
+        },
+        {
+            "Diagnose this node, as root. This changes nothing": "hadoctor diagnose",
+            "Diagnose all nodes from another computer": "hadoctor diagnose --on root@node1",
+            "Also measure the network paths to the other nodes": "hadoctor diagnose --probe",
+            "Diagnose status output or log lines that you paste": "hadoctor diagnose -",
+            "Diagnose a support bundle": "hadoctor diagnose report.tar.bz2",
+            "List what has changed since a good day": "hadoctor diagnose --compare good.json",
+            "Repair this node, after confirmation": "hadoctor diagnose --fix",
+            "Preview the repairs for all nodes": "hadoctor diagnose --fix-cluster --dry-run",
+        },
+    ),
+    "plan": Guide(
+        {
+            COMMON: "--stop --all --on --against --verbose",
+            "The change": "--load --stdin-name --target",
+            "Report": "--format --fail-on --color",
+            **_SETTINGS_GROUP,
+        },
+        {
+            "May I stop or reboot node2 now?": "hadoctor plan --stop node2 --all",
+            "What would this configuration do to the running cluster?": "hadoctor plan new.crm",
+            "What would this command do?": "hadoctor plan 'pcs resource move web node2'",
+            "The same question without a cluster": "hadoctor plan change.sh --against cib.xml",
+            "Does an edit of corosync.conf need a reload or a restart?": (
+                "hadoctor plan new.conf --against /etc/corosync/corosync.conf"
+            ),
+        },
+    ),
+    "history": Guide(
+        {
+            COMMON: "--all --on --since --until --incident --verbose",
+            "Report": "--format --output --open --color",
+        },
+        {
+            "List the incidents in this node's logs": "hadoctor history",
+            "Read the logs of all nodes": "hadoctor history --all --since yesterday",
+            "Show the second incident in full": "hadoctor history --incident 2",
+            "Read log files": "hadoctor history pacemaker.log corosync.log",
+            "Show a support bundle in the browser": "hadoctor history report.tar.bz2 --open",
+        },
+    ),
+    "why": Guide(
+        {COMMON: "--not-on --all --on", "Report": "--format --color", "Releases": "--target"},
+        {
+            "Explain the state of the resource web": "hadoctor why web",
+            "Why does it not run on node2?": "hadoctor why web --not-on node2",
+            "Why does nothing run on node2?": "hadoctor why node2",
+            "Ask about a saved CIB": "hadoctor why web cib.xml",
+        },
+    ),
+    "undo": Guide(
+        {"Options": "--list --yes", "Repairs made with --fix-cluster": "--all --on --stop-cluster"},
+        {
+            "List the repairs of this node": "hadoctor undo --list",
+            "Undo the latest one": "hadoctor undo",
+            "Undo the latest repair of the whole cluster": "hadoctor undo --all",
+        },
+    ),
+    "drill": Guide(
+        {
+            "The test": "--dry-run --yes --limit",
+            "Overriding a refusal": "--allow-down --ignore",
+            "Report": "--format --color",
+        },
+        {
+            "Predict the failover. This changes nothing": "hadoctor drill --dry-run",
+            "Move everything off node1, after confirmation": "hadoctor drill node1",
+        },
+    ),
+    "generate": Guide(
+        {
+            COMMON: "--into --authkey --from --describe --diff",
+            "The cluster, without a description file": (
+                "--name --node --transport --quorum-device --firewall --distribution"
+            ),
+            "Its resources": "--address --service --fencing --fence-option",
+            "Overriding a refusal": "--allow",
+        },
+        {
+            "Answer questions about a new cluster": "hadoctor generate",
+            "Write the files for a description": "hadoctor generate web.toml -o web --authkey",
+            "Describe the cluster of this node": "hadoctor generate --from node --describe",
+            "Compare a description with this node": "hadoctor generate web.toml --diff /",
+        },
+    ),
+    "show": Guide(
+        {
+            "With facts": "--all --on --output --probe",
+            "With config": "--config --no-config --profile --select --ignore --target",
+        },
+        {
+            "Save the state of this node, as root": "hadoctor show facts > good.json",
+            "Save the state of all nodes": "hadoctor show facts --all -o facts",
+            "Show the settings that apply to a folder": "hadoctor show config clusters/",
+        },
+    ),
+    "convert": Guide(
+        {"Output": "--to", "Input": "--target --stdin-name"},
+        {
+            "Show the keys and values that corosync reads": "hadoctor convert corosync.conf --to cmap",
+            "Turn crm text into pcs commands": "hadoctor convert cluster.crm --to pcs",
+            "Show a CIB as crm text": "cibadmin --query | hadoctor convert - --to crm",
+        },
+    ),
+    "rule": Guide(
+        {"Options": "--all --config"},
+        {
+            "Explain the code of a finding": "hadoctor rule QUO001",
+            "List all rules": "hadoctor rule --all",
+            "Test your own rules": "hadoctor rule test ha-rules/",
+        },
+    ),
+    "explain": Guide(
+        {},
+        {
+            "An option of corosync.conf": "hadoctor explain totem.token",
+            "All options of a section": "hadoctor explain quorum",
+            "A property of Pacemaker": "hadoctor explain no-quorum-policy",
+            "An agent and its parameters": "hadoctor explain IPaddr2",
+        },
+    ),
+    "lsp": Guide({"Options": "--stdio"}, {"The command to enter in your editor": "hadoctor lsp"}),
+}
+"""The guide of each command. The empty name stands for hadoctor itself."""

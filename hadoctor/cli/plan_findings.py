@@ -1,0 +1,120 @@
+"""Finds the findings that a change adds and removes."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable, Sequence
+
+from hadoctor.collect.inputs import corosync, pacemaker
+from hadoctor.collect.inputs.notations import CIB
+from hadoctor.engine.fingerprint import finding_objects, fingerprint
+from hadoctor.engine.suppressions import apply_suppressions, find_suppressions
+from hadoctor.facts.subject import Input, Subject
+from hadoctor.finding import Reported
+from hadoctor.model.cib.element_copies import deep_copy
+from hadoctor.source import Source
+from hadoctor.syntax.derived import original_span
+from hadoctor.syntax.element import Element
+from hadoctor.syntax.suppression_comments import SuppressionComment
+from hadoctor.syntax.xml_output import render
+from hadoctor.target import Targets
+
+CheckFunction = Callable[[Subject | Input], Sequence[Reported]]
+FindingChanges = tuple[list[Reported], list[Reported]]
+"""The added findings, and the removed ones."""
+
+
+def compare_corosync_findings(
+    old: Source | None, new: Source | None, check: CheckFunction, targets: Targets
+) -> FindingChanges:
+    """Returns how the findings of two versions of a corosync.conf differ. Both are checked without related
+    files and without a node."""
+    if old is None or new is None:
+        return [], []
+    versions = (corosync.corosync_subject(source, targets.corosync) for source in (old, new))
+    return _compare_findings(*map(check, versions))
+
+
+def compare_pacemaker_findings(
+    old: Element,
+    new: Element,
+    remarks: Sequence[SuppressionComment],
+    check: CheckFunction,
+    targets: Targets,
+) -> FindingChanges:
+    """Returns how the findings of two Pacemaker configurations differ. Both are checked as XML, so that their
+    notations make no difference. `remarks` are the `hadoctor:` comments of the new text, which can suppress
+    findings."""
+    if old is new:
+        return [], []
+    texts = [
+        Source("", render(_without_comments(element), 0).encode("utf-8", "replace"))
+        for element in (old, new)
+    ]
+    added, removed = _compare_findings(
+        *(check(pacemaker.pacemaker_subject(text, CIB, targets)) for text in texts)
+    )
+    unsuppressed = apply_suppressions(
+        _move_to_source(added, new), find_suppressions(remarks)
+    ).remaining
+    return unsuppressed, _move_to_source(removed, old)
+
+
+def _without_comments(configuration: Element) -> Element:
+    """Returns a copy without comments, so that each line of its XML is a start tag or an end tag.
+    `_move_to_source` relies on that to find the element of a line."""
+    copy = deep_copy(configuration)
+    for element in copy.walk():
+        element.comments = ()
+    return copy
+
+
+def _move_to_source(findings: Sequence[Reported], configuration: Element) -> list[Reported]:
+    """Moves findings from the rendered XML to the same elements in the user's files."""
+    lines = findings[0].finding.at.source.data.split(b"\n") if findings else []
+    # Each element has one line with its start tag, and these lines are in the order of `walk`.
+    starts = (number for number, line in enumerate(lines, 1) if not line.startswith(b"</"))
+    elements = dict(zip(starts, configuration.walk(), strict=False))
+
+    def moved(reported: Reported) -> Reported:
+        at = original_span(elements.get(reported.finding.at.line, configuration).span)
+        return reported._replace(finding=reported.finding._replace(at=at, notes=(), fix=None))
+
+    return list(map(moved, findings))
+
+
+def _compare_findings(old: Sequence[Reported], new: Sequence[Reported]) -> FindingChanges:
+    """Returns the added and the removed findings. Two findings are the same if their texts are, or else if
+    they are about the same things."""
+    added, removed = list(new), list(old)
+    keys: tuple[Callable[[Reported], Hashable], ...] = (
+        fingerprint,
+        lambda reported: (reported.code, reported.severity, *finding_objects(reported.finding)),
+    )
+    for key in keys:
+        unmatched: dict[Hashable, list[Reported]] = {}
+        for reported in removed:
+            unmatched.setdefault(key(reported), []).append(reported)
+        # Each old finding cancels at most one new finding with the same key.
+        added = [
+            reported
+            for reported in added
+            if not (unmatched.get(key(reported)) and unmatched[key(reported)].pop())
+        ]
+        removed = [reported for alike in unmatched.values() for reported in alike]
+    return _without_subsets(added, removed), _without_subsets(removed, added)
+
+
+def _without_subsets(findings: list[Reported], others: list[Reported]) -> list[Reported]:
+    """Returns the findings, except those about a proper subset of what one of `others` is about.
+
+    One finding can list several resources. If its list grows, the old finding with the shorter list must
+    not count as removed. If the list shrinks, the new finding must not count as added."""
+    objects_of_others = [(other.code, set(finding_objects(other.finding))) for other in others]
+    return [
+        reported
+        for reported in findings
+        if not any(
+            code == reported.code and set(finding_objects(reported.finding)) < about
+            for code, about in objects_of_others
+        )
+    ]

@@ -1,0 +1,260 @@
+"""Reads the change and the current configuration for `hadoctor plan`, and has their effect predicted."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from functools import cached_property
+
+from hadoctor.cli.cluster_input import ClusterInput, read_cluster
+from hadoctor.cli.exit import Exit, fail
+from hadoctor.cli.options import Options
+from hadoctor.cli.plan_findings import (
+    FindingChanges,
+    compare_corosync_findings,
+    compare_pacemaker_findings,
+)
+from hadoctor.cli.plan_stop import answer_stop
+from hadoctor.cli.progress import showing_progress
+from hadoctor.cli.settings import load_config_and_rules
+from hadoctor.cli.stop_commands import THIS_NODE, read_stop_commands
+from hadoctor.cli.targets import targets_for_files
+from hadoctor.collect.inputs.file_content import read_bytes, read_stdin, too_many_bytes
+from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
+from hadoctor.collect.inputs.notations import recognise
+from hadoctor.collect.inputs.size_limits import SIZE_MAX
+from hadoctor.collect.pasted.corosync_conf import pasted_corosync_confs
+from hadoctor.engine.pipeline import run
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.replication import Replications
+from hadoctor.facts.pacemaker_file import PacemakerFile
+from hadoctor.facts.subject import COROSYNC, NODE, Input, Subject
+from hadoctor.facts.subject_streams import with_parts
+from hadoctor.facts.templates import Template
+from hadoctor.finding import Reported
+from hadoctor.model.corosync import Corosync
+from hadoctor.repair.file_versions import why_rejected
+from hadoctor.scheduler.plan import CurrentConfiguration, Forecast, ForecastPart
+from hadoctor.scheduler.plan.corosync.pcs_commands import affected_programs
+from hadoctor.scheduler.plan.corosync.predict import predict as predict_corosync
+from hadoctor.scheduler.plan.pacemaker import LoadMode, PacemakerPrediction, PredictionNote
+from hadoctor.scheduler.plan.pacemaker.predict import TIMEOUT, OldCluster, predict
+from hadoctor.scheduler.plan.pacemaker.proposed_change import (
+    ConfigurationText,
+    ProposedChange,
+    configuration_text,
+    read_change,
+)
+from hadoctor.scheduler.plan.pacemaker.script import non_corosync_notes
+from hadoctor.scheduler.simulate import SchedulerError
+from hadoctor.source import Source
+
+COMMAND_NAME = "<command>"
+"""What reports call a command that is given as the argument. Its text may have a password."""
+_COMMAND = re.compile(
+    r"\s*(?:(?:/usr)?/s?bin/)?(?:pcs|crm\w*|cibadmin|systemctl|reboot|shutdown|sudo|ssh) |.*(?:&&|; )"
+)
+ProgramPrediction = tuple[ForecastPart, FindingChanges]
+"""The prediction for corosync or Pacemaker, and how the findings about its configuration change."""
+
+
+class Predictor:
+    """Reads a change and the current configuration, and predicts the effect on corosync and Pacemaker.
+
+    `on` has the values of --on, and is empty for --all."""
+
+    def __init__(self, options: Options, against: Sequence[str], on: Sequence[str] | None) -> None:
+        self.options, self.against, self.on = options, against, on
+        names = [options.stdin_name if path == "-" else path for path in against]
+        self.name = ", ".join(names or on or ()) or "the live cluster"
+        """What the report calls the current configuration."""
+        config, self.rules = load_config_and_rules(options)
+        self.settings, self.targets = (
+            config.settings(),
+            targets_for_files(options.target, config.targets),
+        )
+
+    def stop(self, name: str, nodes: Sequence[str]) -> Forecast:
+        answer = answer_stop(nodes, self.options, self.against, self.on, self._old_subjects)
+        return Forecast(name, self.name, {"stop": answer})
+
+    def forecast(self, mode: LoadMode | None) -> Forecast:
+        name, path = self.options.names[0], self.options.paths[0]
+        is_command = not os.path.lexists(path) and (
+            _COMMAND.match(path) or read_stop_commands(path)
+        )
+        if is_command:
+            name, data = COMMAND_NAME, os.fsencode(f"{path}\n")
+            inputs = list(subjects_in_text(name, data, self.targets))
+        else:
+            data, inputs = self._read(path)
+        request = read_stop_commands(data.decode("utf-8", "replace"))
+        # The standby of a named node in a file is an edit of the CIB, whose JSON programs rely on.
+        if request and (is_command or not request.only_standby or THIS_NODE in request.nodes):
+            return self.stop(name, request.nodes)
+        subjects = _readable_subjects(inputs)
+        if any(subject.scope == NODE for subject in subjects):
+            fail(f"{name}: saved facts are not a change; pass them with --against", Exit.INPUT)
+        corosync_scripts = [
+            subject for subject in subjects if COROSYNC in affected_programs(subject)
+        ]
+        confs = corosync_scripts or [subject for subject in subjects if subject.scope == COROSYNC]
+        texts = [text for subject in subjects if (text := configuration_text(subject))]
+        source = Source(name, recognise(name, data).restored or data)
+        change = read_change(source, texts, corosync_predicted_separately=bool(confs))
+        if change is None and not confs and is_command:
+            fail(
+                "the effect of this command is unknown; to ask about a reboot, use --stop NODE",
+                Exit.INPUT,
+            )
+        if change is None and not confs:
+            why = next((entry.error for entry in inputs if isinstance(entry, Input)), "")
+            fail(f"{name}: {why or 'it has no configuration that can be read'}", Exit.INPUT)
+        if confs[1:] or (change and not change.commands and texts[1:]):
+            fail(f"{name}: it has several configurations; pass one of them", Exit.INPUT)
+        parts = {"corosync": self._predict_corosync(confs[0])} if confs else {}
+        # Commands that only change corosync.conf can be compared with that file alone.
+        only_corosync = bool(self._old_subjects) and all(
+            subject.scope == COROSYNC for subject in self._old_subjects
+        )
+        if change and not (
+            only_corosync
+            and corosync_scripts
+            and _changes_only_corosync(corosync_scripts[0], source)
+        ):
+            parts["pacemaker"] = self._predict_pacemaker(change, mode, subjects)
+        elif change and (notes := tuple(non_corosync_notes(change.commands))):
+            parts["pacemaker"] = PacemakerPrediction(LoadMode.COMMANDS, unknown=notes), ([], [])
+        # Damage that a shell would stumble over is added to the reasons why the change would be rejected.
+        if damage := tuple(_damage_notes(subjects)):
+            part, difference = parts.get("pacemaker", (None, ([], [])))
+            if not isinstance(part, PacemakerPrediction):
+                part = PacemakerPrediction(LoadMode.COMMANDS)
+            parts["pacemaker"] = part._replace(rejected=(*damage, *part.rejected)), difference
+        differences = [difference for _, difference in parts.values()]
+        return Forecast(
+            name,
+            self.name,
+            {program: part for program, (part, _) in parts.items()},
+            tuple(reported for added, _ in differences for reported in added),
+            tuple(reported for _, removed in differences for reported in removed),
+        )
+
+    def _read(self, path: str) -> tuple[bytes, list[Subject | Input]]:
+        data = read_stdin() if path == "-" else read_bytes(path)
+        if isinstance(data, Input):
+            return b"", [data]
+        if len(data) > SIZE_MAX:
+            return b"", [Input(path, "unknown", too_many_bytes(data))]
+        name, read = (
+            (self.options.stdin_name, subjects_in_text) if path == "-" else (path, subjects_at_path)
+        )
+        return data, list(read(name, data, self.targets))
+
+    @cached_property
+    def _old_subjects(self) -> tuple[Subject, ...]:
+        """Returns the subjects of --against if they are all configurations. Otherwise it returns none, and
+        the callers read the paths again as saved facts or bundles. A pipe cannot be read again, so its
+        subjects are returned even if they are saved facts."""
+        inputs: list[Subject | Input] = []
+        for path in self.against:
+            data, entries = self._read(path)
+            inputs += entries
+            if not any(subject.scope == COROSYNC for subject in _readable_subjects(entries)):
+                inputs += pasted_corosync_confs(path, data, self.targets)
+        errors = [f"{entry.path}: {entry.error}" for entry in inputs if isinstance(entry, Input)]
+        on_disk = all(os.path.isfile(path) or os.path.isdir(path) for path in self.against)
+        if errors and not on_disk:
+            fail(errors, Exit.INPUT)
+        subjects = _readable_subjects(inputs)
+        return (
+            ()
+            if errors or (on_disk and any(subject.scope == NODE for subject in subjects))
+            else subjects
+        )
+
+    def _check(self, subject: Subject | Input) -> Sequence[Reported]:
+        return run([subject], self.rules, self.targets, self.settings).findings
+
+    def _predict_corosync(self, new: Subject) -> ProgramPrediction:
+        current = CurrentConfiguration(self.name, self._old_subjects)
+        if not self._old_subjects:
+            from hadoctor.cli.collector import Collector
+
+            snapshots = Collector(self.options, self.on, self.against).poll().snapshots
+            inputs = (entry for member in snapshots.members for entry in member.inputs)
+            current = CurrentConfiguration(self.name, _readable_subjects(inputs), snapshots)
+        part = predict_corosync(new, current, why_rejected)
+        # The findings are compared with those of the first current corosync.conf, if there is one.
+        for old in (subject for subject in current.subjects if subject.scope == COROSYNC):
+            targets = old.targets or self.targets
+            return part, compare_corosync_findings(old.source, part.text, self._check, targets)
+        return part, ([], [])
+
+    def _predict_pacemaker(
+        self, change: ProposedChange, mode: LoadMode | None, new: Sequence[Subject]
+    ) -> ProgramPrediction:
+        cluster = self._current_cluster()
+        conf_facts = next(
+            (subject.facts for subject in self._old_subjects if subject.scope == COROSYNC),
+            cluster.facts,
+        )
+        old_corosync = conf_facts.get(Corosync)
+        template = isinstance(cluster.facts.get(Template), Template)
+        state = cluster.state()
+        replications = cluster.facts.with_({ClusterState: state} if state else {}).get(Replications)
+        old = OldCluster(
+            ConfigurationText(cluster.pacemaker, cluster.file, template),
+            old_corosync if isinstance(old_corosync, Corosync) else None,
+            cluster.collected_at,
+            cluster.live,
+            cluster.route,
+            replications.objections() if isinstance(replications, Replications) else {},
+        )
+        try:
+            with showing_progress("asking the scheduler"), cluster.scheduler(TIMEOUT) as scheduler:
+                prediction, before, after = predict(scheduler, change, old, mode)
+        except SchedulerError as error:
+            fail(str(error), Exit.INPUT)
+        remarks = [remark for subject in new for remark in subject.suppression_comments]
+        targets = cluster.file.targets
+        return prediction, compare_pacemaker_findings(before, after, remarks, self._check, targets)
+
+    def _current_cluster(self) -> ClusterInput:
+        for subject in self._old_subjects:
+            if text := configuration_text(subject):
+                return ClusterInput(text.pacemaker, text.file, subject.facts)
+        cluster = (
+            None if self._old_subjects else read_cluster(self.against, self.on, self.options.target)
+        )
+        if cluster is None or isinstance(cluster, Unknown):
+            why = cluster.why if cluster is not None else "it has no Pacemaker configuration"
+            hint = "" if self.against or self.on else "; use --against FILE or --on NODE"
+            fail(f"cannot compare with {self.name}: {why}{hint}", Exit.INPUT)
+        return cluster
+
+
+def _damage_notes(subjects: Iterable[Subject]) -> Iterator[PredictionNote]:
+    """Yields a note for each place at which a shell would read a script differently from hadoctor, which
+    tolerates damage such as CRLF line ends."""
+    for file in (subject.facts.get(PacemakerFile) for subject in subjects):
+        if not isinstance(file, PacemakerFile):
+            continue
+        for finding in file.shell_syntax_findings:
+            # Only the first ten places are listed, as a fault such as CRLF would be reported for every line.
+            for at in (finding.at, *(note.at for note in finding.notes[:9])):
+                yield PredictionNote(finding.message, at)
+
+
+def _changes_only_corosync(script: Subject, source: Source) -> bool:
+    """Returns whether a script changes nothing but corosync.conf. `affected_programs` only looks at pcs
+    commands, so calls of crm and cibadmin are searched for in the text."""
+    return affected_programs(script) == {COROSYNC} and not re.search(
+        r"\b(?:crm|cibadmin)", source.text
+    )
+
+
+def _readable_subjects(inputs: Iterable[Subject | Input]) -> tuple[Subject, ...]:
+    return tuple(entry for entry in with_parts(inputs) if isinstance(entry, Subject))

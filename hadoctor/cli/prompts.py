@@ -1,0 +1,61 @@
+"""Asks the user questions on a terminal."""
+
+from __future__ import annotations
+
+import select
+import sys
+from typing import TextIO
+
+from hadoctor.cli.progress import plain_console, progress_paused
+from hadoctor.report.text import printable
+from hadoctor.report.wrap import wrap_text
+
+CONFIRM_TIMEOUT = 100
+"""The seconds in which the operator must confirm a repair. A little later, a timer on the node rolls the
+repair back."""
+
+
+def show_prompt(prompt: str, stream: TextIO) -> None:
+    """Prints a prompt and a blank, without a line end. On a terminal, it is wrapped between words."""
+    if not stream.isatty():
+        print(prompt, end=" ", file=stream, flush=True)
+        return
+    console = plain_console(stream)
+    # The last column is for the blank. rich's own wrapping would split a word that is wider than the line.
+    console.print(wrap_text(prompt, console.width - 1), end=" ", soft_wrap=True)
+
+
+def read_answer(prompt: str, stream: TextIO) -> str:
+    """Shows a prompt on `stream`, and returns the answer without surrounding blanks."""
+    show_prompt(prompt, stream)
+    return sys.stdin.readline().strip()
+
+
+def is_yes(answer: str) -> bool:
+    return answer.strip().lower() in ("y", "yes")
+
+
+def ask_yes_or_no(question: str) -> bool:
+    """Asks a question on standard output. Anything but yes is no."""
+    return is_yes(read_answer(f"{question} [y/N]", sys.stdout))
+
+
+@progress_paused()
+def ask_cluster_name(name: str) -> str:
+    """Asks to confirm a stop of all nodes by typing the name of the cluster, and returns the answer."""
+    question = f"This stops the cluster on all nodes. To confirm, type its name ({name}):"
+    return read_answer(printable(question), sys.stdout)
+
+
+@progress_paused()
+def ask_to_keep_repair() -> bool:
+    """Asks whether to keep a repair that could have cut the operator off. No answer in time is no."""
+    show_prompt(
+        f"  applied. Keep it? (rolled back in {CONFIRM_TIMEOUT} s unless confirmed) [y/N]",
+        sys.stdout,
+    )
+    ready, _, _ = select.select([sys.stdin], [], [], CONFIRM_TIMEOUT)
+    if not ready:
+        print()
+        return False
+    return is_yes(sys.stdin.readline())

@@ -1,0 +1,81 @@
+"""Condenses and reads the logs in a bundle, which are text in several formats."""
+
+from __future__ import annotations
+
+import re
+from collections import deque
+from collections.abc import Iterable, Iterator, Mapping
+
+from hadoctor.collect.bundle.collected_node import CollectedNode
+from hadoctor.collect.inputs.compression import MIB
+from hadoctor.collect.inputs.restore import Alteration
+from hadoctor.collect.inputs.restore_lines import restored_stream
+from hadoctor.collect.probe.tasks.recent_logs import TAIL_BYTES
+from hadoctor.facts.logs import events as log_events
+from hadoctor.facts.logs.catalogue import clues
+from hadoctor.facts.logs.records import LINE_MAX, Record, read_text_log
+
+SEARCHED_MAX = 32 * MIB
+"""Maximum number of bytes to search at the end of a log."""
+OLDER_LINES_MAX = 2 * MIB
+"""The last TAIL_BYTES of a log are kept in full. Of the part before them, selected lines are kept until they
+add up to this many bytes."""
+_DAEMONS = "corosync|pacemaker|sbd|crmd|pengine|stonith-ng|lrmd|chronyd|kernel|audit"
+_RELEVANT = re.compile(_DAEMONS.encode())
+_CLUSTER_LINE = re.compile(
+    rf"{_DAEMONS}|[\w.-]+\([^ )]+\): |\S+: (?:corosync|pacemaker|sbd)\.service: "
+)
+"""The lines of the daemons, of resource agents, and of systemd about the daemons."""
+
+
+def condense_log(content: Iterable[bytes], alterations: set[Alteration]) -> bytes:
+    """Restores a log, and returns its last TAIL_BYTES in full. Of the time before, it keeps only the lines
+    that mention one of `_DAEMONS` and are not of the level `info`. What was undone is added to
+    `alterations`."""
+    content, undone = restored_stream(content)
+    alterations.update(undone)
+    chunks: deque[bytes] = deque()
+    size = 0
+    for chunk in content:
+        chunks.append(chunk)
+        size += len(chunk)
+        if size > SEARCHED_MAX:
+            size -= len(chunks.popleft())
+    data = b"".join(chunks)
+    end = data.rfind(b"\n", 0, max(0, size - TAIL_BYTES)) + 1
+    parts, size = [data[end:][-2 * TAIL_BYTES :]], 0
+    while end and size < OLDER_LINES_MAX:
+        start = data.rfind(b"\n", 0, max(0, end - MIB)) + 1
+        lines = filter(_RELEVANT.search, data[start:end].splitlines(keepends=True))
+        parts.append(
+            b"".join(line for line in lines if b"info: " not in line and len(line) < LINE_MAX)
+        )
+        end, size = start, size + len(parts[-1])
+    return b"".join(reversed(parts))
+
+
+def logged_events(node: CollectedNode) -> list[log_events.Event]:
+    """Returns the known events in all logs of a node. The logs are only searched for the messages that the
+    diagnosis of a node uses, which the catalogue of log messages lists under "node"."""
+    return [
+        event
+        for origin, text in node.logs.items()
+        for event in log_events.read_events(
+            origin, cluster_records(node, text, clues("node")), node.zone
+        )
+    ]
+
+
+def cluster_records(
+    node: CollectedNode, log: str, search_texts: Mapping[str, int]
+) -> Iterator[Record]:
+    """Yields the lines of a log that contain a search text. In a log that all programs share, such as the
+    journal, the lines of unrelated programs are left out, as they are on a live node.
+
+    `search_texts` maps each text to the number of lines before a match that are yielded too."""
+    all_records = read_text_log(log, search_texts, node.collected_at, node.zone)
+    return (
+        record
+        for record in all_records
+        if not record.is_from_shared_log or _CLUSTER_LINE.match(record.line)
+    )

@@ -1,0 +1,286 @@
+"""Decides for each file in a folder whether it is read, only looks like a configuration, or has nothing to
+do with a cluster."""
+
+from __future__ import annotations
+
+import os
+import re
+from contextlib import suppress
+from typing import NamedTuple
+
+from hadoctor.collect.inputs import embedded, notations, unsupported
+from hadoctor.collect.inputs.counting import (
+    ALWAYS_COUNTED,
+    CONFIGURATIONS,
+    DOCUMENTS,
+    PLAYBOOKS,
+    SCRIPTS,
+    TEMPLATE_FILES,
+    was_read_by_0_1,
+)
+from hadoctor.collect.inputs.file_content import head_of, os_error_text
+from hadoctor.collect.inputs.local_files import is_local_conf
+from hadoctor.collect.inputs.notations import CONF, TEMPLATE_SUFFIXES
+from hadoctor.collect.inputs.size_limits import SIZE_MAX
+from hadoctor.source import Source
+
+_HEAD_SIZE = 65536
+_USUAL_SUFFIXES = (".conf", ".xml", ".json", ".txt", ".sh", ".cib")
+_HEAD_SIZES = {
+    ".json": 1024,
+    **dict.fromkeys((*embedded.DOCUMENTS, ".sh"), 1 << 20),
+    **dict.fromkeys(embedded.YAML, SIZE_MAX),
+}
+"""How much of a file is searched, if not `_HEAD_SIZE`. A long guide may end with the cluster."""
+_IGNORED_SUFFIXES = {
+    *unsupported.PROGRAM_SUFFIXES,
+    *".log .patch .diff .cpp .cs .css .java .jsx .php .po .rs .tsx .vue .map .lock .svg".split(),
+    *".pot .exp .feature .tex".split(),
+    *".class .deb .gif .ico .jar .jpeg .jpg .o .pdf .png .pyc .rpm .so .woff2 .zip".split(),
+}
+_SIGNS = (
+    *(b"pcs", b"crm", b"totem", b"nodelist", b"primitive ", b"stonith", b"<cib", b"(class="),
+    *(b"ha_cluster_", b"pacemaker_resource", b"pacemaker_cluster:"),
+)
+"""Nearly every configuration contains one of these. Other files are not examined further."""
+_SIGNS_IF_USUAL = (
+    *_SIGNS,
+    *(b"primitive\t", b"property", b"_defaults", b"location", b"rsc_template", b"fencing_topology"),
+    *(b"facts", b"\0", b"cluster ", b"quorate:", b"local node id", b"current dc: ", b") = "),
+)
+"""The signs that are searched for in the lower-cased text of a file with one of `_USUAL_SUFFIXES`: `_SIGNS`,
+and those of fragments, saved facts, UTF-16 and the output of tools."""
+_CLUSTER_FILE_NAME = re.compile(
+    r"(?i)corosync|cib|pe-|crm|configure_show|\A(?:ha|sysstats|version)\.txt"
+)
+_KIND_BY_CONTAINER = {
+    "script": SCRIPTS,
+    "playbook": PLAYBOOKS,
+    "document": DOCUMENTS,
+}
+_COPY_REASON = "a copy or an example"
+_MISNAMED_REASON = "only named like a configuration; give it by name to check it"
+_LIKELY_NAME = re.compile(
+    # corosync.conf.node2, old-corosync.conf, cib-5.raw, cib.txt.gz, pe-input-12.bz2, web.crm.bak
+    r"corosync[\w.-]*\.conf|(?:\b|_)cib\b[\w.-]*\.(?:xml|raw|txt|bz2|gz|xz)\b|\bpe-(?:input|warn|error)-\d"
+    r"|\.crm\b",
+    re.IGNORECASE,
+)
+"""A name that suggests a configuration, though it is not the usual one."""
+_PLAIN_COPY = (
+    r"(?i)(?:~|\.(?:bak|old|orig|save|saved|example|sample|dist|rpm\w+|dpkg-\w+|ucf-\w+|sw[a-p]|tmp)"
+    r"|[.-]\d{6}[\w.:-]*)$"
+)
+"""The names of backup copies, which no release of hadoctor has read."""
+COPY_NAME = re.compile(
+    rf"{_PLAIN_COPY}|[._-](?:backups?|bak|bc?kp?|old|orig|original)[\d_.-]{{0,20}}(?:\.conf)?$"
+    r"|(?<=\.conf)\.(?:example|sample)\.\w+$"
+)
+"""The names of `_PLAIN_COPY`, and further names of copies that release 0.1 may have read."""
+_TEST_PATH = (
+    r"(?:^|/)(?:tests|(?:unit|func|pcs)[_-]?tests?|test[_-]?(?:data|cases|files)|_*fixtures?_*|spec"
+    r"|test/(?:data|features|resources))/|(?:^|/)test/[^/]*(?:test|fake|mock)[^/]*$"
+)
+"""The paths of test data. `test` alone does not match: it is often the name of a real environment."""
+_CONFIGURES = re.compile(
+    rb"\bcrm (?:-\S+ ){0,5}configure (?!show)\w|\btotem \{"
+    rb"|\bpcs (?:-f \S+ )?(?:\w+ create|constraint \w+ \S|property set|cluster setup)"
+    rb"|\b(?:pcs|pacemaker)_(?:resource|stonith|constraint_[a-z]+|property):\s"
+)
+"""A command or an Ansible module that configures a cluster, or the `totem` section of a corosync.conf."""
+_HISTORY = re.compile(r"(?:cib-\d+\.raw|pe-(?:input|warn|error)-\d+)\b", re.IGNORECASE)
+"""The names of Pacemaker's archived CIBs and scheduler inputs."""
+_BUNDLE_MARKERS = {
+    "ha.txt": "basic-environment.txt",
+    "sysstats.txt": "sysinfo.txt",
+    "version.txt": "sos_commands",
+}
+"""Pairs of names that identify a support bundle if they are in the same folder."""
+
+
+class Unread(NamedTuple):
+    """A file that looks like a configuration but was not read, with the reason."""
+
+    path: str
+    why: str
+
+
+class ChosenFile(NamedTuple):
+    """A file to read."""
+
+    path: str
+    optional_kind: str = ""
+    """One of `COUNTABLE_KINDS` if its findings normally affect the exit code only with `--count`; empty if they always
+    do."""
+    notation: str = ""
+    """The notation in which release 0.1 read it, if it did."""
+    is_certainly_configuration: bool = True
+    """False if it may only mention a cluster."""
+    may_only_quote: bool = False
+    """Whether it may only quote commands, as the report of an earlier run does. If no configuration is found
+    in such a file, it is not listed as skipped."""
+
+
+def classify_file(file: str) -> ChosenFile | Unread | None:
+    """Decides whether to read a file in a folder. Returns None if it has nothing to do with a cluster."""
+    name = file[file.rfind(os.sep) + 1 :]
+    if name.endswith((".pp", ".sls")) or (name.endswith(".rb") and "recipes/" in file):
+        with suppress(OSError):
+            if why := unsupported.describe_recipe(
+                name, head_of(file, _HEAD_SIZE).decode("latin-1")
+            ):
+                return Unread(file, why)
+    if _CLUSTER_FILE_NAME.search(name) or "uidgid.d" in file:
+        return _classify_by_name(file, name)
+    ending = name[name.rfind(".") :].lower()
+    if ending in _IGNORED_SUFFIXES:
+        return None
+    has_usual_name = ending in _USUAL_SUFFIXES
+    try:
+        head = head_of(file, _HEAD_SIZES.get(ending, _HEAD_SIZE))
+    except OSError as error:
+        return (
+            Unread(file, os_error_text(error))
+            if has_usual_name and isinstance(error, PermissionError)
+            else None
+        )
+    text = head.lower() if has_usual_name else head
+    for sign in (
+        _SIGNS_IF_USUAL if has_usual_name else _SIGNS
+    ):  # faster than a regex, and than any()
+        if text.find(sign) >= 0:
+            return _classify_by_content(file, name, head, has_usual_name=has_usual_name)
+    return None
+
+
+def skip_reason(file: str, root: str) -> str:
+    """Returns why a file is probably not a configuration in use, by its path below `root`; may be empty."""
+    name = os.path.basename(file)
+    if _LIKELY_NAME.search(name) and COPY_NAME.search(name) and not name.endswith(".crm"):
+        return _COPY_REASON
+    path = os.path.relpath(file, root).lower()
+    is_test = any(word in path for word in ("test", "fixture", "spec")) and re.search(
+        _TEST_PATH, path
+    )
+    return "test data; give it by name to check it" if is_test else ""
+
+
+def _classify_by_name(file: str, name: str) -> ChosenFile | Unread | None:
+    """Classifies one of the few files whose name suggests a cluster."""
+    if name in _BUNDLE_MARKERS and os.path.lexists(file.removesuffix(name) + _BUNDLE_MARKERS[name]):
+        return Unread(file, "part of a support bundle; run: hadoctor diagnose FOLDER")
+    if os.path.basename(os.path.dirname(file)) == "uidgid.d":
+        return Unread(file, "a template") if name.endswith(TEMPLATE_SUFFIXES) else ChosenFile(file)
+    # A name such as corosync.conf.bak only begins like the real one, and only counts as a likely name.
+    notation_of_name = (
+        "" if name.startswith(CONF) and name != CONF else notations.notation_by_name(name)
+    )
+    notation_of_name = notation_of_name if notation_of_name in ALWAYS_COUNTED else ""
+    has_likely_name = not notation_of_name and _LIKELY_NAME.search(name) is not None
+    if has_likely_name and _HISTORY.match(name):
+        return Unread(file, "an earlier state of the cluster")
+    if has_likely_name and re.search(_PLAIN_COPY, name):
+        return Unread(file, _COPY_REASON)
+    has_usual_name = has_likely_name or name.lower().endswith(_USUAL_SUFFIXES)
+    if (
+        not notation_of_name
+        and not has_usual_name
+        and os.path.splitext(name)[1].lower() in _IGNORED_SUFFIXES
+    ):
+        return None
+    try:
+        head = head_of(file, _HEAD_SIZES.get(os.path.splitext(name)[1], _HEAD_SIZE))
+    except OSError as error:
+        # The file is chosen although it cannot be read, so that the run fails, as it does for a file that
+        # is given by name.
+        if notation_of_name or (has_likely_name and isinstance(error, PermissionError)):
+            return ChosenFile(file)
+        denied = has_usual_name and isinstance(error, PermissionError)
+        return Unread(file, os_error_text(error)) if has_likely_name or denied else None
+    if has_likely_name and name.endswith(TEMPLATE_SUFFIXES):
+        kind = notations.notation_by_name(os.path.splitext(name)[0])
+        is_foreign = kind and notations.is_misnamed(kind, head)
+        return Unread(file, _MISNAMED_REASON) if is_foreign else ChosenFile(file, TEMPLATE_FILES)
+    if notation_of_name:
+        return _classify_named(file, notation_of_name, head)
+    if has_likely_name and unsupported.is_packed(head):
+        return Unread(file, "compressed; give it by name to check it")
+    choice = _classify_by_content(file, name, head, has_usual_name=has_usual_name)
+    if choice or not has_likely_name:
+        return choice
+    return Unread(file, notations.recognise("", head).why or "not clearly a configuration")
+
+
+def _classify_named(file: str, kind: str, head: bytes) -> ChosenFile | Unread:
+    """Classifies a file with the name of a configuration. This node's corosync.conf is always chosen, as
+    the daemon reads it whatever it contains."""
+    if is_local_conf(file):
+        return ChosenFile(file, notation=kind)
+    if notations.is_misnamed(kind, head):
+        return Unread(file, _MISNAMED_REASON)
+    return ChosenFile(file, TEMPLATE_FILES if has_template_tags(file, kind, head) else "", kind)
+
+
+def _classify_by_content(
+    file: str, name: str, head: bytes, *, has_usual_name: bool
+) -> ChosenFile | Unread | None:
+    """Classifies a file by its first bytes, `head`."""
+    if unsupported.is_packed(head) or (b"\0" in head and not has_usual_name):
+        return None
+    kind = notations.certain_kind(name, head[:_HEAD_SIZE]) if has_usual_name else ""
+    if was_read_by_0_1(name, kind, head[:_HEAD_SIZE]):
+        return ChosenFile(file, TEMPLATE_FILES if has_template_tags(file, kind, head) else "", kind)
+    container = embedded.container_kind(Source(name, head))
+    if container != "document" and unsupported.describe_structured(
+        head[:_HEAD_SIZE].decode("latin-1")
+    ):
+        return None
+    if container in ("document", "playbook") or (container and _CONFIGURES.search(head)):
+        kind = notations.PCS
+    elif not any(sign in head for sign in _SIGNS) and not name.endswith(".txt"):
+        return None
+    else:
+        # `recognise` takes any name that begins with corosync.conf for one. That prefix is removed so that
+        # the content decides: corosync.conf.sh is a script.
+        kind, why, *_ = notations.recognise(name.removeprefix(CONF), head[:_HEAD_SIZE])
+        if not kind:
+            is_output = name.endswith(".txt") and unsupported.describe_tool_output(
+                head.decode("latin-1")
+            )
+            return Unread(file, why) if is_output else None
+    if COPY_NAME.search(name):
+        return Unread(file, _COPY_REASON)
+    if kind == notations.CIB and embedded.is_script(Source(name, head)):
+        return Unread(file, "a script with XML in it; give it by name to check that")
+    if name.endswith(TEMPLATE_SUFFIXES) or (
+        container in ("", "script") and has_template_tags(name, kind, head)
+    ):
+        return ChosenFile(file, TEMPLATE_FILES)
+    if container:
+        category = DOCUMENTS if name.endswith(".html") else _KIND_BY_CONTAINER.get(container)
+        sure = _CONFIGURES.search(head) is not None
+        # A long file may instead exceed a limit, which the user has to be told.
+        quotes = category in (DOCUMENTS, SCRIPTS) and len(head) < _HEAD_SIZE
+        return ChosenFile(
+            file, category or CONFIGURATIONS, is_certainly_configuration=sure, may_only_quote=quotes
+        )
+    if kind in (CONF, notations.CRM) and not notations.certain_kind(name, head[:_HEAD_SIZE]):
+        return Unread(file, "may be a configuration; give it by name to check it")
+    return ChosenFile(file, CONFIGURATIONS)
+
+
+def has_template_tags(file: str, kind: str, head: bytes) -> bool:
+    """Returns whether a file has Jinja or ERB tags outside comments. Release 0.1 skipped exactly these
+    files, so they do not count. In crm text and XML, braces can also be part of a value, such as a
+    password."""
+    if not any(tag in head for tag in (b"{{", b"{%", b"<%")):
+        return False
+
+    def has(pattern: bytes) -> bool:
+        # Comments match first and leave group 1 empty, which skips them.
+        return any(match[1] for match in re.finditer(rb"(?m)^[ \t]*#.*|" + pattern, head))
+
+    if kind == CONF or file.endswith(TEMPLATE_SUFFIXES):
+        return has(rb"(\{\{|\{%|<%)")
+    value = rb"(?:passw\w*|secret)=[\"'].*?[\"']|(\{\{ ?\w[^{}\n]*\}\}|<%=)"
+    return has(rb"^[ \t]*(\{%|<%)") or has(value)

@@ -1,0 +1,280 @@
+"""Finds the tasks of Ansible and the `cmd.run` states of Salt, and turns each into the equivalent shell
+command."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import islice
+from typing import NamedTuple
+
+from hadoctor.collect.inputs.embedded.ansible_modules import MODULE_FORMS, module_command
+from hadoctor.collect.inputs.embedded.command_forms import shell_quoted
+from hadoctor.source import Source, Span
+from hadoctor.syntax.derived import (
+    Change,
+    DerivedSource,
+    Piece,
+    added_piece,
+    joined_text,
+    replace_ranges,
+)
+from hadoctor.syntax.yaml import (
+    Node,
+    Scalar,
+    YamlError,
+    YamlMapping,
+    YamlSequence,
+    items_at,
+    node_at,
+    parse_documents,
+    text_at,
+)
+
+MAX_ITEM_USES = 20
+"""The maximum number of uses of a loop item that are replaced in one text."""
+MAX_REPEATS = 20
+"""After this many items of a loop that give no new command, it is assumed that the others give none."""
+
+_BUILT_IN = re.compile(r"\Aansible\.(?:builtin|legacy)\.")
+_COLLECTION = re.compile(r"\A(?:community\.general\.(?=pacemaker_)|\w+\.\w+\.(?=pcs_))")
+COMMAND_MODULES = ("command", "shell", "raw")
+_INCLUDE_MODULES = ("include_tasks", "import_tasks", "include")
+_UNCONDITIONAL_SECTIONS = ("pre_tasks", "tasks", "post_tasks", "block", "always")
+_CONDITIONAL_SECTIONS = ("rescue", "handlers")
+_READ_ONLY_MODULES = ("assert", "debug", "fail", "pause", "set_fact", "setup", "stat", "wait_for")
+JINJA_TAG = r"\{\{.{0,500}?\}\}|\{%.{0,500}?%\}"
+"""A tag of Jinja."""
+_WORD = re.compile(rf"""(?s)(?:{JINJA_TAG}|"(?:\\.|[^"\\])*"|'[^']*'|\\\S|[^\s\\])+""")
+_UNQUOTED = re.compile(
+    rf"""(?s){JINJA_TAG}|\$?\{{\w*\}}?|"(?:\\.|[^"\\])*"|'[^']*'|\\.|((?:(?!\$\{{)[^'"\\{{])+)"""
+)
+"""The parts of a word. Group 1 matches only those outside quotes, tags and variables."""
+_LONE_BACKSLASH = re.compile(rf"{_WORD.pattern}|(?<= )(\\ +)(\n?)")
+"""Skips words, so that group 1 matches only a backslash between blanks. Group 2 is the line end after
+it."""
+_ANSIBLE_ARGUMENT = re.compile(
+    r"(?:chdir|creates|removes|executable|warn|stdin\w*|strip_empty_ends)="
+)
+_LOOP_ITEM = re.compile(
+    r"""\{\{ *item((?:\.\w+)*) *(?:\| *d(?:efault)?\((?:omit|['"]([^'"]*)['"])\)() *)?\}\}"""
+)
+"""Group 1 is the path in the item, and group 2 the default. Group 3 matches if there is a default."""
+
+
+class Task(NamedTuple):
+    """A task or a Salt state that runs a command, calls a module for pcs, or includes a file."""
+
+    at: Span
+    module: str
+    value: Node
+    """The value of the key that names the module."""
+    keys: YamlMapping
+    conditions: tuple[Span, ...] = ()
+    """The places of the conditions under which it runs, from the outside in."""
+
+    def parameter(self, name: str) -> Node | None:
+        return node_at(self.value, name) or node_at(self.keys, f"args.{name}")
+
+    @property
+    def items(self) -> Sequence[Node | None]:
+        """Returns the items of its loop; a single None if it has no loop over a literal list."""
+        loop = next(filter(None, map(self.keys.get, ("loop", "with_items", "with_list"))), None)
+        return loop.items if isinstance(loop, YamlSequence) else (None,)
+
+
+class TaskCommand(NamedTuple):
+    """The shell command that is equivalent to a task; empty for an include."""
+
+    pieces: list[Piece]
+    text: str
+    task: Task
+
+
+def yaml_roots(source: Source) -> list[Node]:
+    try:
+        return parse_documents(source)
+    except YamlError:
+        return []
+
+
+def equivalent_commands(tasks: Iterable[Task], limit: int) -> list[TaskCommand] | None:
+    """Returns the shell commands that are equivalent to the tasks; None if they are too long."""
+    found, size = [], 0
+    for task in tasks:
+        for pieces in _task_commands(task):
+            if (size := size + len(text := joined_text(pieces))) > limit:
+                return None
+            found.append(TaskCommand(pieces, text, task))
+    return found
+
+
+def changing_tasks(node: Node | None) -> Iterator[Span]:
+    """Yields the places of the tasks and states that may change something."""
+    # A mapping is a Salt file, and a sequence is a list of plays or tasks.
+    if isinstance(node, YamlMapping):
+        yield from (state.at for _, state in node.entries.values())
+    if not isinstance(node, YamlSequence):
+        return
+    for task in node.items:
+        keys = (
+            {key.rpartition(".")[2] for key in task.entries}
+            if isinstance(task, YamlMapping)
+            else {""}
+        )
+        # A play or a block changes nothing itself, unless it has roles. Its tasks are examined below.
+        if "roles" in keys or keys.isdisjoint(
+            (*_UNCONDITIONAL_SECTIONS, "hosts", *_READ_ONLY_MODULES)
+        ):
+            yield task.at
+        if isinstance(task, YamlMapping):
+            yield from (
+                at
+                for key in (*_UNCONDITIONAL_SECTIONS, *_CONDITIONAL_SECTIONS)
+                for at in changing_tasks(task.get(key))
+            )
+
+
+def file_tasks(roots: list[Node]) -> list[Task]:
+    return [task for root in roots for task in (*_tasks(root, ()), *_salt_tasks(root))]
+
+
+def _tasks(node: Node | None, outer: tuple[Span, ...]) -> Iterator[Task]:
+    """Yields the tasks in a list of plays or tasks, in the order in which they run. `outer` has the
+    conditions of the list."""
+    if not isinstance(node, YamlSequence):
+        return
+    for task in node.items:
+        if not isinstance(task, YamlMapping):
+            continue
+        when = task.get("when") or ("never" in map(text_at, items_at(task, "tags")) and task)
+        conditions = (*outer, when.at) if when else outer
+        for key in _UNCONDITIONAL_SECTIONS:
+            yield from _tasks(task.get(key), conditions)
+        for step in (step for key in _CONDITIONAL_SECTIONS for step in items_at(task, key)):
+            yield from _tasks(YamlSequence(step.at, (step,)), (*conditions, step.at))
+        for key, (_, value) in task.entries.items():
+            module = _COLLECTION.sub("", _BUILT_IN.sub("", key))
+            if module in (*COMMAND_MODULES, *_INCLUDE_MODULES, *MODULE_FORMS):
+                yield Task(task.at, module, value, task, conditions)
+
+
+def _salt_tasks(root: Node) -> Iterator[Task]:
+    """Yields the `cmd.run` states of a Salt file as tasks. Each may be skipped."""
+    if not isinstance(root, YamlMapping):
+        return
+    for name, state in root.entries.values():
+        if isinstance(
+            options := state.get("cmd.run") if isinstance(state, YamlMapping) else None,
+            YamlSequence,
+        ):
+            command = next(filter(None, (node_at(item, "name") for item in options.items)), name)
+            arguments = YamlMapping(state.at, {"cmd": (name, command)})
+            yield Task(state.at, "shell", arguments, arguments, (state.at,))
+
+
+def _task_commands(task: Task) -> Iterator[list[Piece]]:
+    """Yields the shell command that is equivalent to a task, once for each item of its loop."""
+    if task.module in _INCLUDE_MODULES:
+        yield []
+        return
+    seen = set()
+    translate = _module_command if task.module in MODULE_FORMS else _shell_command
+    for number, item in enumerate(task.items):
+        pieces = translate(task, item)
+        if pieces and (text := joined_text(pieces)) not in seen:
+            seen.add(text)
+            yield pieces
+        elif number - len(seen) >= MAX_REPEATS:
+            return
+
+
+def _shell_command(task: Task, item: Node | None) -> list[Piece]:
+    command = task.parameter("cmd") or task.parameter("argv") or task.value
+    texts = [with_loop_item(word, item) for word in items_at(command) if isinstance(word, Scalar)]
+    if isinstance(command, YamlSequence):
+        words = ((*shell_quoted(text), added_piece(" ", text[-1].end)) for text in texts if text)
+        pieces = [piece for word in words for piece in word]
+    elif pieces := texts[0] if texts else []:
+        # Ansible splits a free-form command first, in search of its own arguments.
+        pieces = _without_lone_backslashes(pieces) if command is task.value else pieces
+        pieces = _free_form(pieces, shell=task.module != "command")
+    stdin = task.parameter("stdin")
+    if isinstance(stdin, Scalar) and (text := with_loop_item(stdin, item)) and reads_crm_text(task):
+        line = joined_text(pieces)
+        pieces = replace_ranges(pieces, [(len(line.rstrip()), len(line), " <<'EOF'\n")])
+        line_end = "" if joined_text(text).endswith("\n") else "\n"
+        pieces += *text, added_piece(f"{line_end}EOF", text[-1].end)
+    return pieces
+
+
+def reads_crm_text(task: Task) -> object:
+    """Returns whether a task is a single call of the crm shell, which then gets its standard input."""
+    command = task.parameter("cmd") or task.parameter("argv") or task.value
+    return re.fullmatch(r"(?:\S*/)?crm\b[^\n;&|<]*\s*", " ".join(map(text_at, items_at(command))))
+
+
+def _module_command(task: Task, item: Node | None) -> list[Piece]:
+    entries: dict[str, tuple[Scalar, Node]] = {}
+    for arguments in (task.keys.get("args"), task.value):
+        if isinstance(arguments, YamlMapping):
+            entries |= arguments.entries
+        elif isinstance(arguments, Scalar):
+            entries |= _key_value_pairs(arguments)
+    parameters = YamlMapping(task.value.at, entries)
+    if task.module.startswith("pcs_"):
+        line = module_command(task.module, parameters, lambda text: with_loop_item(text, item))
+        return _free_form(line, shell=False, has_arguments=False)
+    return module_command(
+        task.module, parameters, lambda word: shell_quoted(with_loop_item(word, item))
+    )
+
+
+def _key_value_pairs(arguments: Scalar) -> dict[str, tuple[Scalar, Node]]:
+    """Returns the parameters of a module that are written as `name=value`."""
+    text, pairs = DerivedSource(arguments.at.source, arguments.pieces), {}
+    for word in _WORD.finditer(text.text):
+        if pair := re.fullmatch(r"""(?s)(\w+)=(["']?)(.+)\2""", word[0]):
+            at = text.in_base(word.start() + pair.start(3), word.start() + pair.end(3))
+            value = pair[3].replace(f"\\{pair[2]}", pair[2]) if pair[2] else pair[3]
+            pairs[pair[1]] = arguments, Scalar(at, value, "")
+    return dict(pairs)
+
+
+def with_loop_item(scalar: Scalar, item: Node | None) -> list[Piece]:
+    """Returns a text with `{{ item }}` replaced by the item of a loop."""
+    pieces = scalar.pieces
+    if not item:
+        return pieces
+    changes: list[Change] = []
+    for use in islice(_LOOP_ITEM.finditer(joined_text(pieces)), MAX_ITEM_USES):
+        if isinstance(value := node_at(item, use[1]), Scalar):
+            changes.append((*use.span(), value.pieces))
+        elif value is None and use[3] is not None and isinstance(item, YamlMapping):
+            changes.append((*use.span(), use[2] or ""))
+    return replace_ranges(pieces, changes) if changes else pieces
+
+
+def _without_lone_backslashes(pieces: list[Piece]) -> list[Piece]:
+    """Removes each backslash between blanks, as Ansible does. Folded YAML has such backslashes where its
+    lines ended."""
+    lone = (match for match in _LONE_BACKSLASH.finditer(joined_text(pieces)) if match[1])
+    return replace_ranges(pieces, [(*match.span(), " " * len(match[2])) for match in lone])
+
+
+def _free_form(pieces: list[Piece], *, shell: bool, has_arguments: bool = True) -> list[Piece]:
+    """Returns a free-form command without the arguments that are meant for Ansible, if it may have any.
+    Unless a `shell` reads it, special characters are quoted."""
+    text, position = joined_text(pieces), 0
+    changes: list[Change] = []
+    for word in _WORD.finditer(text):
+        if not shell and "\n" in text[position : word.start()]:
+            changes.append((position, word.start(), " "))
+        position = word.end()
+        if has_arguments and _ANSIBLE_ARGUMENT.match(word[0]):
+            changes.append((*word.span(), ""))
+        elif not shell:
+            for run in _UNQUOTED.finditer(text, *word.span()):
+                if run[1] and re.search(r"^#|[;&|()$]", run[1]):
+                    changes += (run.start(), run.start(), "'"), (run.end(), run.end(), "'")
+    return replace_ranges(pieces, changes)

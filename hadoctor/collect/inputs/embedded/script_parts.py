@@ -1,0 +1,296 @@
+"""Sorts the calls of a script into configurations: its crm commands, its pcs commands, and each
+corosync.conf that it writes.
+
+The branches of an `if` or `case` exclude each other, so they cannot form one configuration. The first
+branch that changes the configuration belongs to the main part, and each other branch is a part of its
+own."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+
+from hadoctor.collect.inputs.embedded import EmbeddedPart
+from hadoctor.collect.inputs.embedded.script_text import CRM_STATEMENT_START
+from hadoctor.collect.inputs.embedded.shell_flow import Branch, Call, OtherLine, ShellInput
+from hadoctor.collect.inputs.notations import CONF, CRM, NOTATIONS, PCS
+from hadoctor.model.crm.session import COMMANDS, statement_of
+from hadoctor.source import Source
+from hadoctor.syntax.derived import DerivedSource, Piece, added_piece, original_span
+from hadoctor.syntax.suppression_comments import SUPPRESSION_PREFIX
+
+_MAIN = (0, 0)
+"""The key of the main part. An alternative has the `Branch` that it is in as its key."""
+_ANSWERS = r"(?i)(?:(?:y|yes|n|no)(?:\\n|\s|\Z))+"
+"""Input that only answers questions, as in `echo y | crm …`."""
+_POSSIBLE_STATEMENT = r"[a-z_-]{4,14} (?:[^<\n\\]|\\[\s\S])*"
+_PCS_VERB = r"\S+ (?:create|set|setup|order|colocation|location|clone|meta|(?:group|level) add) "
+"""Matches a pcs command by its second word, even if the first one is misspelt."""
+_PCS_TOPIC = re.compile(
+    r"(?:acl|alert|booth|cluster|constraint|host|node|property|quorum|resource|stonith|tag)\b"
+    r"|config (?:checkpoint )?restore|cib element|(?:dr|qdevice) (?:set-recovery-site|setup|destroy)"
+)
+"""The first words of the pcs commands that concern the configuration."""
+_PCS_SHOWS = re.compile(
+    r"(?!cluster config u)\S+(?: (?:op|defaults|location|order|colocation|ticket|level|group|device|sbd))*"
+    r"(?: (?:show|config|status|list|describe|ref|help|agents|providers|standards)\b.*)?"
+    r"|resource (?:cleanup|refresh|restart|failcount|debug-\w+)\b.*|stonith (?:fence|history)\b.*"
+    r"|cluster (?:start|stop|enable|disable|auth|sync|reload|verify|corosync)\b.*"
+    r"|host (?!auth .* addr=).*"
+)
+"""The pcs commands that only show something or operate the cluster. They are left out."""
+_PCS_CHANGES = re.compile(r"(?!cluster (?:cib|destroy)|host )")
+"""Matches unless a command only prepares a change: it copies or pushes the CIB, destroys the old cluster or
+names hosts. Such commands alone are no configuration."""
+_DELETES = re.compile(
+    r"(?:delete|erase|rm|remove)\b|cluster destroy"
+    r"|(?:resource|stonith|constraint|tag|alert|acl|quorum) (?:\S+ ){0,2}?"
+    r"(?:delete|remove|rm|clear|unclone|ungroup)\b"
+)
+_DEFINES = re.compile(
+    r"(?:(?:resource|stonith) create|primitive|group|clone|ms|location|colocation|order) (\S+)"
+    r"|(cluster setup)|(?:constraint|stonith level|resource (?:clone|promotable|master|op add)) .*"
+)
+"""A command that must not be given twice. Group 1 is the id that it defines, if it has one."""
+
+
+class _Commands:
+    """The commands of one program, sorted into the main part and its alternatives."""
+
+    def __init__(self) -> None:
+        self.texts: dict[Branch, list[Piece]] = {_MAIN: []}
+        """The text of each part."""
+        self.changed: set[Branch] = set()
+        """The parts with a command that changes the configuration."""
+        self.chosen: dict[int, int] = {}
+        """For each `if` or `case`, the branch that belongs to the main part."""
+        self.defined: dict[tuple[Branch, str], Call] = {}
+        """The first call that has defined something, by part and id."""
+        self.seen: set[tuple[int, str]] = set()
+        """The offset and the words of each defining command so far."""
+        self.may_have_deleted = False
+        """Whether a command that may delete something was left out. A second definition of an id is then no
+        mistake."""
+
+    def line(self, pieces: Sequence[Piece], part: Branch = _MAIN) -> None:
+        """Appends a line to a part."""
+        if pieces:
+            self.texts.setdefault(part, []).extend((*pieces, added_piece("\n", pieces[-1].end)))
+
+    def place(self, call: Call, words: str) -> Branch | None:
+        """Returns the part to which a command that changes the configuration belongs; None to leave it out.
+        `words` are its arguments."""
+        if _DELETES.match(words):
+            if not call.always_runs:
+                self.may_have_deleted = True
+                return None
+            self.seen.clear()
+            self.defined.clear()
+        part = _MAIN
+        for choice, number in call.branches:
+            part = part if self.chosen.setdefault(choice, number) == number else (choice, number)
+        if defines := _DEFINES.match(words):
+            if (call.text_with_prompt.start, words) in self.seen:
+                return None  # The same command again, as in a loop over the nodes.
+            self.seen.add((call.text_with_prompt.start, words))
+            earlier = self.defined.setdefault((part, defines[1] or defines[0]), call)
+            if earlier is not call and (
+                self.may_have_deleted or not (call.always_runs and earlier.always_runs)
+            ):
+                # A second definition is an alternative if the first may not be in effect. Outside any
+                # branch, it gets a key of its own: no `if` has the number -1.
+                return call.branches[-1] if call.branches else (-1, call.text_with_prompt.start)
+        return part
+
+
+class PartCollector:
+    """Collects the configurations from the calls of a script. In notes, lines between the commands may
+    be crm statements."""
+
+    def __init__(self, source: Source, *, is_notes: bool) -> None:
+        self.source, self.is_notes = source, is_notes
+        self.programs = {CRM: _Commands(), PCS: _Commands()}
+        self.pending_suppressions: list[Piece] = []
+        """The `hadoctor:` comments that wait for the next command."""
+        self.files: dict[str, list[Piece] | None] = {}
+        """What is written to each file; None if that is not known."""
+        self.confs: list[list[Piece]] = []
+        """The earlier contents of files that were overwritten. Each may be a corosync.conf."""
+        self.runs_crm = False
+        """Whether the text calls the crm shell or has its prompt."""
+        self.loaded: list[tuple[int, int]] = []
+        """The ranges of the here-documents that write crm text to a file. `crm configure load` replaces
+        what an earlier file has defined, so contradictions between them are not reported."""
+
+    def parts(self) -> Iterator[EmbeddedPart]:
+        loaded = {original_span(self.source.span(*bounds)): bounds for bounds in self.loaded}
+        for kind, commands in self.programs.items():
+            for part, pieces in commands.texts.items():
+                text = DerivedSource(self.source, pieces)
+                # Without any change, crm text still counts if a session has printed it, as `crm configure
+                # show` does.
+                shown = kind == CRM and self.runs_crm and NOTATIONS[CRM].detect(text.text)
+                if part in commands.changed or shown:
+                    yield EmbeddedPart(text, kind, alternatives=loaded)
+        for pieces in (*self.confs, *filter(None, self.files.values())):
+            text = DerivedSource(self.source, pieces)
+            if re.search(r"(?m)^[ \t]*totem\s*\{", text.text):
+                yield EmbeddedPart(text, CONF)
+
+    def add(self, step: Call | OtherLine) -> None:
+        crm = self.programs[CRM]
+        if isinstance(step, Call):
+            self._call(step)
+        elif step.kind == "control":
+            for commands in self.programs.values():
+                commands.line([step.piece])
+        elif step.kind != "comment":
+            self.runs_crm |= step.kind == "crm"
+            self._write(CRM, _MAIN, [step.piece], changes=False)
+        elif SUPPRESSION_PREFIX.decode() in step.piece.text:
+            self.pending_suppressions.append(step.piece)
+        elif self.is_notes and not step.piece.text.rstrip().endswith("\\"):
+            crm.line([step.piece])
+
+    def _write(self, kind: str, part: Branch, pieces: Sequence[Piece], *, changes: bool) -> None:
+        """Appends a command to a part, after the `hadoctor:` comments that wait for it."""
+        commands = self.programs[kind]
+        for comment in self.pending_suppressions:
+            commands.line([comment], part)
+        self.pending_suppressions.clear()
+        commands.line(pieces, part)
+        if changes:
+            commands.changed.add(part)
+
+    def _call(self, call: Call) -> None:
+        name = call.program.name
+        if call.comment and SUPPRESSION_PREFIX.decode() in call.comment.text:
+            self.pending_suppressions.append(call.comment)
+        if name == PCS:
+            self._pcs(call)
+        elif name.lower() == CRM:
+            self._crm(call)
+        elif call.outputs or name == "tee":
+            self._files(call)
+        elif (
+            self.is_notes
+            and name not in COMMANDS
+            and re.fullmatch(_POSSIBLE_STATEMENT, call.text_with_prompt.text)
+        ):
+            self.programs[CRM].line([call.text_with_prompt])  # It may be a misspelt statement.
+
+    def _pcs(self, call: Call) -> None:
+        texts = [argument.text for argument in call.program.arguments]
+        # The words of the command, without options and without the file after `-f`.
+        words = " ".join(
+            text
+            for before, text in zip(("", *texts), texts, strict=False)
+            if before != "-f" and not text.startswith("-")
+        )
+        if _PCS_SHOWS.fullmatch(words) or "-h" in texts or "--help" in texts:
+            return
+        # Other lines are prose, unless they look like `pcs resorce create` or `pcs constrant order`.
+        if not _PCS_TOPIC.match(words) and not re.match(_PCS_VERB, words):
+            return
+        if (part := self.programs[PCS].place(call, words)) is not None:
+            changes = bool(_PCS_TOPIC.match(words) and _PCS_CHANGES.match(words))
+            assert call.program.word is not None
+            start = call.program.word.written[0].start
+            self._write(PCS, part, list(self._line(PCS, call, start)), changes=changes)
+
+    def _crm(self, call: Call) -> None:
+        self.runs_crm = True
+        pieces = list(self._line(CRM, call, call.text_with_prompt.start))
+        words = statement_of(
+            " ".join((CRM, *(argument.text for argument in call.program.arguments)))
+        )
+        if words.startswith("- "):
+            # A line such as `crm configure - enters the configuration level` only describes a command.
+            return
+        changes = bool(words) and words.split()[0].lower() not in COMMANDS
+        # With a statement among its arguments, crm reads only the answers to its questions.
+        asks = call.input and (
+            re.match(CRM_STATEMENT_START, words) or re.fullmatch(_ANSWERS, call.input.content.text)
+        )
+        if call.input and not asks:
+            if call.input.line.start < call.text_with_prompt.start:
+                # The input comes from a pipe, so the place of the command is the whole pipeline.
+                pieces = [Piece(CRM, call.input.line.start, call.text_with_prompt.end)]
+            self._statements(call, call.input, pieces)
+        elif not changes:
+            self.programs[CRM].line(pieces)
+            self.programs[CRM].may_have_deleted |= bool(_DELETES.match(words))
+        elif (part := self.programs[CRM].place(call, words)) is not None:
+            self._write(CRM, part, pieces, changes=True)
+
+    def _statements(self, call: Call, stdin: ShellInput, command: Sequence[Piece]) -> None:
+        """Adds the statements of a here-document for the crm shell."""
+        # An escaped `$` keeps its backslash, so that the reader of crm text can tell it from an unescaped
+        # `$role`, which the shell would remove as a variable.
+        pieces = [
+            piece._replace(text="\\$") if piece.text == "$" and not stdin.literal else piece
+            for piece in stdin.content.value
+        ]
+        text = "".join(piece.text for piece in pieces)
+        changes = bool(re.search(rf"(?im)^[ \t]*(?:configure[ \t]+)?{CRM_STATEMENT_START}", text))
+        part = self.programs[CRM].place(call, "") if changes else _MAIN
+        if pieces and part is not None:
+            marker = added_piece(" <<'EOF'\n" if stdin.literal else " <<EOF\n", command[-1].end)
+            end = added_piece("EOF" if text.endswith("\n") else "\nEOF", pieces[-1].end)
+            self._write(CRM, part, [*command, marker, *pieces, end], changes=changes)
+
+    def _files(self, call: Call) -> None:
+        """Records what a command writes to a file."""
+        name, stdin, outputs = call.program.name, call.input, call.outputs
+        if name == "tee":
+            texts = [argument.text for argument in call.program.arguments]
+            appends = "-a" in texts or "--append" in texts
+            outputs = [(text, appends) for text in texts if not text.startswith("-")]
+        content = stdin.content if stdin and name in ("cat", "tee") else None
+        for path, appends in outputs[:1]:
+            if stdin and content and _is_crm_file(path, content.text):
+                self._statements(call, stdin, [stdin.line._replace(text=CRM)])
+                self.loaded.append((content.value[0].start, content.value[-1].end))
+            elif not appends:
+                self.confs += filter(None, [self.files.get(path)])
+                self.files[path] = list(content.value) if content else None
+            elif (
+                content
+                and call.always_runs
+                and (earlier := self.files.setdefault(path, [])) is not None
+            ):
+                earlier += content.value
+            else:
+                self.files[path] = None
+
+    def _line(self, name: str, call: Call, start: int) -> Iterable[Piece]:
+        """Yields the pieces of a command line, with `name` as the program."""
+        assert call.program.word is not None
+        end = call.program.word.written[-1].end
+        yield Piece(name, min(start, end), end)
+        for argument in call.program.arguments:
+            start = argument.written[0].start
+            # Keep the original blanks between two arguments; replace anything else by one blank.
+            gap = self.source.text[end:start] if start - end < 80 else ""
+            yield Piece(gap if gap and not gap.strip(" \t") else " ", min(end, start), start)
+            yield from map(_for_crm, argument.written) if name == CRM else argument.written
+            end = argument.written[-1].end
+        if call.comment and re.match("#[a-z]", call.comment.text):
+            # To the shell, `#uname` in a rule begins a comment. It is passed on, so that the reader of the
+            # commands can report the loss.
+            yield from (added_piece(" ", call.comment.start), call.comment)
+
+
+def _is_crm_file(path: str, text: str) -> bool:
+    """Returns whether a file that a script writes contains crm text."""
+    if text.startswith("#!") or path.endswith((".md", ".sh")):
+        return False
+    named = re.search(r"\bcrm\b", path) and re.search(rf"(?m)^[ \t]*{CRM_STATEMENT_START}", text)
+    return bool(named or NOTATIONS[CRM].detect(text))
+
+
+def _for_crm(piece: Piece) -> Piece:
+    """Adapts a piece of a shell argument to the crm parser, which reads line by line: an unclosed quote is
+    left for it to report, and a line end, which would end the statement, becomes a blank."""
+    stray = piece.end - piece.start == 1 and piece.text in ("\\'", '\\"')
+    return piece._replace(text=piece.text[1:] if stray else piece.text.replace("\n", " "))

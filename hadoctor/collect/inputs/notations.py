@@ -1,0 +1,467 @@
+"""Identifies the notation of an input: by its content, or by its name if the content is ambiguous.
+
+Anything that is not in a known notation or saved facts is neither checked nor changed."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from typing import NamedTuple
+
+from hadoctor.collect.inputs import embedded, unsupported
+from hadoctor.collect.inputs.pcs_output import is_pcs_output
+from hadoctor.collect.inputs.restore import Alteration, restore
+from hadoctor.collect.inputs.size_limits import SIZE_MAX, too_large
+from hadoctor.collect.inputs.unsupported import is_packed
+from hadoctor.source import Source, TooLargeError
+from hadoctor.spelling import suggest
+
+CONF = "corosync.conf"
+CRM = "crm"
+CIB = "cib"
+PCS = "pcs"
+PCS_CONFIG = "pcs-config"
+FACTS = "facts"
+BACKUP = "backup"
+SAVED_FORMAT = "hadoctor-facts"
+"""The beginning of the format name of saved facts."""
+
+_HEAD_SIZE = 65536
+_END_SIZE = 512 * 1024
+"""The number of bytes at either end of a text that are searched to identify its notation."""
+# Patterns are compiled on demand: most inputs need only one or two.
+_KEYWORD = (
+    r"(?:primitive|rsc_template|group|clone|ms|master|bundle|location|colocation|collocation|order"
+    r"|rsc_ticket|property|rsc_defaults|op_defaults|fencing_topology|role|acl_target|acl_group|user"
+    r"|tag|alert|monitor|node|xml)"
+)
+_COMMAND = (
+    # crm configure primitive …, crm(live)configure# primitive …
+    r"(?i)\bcrm(?:\([^)\n]{0,80}\)[\w/ ]{0,80}#|\s[^\n]{0,80}?\bconf\w*)"
+    r"(?:[ \t]*<<[^\n]{1,80})?[\s\\]+"
+    rf"{_KEYWORD}[ \t]+[^\s=]"
+)
+_CRM_ONLY = (
+    # Many other files have lines that begin with these words, but not with what follows them here.
+    r"(?im)^[ \t]*(?:(?:primitive|rsc_template)[ \t]+\S+[ \t]+(?:[\w-]+:\S|@|params[ \t]|op[ \t]|meta[ \t])"
+    r"|(?:property|rsc_defaults|op_defaults)[ \t][^\n]*?[\w-]=|fencing_topology[ \t]+\S"
+    r"|(?:colocation|collocation)[ \t]+\S+[ \t]+(?:[+-]?\w+:|\w+[ \t]*$))"
+)
+_PCS = r"(?m)^[ \t]*pcs(?: -f \S+| -(?!f )\S+)* (?:resource|stonith|constraint|property|cluster) "
+_STATEMENT = rf"(?i)[ \t]*{_KEYWORD}[ \t]+(?!\{{)[^\s=]"
+"""The beginning of a statement of the crm shell."""
+_SECTION = (
+    r"(?m)^[ \t]*(?:totem|nodelist|quorum|aisexec|amf|logger_subsys|uidgid)[\s:]*\{(?!\{ ?\w)"
+)
+"""The beginning of a section that only a corosync.conf has."""
+_ANY_SECTION = r"(?m)^[ \t]*([A-Za-z_]\w*)[\s:]*(?:\{[ \t]*)?\{[^\n{}:]*$"
+_SHARED_SECTION = (
+    # Other programs have these sections, too, so their first line must be a corosync option.
+    r"(?m)^[ \t]*(?:logging|interface|service|system|resources|device|nozzle|node)[\s:]*\{[ \t]*\r?\n"
+    r"(?:[ \t]*(?:#[^\n]*)?\n)*[ \t]*([\w.]+)[ \t]*:"
+)
+_PAIR = r"(?m)^[ \t]*([a-z]+\d?_[a-z_]+)[ \t]*:"
+"""A `key:` with an underscore, as most options of corosync have."""
+_BRACE = r"(?m)(?:[{]|^[ \t]*[}])[ \t\r]*$"
+_CONTROL_TAG = r"(?s:\{%.{0,1000}?%\}|\{#.{0,1000}?#\}|<%[^=].{0,1000}?%>)"
+"""A tag of a template that prints nothing."""
+_COROSYNC_SECTIONS = ("totem", "nodelist", "quorum")
+_ALTERED = (
+    # No line of a plain configuration begins or ends like this.
+    rb"\n[ \t]*[-+>|$`~\d\[(&]|\n[\w./-]+(?:@|:[~/]|\.\w+[:$#]| [A-Z]:)|\n\{[cn]o|\nlines \d"
+)
+_ALTERATION_SIGNS = (b"\0", b"\x1b", b"$\n", b"<pre", b"<code", b"<br", b"\xc2\xa0", b"\xe2\x94")
+"""Bytes that suggest an alteration: UTF-16, colour codes, `cat -A`, HTML, no-break spaces, and the frames
+that `bat` draws."""
+TEMPLATE_SUFFIXES = (".j2", ".jinja", ".jinja2", ".erb", ".epp", ".tmpl", ".tpl")
+"""The endings of the file names of templates."""
+
+
+class Notation(NamedTuple):
+    """A way to write a configuration. `NOTATIONS`, at the end of this file, has a row for each."""
+
+    detect: Callable[[str], object]
+    """Whether a text has something that no other notation has."""
+    programs: tuple[str, ...]
+    """The programs whose releases decide what the text means."""
+    rejection_phrase: str
+    """The words with which a report says that the file cannot be loaded, such as `pcs rejects`."""
+    file_endings: tuple[str, ...] = ()
+    """The endings of file names that only this notation has."""
+    is_commands: bool = False
+    """Whether it is also read from scripts and documents."""
+    is_program_output: bool = False
+    """Whether it is the output of a program. Editing such a text would have no effect on the cluster."""
+
+
+class Recognised(NamedTuple):
+    """What an input was identified as. `kind` is a notation, FACTS or BACKUP; if it is empty, `why` says
+    what the input is and what to do."""
+
+    kind: str
+    why: str = ""
+    data: bytes = b""
+    """The content, decompressed."""
+    restored: bytes = b""
+    """The content with its alterations undone."""
+    alterations: tuple[Alteration, ...] = ()
+    compressed: bool = False
+    members: tuple[tuple[str, bytes], ...] = ()
+    """The configurations in a backup, with their names."""
+
+
+def recognise(name: str, data: bytes, kind: str = "") -> Recognised:
+    """Detects what an input is. `kind` is its notation, if already known."""
+    if not unsupported.is_packed(data):
+        return _recognise_unpacked(name, data, kind)
+    from hadoctor.collect.inputs.unpack import unpack
+
+    content = unpack(data, SIZE_MAX)
+    if isinstance(content, str):
+        return Recognised("", content)
+    if isinstance(content, dict):
+        return Recognised(BACKUP, members=tuple(content.items()))
+    return _recognise_unpacked(re.sub(r"\.(?:gz|bz2|xz|zip)$", "", name), content, kind)._replace(
+        compressed=True
+    )
+
+
+def _recognise_unpacked(name: str, data: bytes, kind: str) -> Recognised:
+    if why := unsupported.describe_binary(data) or too_large("", data):
+        return Recognised("", why)
+    recognised = Recognised(kind, "", data, data)
+    if b"\0" not in data and embedded.has_markup(Source(name, data)):
+        kind = kind or _embedded_notation(name, data.decode("latin-1"))
+        return recognised._replace(kind=kind) if kind else Recognised("", unsupported.NO_CODE)
+    if _may_be_altered(data) and not unsupported.describe_structured(_decode(data[:_HEAD_SIZE])):
+        text, alterations = restore(data)
+        if alterations:
+            recognised = recognised._replace(
+                restored=text.encode("latin-1"), alterations=alterations
+            )
+    if not kind:
+        kind, why, *_ = _identify(name, _decode(recognised.restored))
+    # A byte order mark is removed only from pcs commands and the output of pcs. The readers of the other
+    # notations report it, as the real programs reject it. It also stays before the `#!` of a script, which it
+    # breaks.
+    if kind in (PCS, PCS_CONFIG) and re.match(rb"\xef\xbb\xbf(?!#!)", recognised.restored):
+        recognised = recognised._replace(
+            restored=recognised.restored[3:], alterations=(Alteration.BOM, *recognised.alterations)
+        )
+    why = why or too_large(kind, recognised.restored)
+    return Recognised("", why) if why else recognised._replace(kind=kind)
+
+
+def saved_facts_in(data: bytes) -> bytes | None:
+    """Returns the saved facts in a file, unpacked and restored; None if it has something else. Raises
+    UnpackError."""
+    from hadoctor.collect.inputs.unpack import decompress
+
+    data = decompress(data, SIZE_MAX) if is_packed(data) else data
+    # Saved facts name their format near the start. UTF-16 and UTF-32 pad it with NUL bytes.
+    if SAVED_FORMAT.encode() not in data[:1000].replace(b"\0", b""):
+        return None
+    restored = _recognise_unpacked("", data, "")
+    return (
+        restored.restored
+        if restored.kind == FACTS
+        else data
+        if SAVED_FORMAT.encode() in data[:200]
+        else None
+    )
+
+
+def _may_be_altered(data: bytes) -> bool:
+    """Returns whether a text may have been altered by copying. This quick test saves restoring plain
+    files."""
+    ends = data if len(data) < 2 * _HEAD_SIZE else data[:_HEAD_SIZE] + b" " + data[-_HEAD_SIZE:]
+    bare = ends.strip()
+    # Besides those signs: no LF line ends, a host name in front, or other text around JSON or XML.
+    return (
+        any(trace in ends for trace in _ALTERATION_SIGNS)
+        or b"\n" not in bare
+        or (not bare.startswith(b"<") and re.search(rb"(?m)>\r?$", ends) is not None)
+        or re.match(rb"[\w.-]+: ", bare) is not None
+        or (SAVED_FORMAT.encode() in ends and bare[:1] + bare[-1:] != b"{}")
+        or (b"<configuration" in ends and bare[:1] + bare[-1:] != b"<>")
+        or re.search(_ALTERED, b"\n" + ends) is not None
+    )
+
+
+def may_be_typeset(recognised: Recognised) -> bool:
+    """Returns whether the syntax may have look-alikes of ASCII characters, such as the quotes and dashes of a
+    word processor. In a corosync.conf, only those at the beginning of a line are restored."""
+    if recognised.data.isascii():
+        return False
+    return recognised.kind != CONF or bool(
+        # These bytes begin the UTF-8 forms of typographic spaces, dashes, quotes and ligatures.
+        re.search(rb"(?m)^[ \t]*\w*[\xc2\xe2\xe3\xef]", recognised.data)
+    )
+
+
+def is_template(path: str) -> bool:
+    """Returns whether the name of a file says that its placeholders are filled in later."""
+    *folders, name = path.split("/")
+    named = name.endswith((*TEMPLATE_SUFFIXES, ".in")) or re.search(r"[._-](?:template|tmpl)", name)
+    return bool(named or {"template", "templates"}.intersection(folders))
+
+
+def may_have_placeholders(data: bytes, kind: str) -> bool:
+    """Returns whether a text may have placeholders. This quick test saves a full search of other files."""
+    if kind not in (CONF, CRM, CIB, PCS):
+        return False
+    angle = (b'="<', b"='<", b"<%", b"&lt;") if kind == CIB else (b"<",)
+    # These characters begin placeholders such as `@NAME@`, `%%name%%`, `__NAME__` and `<name>`.
+    if any(sign in data for sign in (b"@", b"%%", b"__", b"`", *angle)):
+        return True
+    # `$id=` and `$role=` are syntax of the crm shell, and a brace at the end of a line opens a section.
+    if b"$" in data and data.count(b"$") > data.count(b"$id=") + data.count(b"$role="):
+        return True
+    return data.count(b"{") > data.count(b"{\n") + data.count(b"{\r\n")
+
+
+def notation_by_name(base: str) -> str:
+    """Returns the notation that a file name suggests, if any."""
+    kinds = (kind for kind, notation in NOTATIONS.items() if base.endswith(notation.file_endings))
+    return CONF if base.startswith(CONF) else next(kinds, "")
+
+
+def _identify(name: str, text: str) -> Recognised:
+    """Returns the notation of a text, or why it has none. Only `kind` and `why` of the result are set."""
+    if is_saved_facts(text):
+        return Recognised(FACTS)
+    base = name.rpartition("/")[2]
+    notation_of_name = notation_by_name(base)
+    if _is_xml(text) and not (notation_of_name == CONF and re.search(_SECTION, text)):
+        message = unsupported.describe_xml(text)
+        return Recognised("" if message else CIB, message)
+    if embedded_kind := _embedded_notation(name, text):
+        return Recognised(embedded_kind)
+    if message := _describe_foreign(text, notation_of_name):
+        return Recognised("", message)
+    code = unsupported.without_comments(text) if base.endswith(embedded.WITH_COMMENTS) else text
+    kind = notation_of_name or _notation_by_content(code.replace("\xc2\xa0", " "))
+    # The content counts more than the name, where it leaves no doubt.
+    if (
+        notation_of_name == CRM
+        and "totem" in text
+        and _notation_by_content(text) == CONF
+        and not _is_crm(text[:_END_SIZE])
+    ):
+        kind = CONF
+    elif notation_of_name == CONF and "{" not in text and _is_crm(text[:_END_SIZE]):
+        kind = CRM
+    elif notation_of_name and is_pcs_output(text):
+        kind = _notation_by_content(text) or notation_of_name
+    if not kind:
+        return Recognised("", unsupported.describe_other_file(base, text))
+    is_script = base != CONF and re.match(r"#!.*\b(?:ba|da|k|z)?sh\b", text)
+    # `_embedded_notation` has found no command that this script runs, so it can only mention them.
+    if is_script and (
+        not _notation_by_content(text) if notation_of_name else NOTATIONS[kind].is_commands
+    ):
+        return Recognised("", unsupported.ONLY_QUOTES)
+    if kind == CRM and not notation_of_name and _only_holds_crm(base, code):
+        return Recognised("", unsupported.AS_VALUES)
+    message = (
+        ""
+        if notation_of_name
+        else unsupported.describe_embedded(base, text, commands=NOTATIONS[kind].is_commands)
+    )
+    return Recognised("" if message else kind, message)
+
+
+def _only_holds_crm(base: str, code: str) -> bool:
+    """Returns whether a text is in another language, with crm commands or statements as its values."""
+    # The commands are values if no crm text remains once the `crm` after each opening quote is removed.
+    quoted = not _is_crm(re.sub(r"[\"']crm ", "", code[:_END_SIZE])) and _runs_crm(code)
+    return (quoted or base.endswith(embedded.WITH_COMMENTS)) and not _has_statements(code)
+
+
+def _embedded_notation(name: str, text: str) -> str:
+    """Returns the notation of the first configuration in a script, a document or a playbook."""
+    if not name.lower().endswith(embedded.DOCUMENTS) and unsupported.describe_structured(text):
+        return ""
+    try:
+        parts = embedded.parts(Source(name, text.encode("latin-1")))
+    except TooLargeError:
+        # Any notation will do: reading the file raises the error again, and reports it.
+        return PCS if re.search(r"\b(?:pcs|crm|pacemaker|totem)[ _]", text) else ""
+    return parts[0].kind if parts else ""
+
+
+def _describe_foreign(text: str, notation_of_name: str) -> str:
+    """Returns the message for a text that is clearly not a configuration; otherwise empty. If its file name
+    suggests a notation, the content has to be even clearer."""
+    if message := unsupported.describe_structured(text):
+        return message
+    message = "" if is_pcs_output(text) else unsupported.describe_tool_output(text)
+    if message and not re.search(_SECTION, text) and not _runs_crm(text):
+        return message
+    if notation_of_name:
+        return (
+            unsupported.BINARY
+            if unsupported.is_noise(text) and not _notation_by_content(text)
+            else ""
+        )
+    message = unsupported.describe_playbook(text) or unsupported.describe_surrounded(text)
+    # Comments and descriptions in a configuration may quote other things.
+    bare = unsupported.without_comments(text[:_END_SIZE]).lstrip() if message else ""
+    begins = message and (re.match(_SECTION, bare) or re.match(rf"{_KEYWORD} ", bare))
+    return unsupported.describe_unreadable(text) or ("" if begins else message)
+
+
+def is_misnamed(kind: str, head: bytes) -> bool:
+    """Returns whether a file has the name of a configuration, but is in another language: most of its lines
+    begin with a word that the notation `kind` does not have. An empty or damaged file is not misnamed."""
+    if unsupported.is_packed(head) or b"\0" in head:
+        return False
+    text = _decode(_recognise_unpacked("", head, kind).restored)
+    if _notation_by_content(_decode(head)) or _notation_by_content(text):
+        return False
+    from hadoctor.model.options import OPTIONS
+
+    code = re.sub(rf"{_CONTROL_TAG}|\\\r?\n", " ", unsupported.without_comments(text))
+    # A line that begins with a placeholder or closes a section tells nothing.
+    lines = re.findall(r"(?m)^[ \t]*(?!\{\{|<%|\})(\S.*)", code)[:100]
+    known, first_word = (
+        [*re.findall(r"\w+", _KEYWORD), "params", "op", "meta"],
+        r"(\w+)(?:\s+(?:\{\{|[^\s=:{])|\s*$)",
+    )
+    if kind == CONF:
+        known = [*_COROSYNC_SECTIONS, *(option.key for option in OPTIONS)]
+        # YAML and INI files may have the same words, but no sections in braces.
+        known, first_word = (
+            known if len(lines) < 3 or re.search(_BRACE, code) else [],
+            r"([\w.]+)\s*(?:[:={]|$)",
+        )
+    words = [match[1] for line in lines if (match := re.match(first_word, line))]
+    return 2 * sum(word in known or bool(suggest(word, known)) for word in words) < len(lines)
+
+
+def certain_kind(name: str, head: bytes) -> str:
+    """Returns the kind of a file in a folder, by its beginning; empty if it is not certain."""
+    if unsupported.is_packed(head):
+        return ""
+    # Any notation would do here: passing one skips the detection, so the text is only restored.
+    text = _decode(_recognise_unpacked(name, head, CIB).restored)
+    if _is_xml(text):
+        return CIB if _is_cib(text) else ""
+    # If the keys are sorted, the format comes last.
+    if re.match(rf'\s*\{{\s*"(?:format"\s*:\s*"{SAVED_FORMAT}|facts"\s*:\s*\{{)', text):
+        return FACTS
+    if unsupported.describe_structured(text) or unsupported.describe_tool_output(text):
+        return ""
+    if re.search(r"(?m)^[ \t]*(?:totem|nodelist)[ \t:]*\{", text):
+        # A corosync.conf inside a script does not count, but the script's crm commands do.
+        return (
+            CONF
+            if not unsupported.describe_embedded(name, text)
+            else CRM
+            if _runs_crm(text)
+            else ""
+        )
+    plain = (
+        (kind, notation)
+        for kind, notation in NOTATIONS.items()
+        if notation.is_commands or notation.is_program_output
+    )
+    return next((kind for kind, notation in plain if notation.detect(text)), "")
+
+
+def _is_xml(text: str) -> bool:
+    head = text[:_HEAD_SIZE].lstrip()
+    return head.startswith("<") and bool(re.match("<[?!A-Za-z_]", head))
+
+
+def _is_cib(text: str) -> bool:
+    return _is_xml(text) and bool(re.search(r"<(?:cib|crm_config)[\s/>]", text))
+
+
+def is_saved_facts(text: str) -> bool:
+    """Returns whether a text contains the saved facts of a node, in any order of keys."""
+    return text.lstrip().startswith("{") and bool(
+        re.search(rf'"format"\s*:\s*"{SAVED_FORMAT}', text)
+    )
+
+
+def _decode(data: bytes) -> str:
+    """Decodes a text with one character per byte, so that offsets stay valid, and drops its byte order
+    mark."""
+    return data.removeprefix(b"\xef\xbb\xbf").decode("latin-1")
+
+
+def _notation_by_content(text: str) -> str:
+    text = text if len(text) < 2 * _END_SIZE else f"{text[:_END_SIZE]}\n{text[-_END_SIZE:]}"
+    kind = next((kind for kind, notation in NOTATIONS.items() if notation.detect(text)), "")
+    return kind or (CONF if _is_damaged_conf(text) else CRM if _has_statements(text) else "")
+
+
+def _is_crm(text: str) -> bool:
+    """Returns whether a text contains statements or commands that exist only in the crm shell."""
+    if text.startswith("#!"):
+        # Comments in a script may mention commands that it does not run.
+        text = unsupported.without_comments(text)
+    if re.search(_CRM_ONLY, text) or ("crm" in text and re.search(_COMMAND, text)):
+        return True
+    # A statement may go on in the next line, and blanks in the tag of a template do not separate words.
+    joined = re.sub(r"\\\r?\n|\{\{.{0,300}?\}\}|<%=.{0,300}?%>", "_", text)
+    return joined != text and bool(re.search(_CRM_ONLY, joined))
+
+
+def _is_pcs(text: str) -> bool:
+    return "pcs " in text and bool(re.search(_PCS, text))
+
+
+def _runs_crm(text: str) -> bool:
+    """Returns whether a text has `crm configure` commands outside comments."""
+    return "crm" in text and bool(
+        re.search(_COMMAND, unsupported.without_comments(text[:_END_SIZE]))
+    )
+
+
+def _is_damaged_conf(text: str) -> bool:
+    """Returns whether a text is a corosync.conf even though none of its own sections is written
+    correctly."""
+    # A key in quotes is the sign of JSON with comments.
+    if not re.search(_BRACE, text) or re.search(r'(?m)^[ \t]*"[^"\n]+"\s*:', text):
+        return False
+    # Other formats with braces end most lines with a semicolon, and have few `key: value` lines.
+    if (
+        len(re.findall(r"(?m);[ \t\r]*$", unsupported.without_comments(text)))
+        > text.count(": ") + 1
+    ):
+        return False  # DRBD, nginx and others
+    from hadoctor.model.options import OPTIONS
+
+    keys, text = {option.key for option in OPTIONS}, text[:_HEAD_SIZE]
+    if any(key in keys for key in re.findall(_PAIR, text)) or re.search(r"\bring\d_addr\b", text):
+        return True
+    shared = re.findall(_SHARED_SECTION, text)[:10]
+    if any(key in keys or ("_" in key and suggest(key, sorted(keys))) for key in shared):
+        return True
+    sections = set(re.findall(_ANY_SECTION, text))
+    return any(suggest(section, _COROSYNC_SECTIONS) for section in sections)
+
+
+def _has_statements(text: str) -> bool:
+    """Returns whether most lines are statements of the crm shell."""
+    # The control tags of a template are not statements.
+    code = re.sub(_CONTROL_TAG, "", text[:_HEAD_SIZE])
+    lines = re.sub(r"\\\r?\n", " ", code).splitlines()
+    lines = [line for line in lines if line.strip() and not line.lstrip().startswith("#")]
+    lines = [line for line in lines if line.strip() not in ("configure", "verify", "commit")]
+    return bool(lines) and 2 * sum(bool(re.match(_STATEMENT, line)) for line in lines) >= len(lines)
+
+
+_CRM_NAMES = (".crm", "cib.txt", "configure_show.txt", "crm_configure_show")
+_CRM_PROGRAMS = ("pacemaker", "crmsh")
+NOTATIONS = {
+    CONF: Notation(re.compile(_SECTION).search, ("corosync",), "corosync will not start with"),
+    PCS_CONFIG: Notation(
+        is_pcs_output, ("pacemaker",), "Pacemaker rejects", is_program_output=True
+    ),
+    CRM: Notation(_is_crm, _CRM_PROGRAMS, "the crm shell rejects", _CRM_NAMES, True),
+    CIB: Notation(_is_cib, ("pacemaker",), "Pacemaker rejects"),
+    PCS: Notation(_is_pcs, ("pacemaker", "pcs"), "pcs rejects", (".pcs",), is_commands=True),
+}

@@ -1,0 +1,151 @@
+"""Saves the facts of a node to a file, without secrets, and loads them.
+
+`hadoctor show facts > node1.json` writes such a file on the node, and `hadoctor check node1.json` reads
+it anywhere."""
+
+from __future__ import annotations
+
+import json
+import marshal
+from functools import cache, lru_cache
+from importlib import import_module
+from typing import Any
+
+from hadoctor.collect.inputs.snapshot import NodeSnapshot, NodeText
+from hadoctor.collect.inputs.snapshot_secrets import cib_masks
+from hadoctor.facts import Unknown, serialize
+from hadoctor.facts import node as node_facts
+from hadoctor.facts.serialize import LoadError, UnknownValueError
+from hadoctor.facts.stored_unknown import dump_unknown, load_unknown
+from hadoctor.source import decode_for_display
+from hadoctor.util.formats import FACTS
+from hadoctor.util.masks import Masks
+from hadoctor.util.package_files import list_folder
+
+
+def dump_facts(node: NodeSnapshot) -> str:
+    """Returns the facts as JSON text, without passwords and keys."""
+    masks = cib_masks([node])
+    texts: dict[str, Any] = {}
+    for name, text in node.texts.items():
+        if isinstance(text, Unknown):
+            texts[name] = dump_unknown(text)
+        else:
+            texts[name] = {"origin": text.origin, "text": decode_for_display(masks.text(text.data))}
+    return json.dumps(
+        {
+            # The format comes first, because such a file is recognised by its beginning.
+            "format": FACTS.mark,
+            "node": node.name,
+            "taken": node.collected_at,
+            "texts": texts,
+            "facts": dict(
+                sorted(
+                    (kind.__name__, _masked(serialize.dump(fact), masks))
+                    for kind, fact in node.facts.items()
+                )
+            ),
+        },
+        indent=1,
+    )
+
+
+def _masked(fact: Any, masks: Masks, field: str = "") -> Any:
+    """Returns a serialised fact with its secrets masked. Facts quote logs and error messages, in which an
+    agent may have repeated its password."""
+    if isinstance(fact, dict):
+        return {name: _masked(value, masks, name) for name, value in fact.items()}
+    if isinstance(fact, list):
+        return [_masked(item, masks) for item in fact]
+    if not isinstance(fact, str):
+        return fact
+    data = fact.encode("utf-8", "replace")
+    # `Masks.messages` also hides simple passwords, so it is not used for names and paths, which could match
+    # one by coincidence.
+    message = " " in fact or field in ("line", "text", "cause")
+    masked = masks.messages(data) if message else masks.text(data)
+    return fact if masked == data else decode_for_display(masked)
+
+
+def load_facts(data: bytes) -> NodeSnapshot:
+    """Loads saved facts. Raises LoadError if the data is not from `dump_facts`."""
+    try:
+        saved = json.loads(data)
+    except (ValueError, RecursionError) as error:
+        raise LoadError(f"is not JSON: {error}", "the file") from error
+    mark = saved.get("format") if isinstance(saved, dict) else None
+    if why := FACTS.refusal(mark):
+        raise LoadError(f"was {why}", "the file")
+    if mark != FACTS.mark:
+        raise LoadError(f"is not '{FACTS.mark}'", "'format'")
+    texts = {
+        name: _load_text(name, entry)
+        for name, entry in _require_object(saved.get("texts", {}), "texts").items()
+    }
+    kinds = {kind.__name__: kind for kind in saved_kinds()}
+    facts: dict[type, Any] = {}
+    for name, entry in _require_object(saved.get("facts", {}), "facts").items():
+        # A newer hadoctor may know more kinds.
+        if name in kinds:
+            facts[kinds[name]] = _load_fact(kinds[name], entry)
+    collected_at = serialize.load(float, saved.get("taken", 0), "taken")
+    name = serialize.load(str, saved.get("node", "?"), "node")
+    return NodeSnapshot(name, collected_at, texts, facts, data)
+
+
+def _load_fact(kind: type, data: Any) -> Any:
+    """Loads one fact. Raises LoadError with a path that begins with the name of the fact."""
+    try:
+        return _load_shared(kind, marshal.dumps(data, 2))
+    except UnknownValueError as error:
+        return Unknown(f"probably saved by a newer hadoctor: {error}")
+    except LoadError as error:
+        raise error.within("facts.") from None
+    except ValueError as error:  # marshal has its own limit
+        raise LoadError("is nested too deeply", f"facts.{kind.__name__}") from error
+
+
+@lru_cache(maxsize=128)
+def _load_shared(kind: type, packed: bytes) -> Any:
+    """Loads a fact with a cache, so that nodes with equal facts share one object, and with it the results
+    of the rules.
+
+    `packed` is the JSON data as a key for the cache. It is in version 2 of marshal, which is fast and gives
+    equal bytes for equal data."""
+    return serialize.load(kind, marshal.loads(packed))
+
+
+def _load_text(name: str, entry: Any) -> NodeText | Unknown:
+    if (unknown := load_unknown(entry)) is not None:
+        return unknown
+    if not isinstance(entry, dict) or not all(
+        isinstance(entry.get(key), str) for key in ("origin", "text")
+    ):
+        raise LoadError("has no origin and text", f"texts.{name}")
+    return NodeText(entry["origin"], entry["text"].encode("utf-8", "replace"))
+
+
+def _require_object(value: Any, at: str) -> dict[str, Any]:
+    if not isinstance(value, dict):
+        raise LoadError("is not an object", at)
+    return value
+
+
+@cache
+def saved_kinds() -> tuple[type, ...]:
+    """Returns the types of the facts that can be saved, and of their parts: the named tuples of
+    `facts.node`, except those that are derived from others. Saved facts and the examples of rules refer to
+    them by name."""
+    kinds = []
+    for file in list_folder(node_facts.__path__[0]):
+        if file.endswith(".py") and file != "__init__.py":
+            module = import_module(f"{node_facts.__name__}.{file[:-3]}")
+            for value in vars(module).values():
+                is_record = isinstance(value, type) and issubclass(value, tuple)
+                if (
+                    is_record
+                    and value.__module__ == module.__name__
+                    and not hasattr(value, "derived")
+                ):
+                    kinds.append(value)
+    return tuple(dict.fromkeys(kinds))

@@ -1,0 +1,254 @@
+"""Reads a template several times, each time filled in differently, and returns one subject with all these
+readings."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Sequence
+from itertools import islice
+
+from hadoctor.collect.inputs.local_files import is_local_file
+from hadoctor.collect.inputs.notations import CONF, is_template
+from hadoctor.collect.inputs.templates.branches import (
+    TemplateBlock,
+    conditions_by_reading,
+    flatten,
+    parse_blocks,
+    selected_blocks,
+)
+from hadoctor.collect.inputs.templates.placeholders import (
+    CONTROL_MARK,
+    PLACEHOLDER_MARK,
+    PlaceholderWord,
+    Role,
+)
+from hadoctor.collect.inputs.templates.stand_ins import StandIns
+from hadoctor.collect.inputs.templates.tags import Tag
+from hadoctor.collect.inputs.templates.template_text import TemplateText, is_secret_word
+from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.input_facts import AlteredConf
+from hadoctor.facts.subject import COROSYNC, PACEMAKER, Input, Subject
+from hadoctor.facts.subject_streams import with_parts
+from hadoctor.facts.templates import Reading, Template
+from hadoctor.finding import Blocks, Finding, Occurrence, Unchecked, guided
+from hadoctor.source import Source, Span, decode_for_display
+from hadoctor.syntax.derived import DerivedSource, changes_only_words
+from hadoctor.target import Targets
+
+Read = Callable[[Source], Subject | Input]
+MAX_TEMPLATE_SIZE = 512 * 1024
+"""A larger template is not checked, because it would have to be read several times."""
+NOT_FILLED = Unknown("it has placeholders, whose values are unknown")
+_MAX_LISTED = 6
+_REFERRING_OPTIONS = r"pcmk_host_\w+|hostlist|plug|port|node|devices|target|rsc-pattern|remote-node"
+"""Options that refer to nodes or resources."""
+
+
+def subject_of_template(
+    source: Source,
+    kind: str,
+    targets: Targets,
+    read: Read,
+    unknown: Sequence[tuple[int, int]] = (),
+    *,
+    pasted: bool = False,
+) -> Subject | Input | None:
+    """Returns the subject for a text with placeholders; None if it has none. `read` reads a plain text.
+
+    `unknown` has further ranges to treat as placeholders. `pasted` says that the text is a published copy,
+    so that its blanked values are no mistake."""
+    # This node's daemons read their files literally, so those are checked literally.
+    if is_local_file(source.name) and not is_template(source.name):
+        return None
+    text = TemplateText(source, kind, unknown, pasted=pasted)
+    if not text.placeholder_words and (text.is_ready_to_load or not text.control_tags):
+        return None
+    blocks = (
+        parse_blocks(text.tags, len(source.data)) if len(source.data) <= MAX_TEMPLATE_SIZE else None
+    )
+    if not blocks and text.only_blanked:
+        return None
+    readings = []
+    # There are at least four readings, even without conditions, so that the stand-in values vary.
+    all_conditions = conditions_by_reading(blocks, 4) if blocks else []
+    for number, holds in enumerate(all_conditions):
+        stand_ins = StandIns(number)
+        chosen = list(selected_blocks(blocks or [], holds, number))
+        filled = DerivedSource(source, text.pieces(chosen, stand_ins))
+        parsed = read(filled)
+        if isinstance(parsed, Input):
+            return parsed
+        has_nodes = any(word.role is Role.NODES for word in text.placeholder_words)
+        if kind != CONF and (has_nodes or text.has_unknown_lines):
+            from hadoctor.collect.inputs.partial_configs import as_partial
+
+            parsed = as_partial(parsed, hides_statements=text.has_unknown_lines)
+            # A placeholder may stand for any number of nodes, so the corosync.conf that pcs would write,
+            # which is in `parts`, is unknown.
+            parsed = parsed._replace(parts=()) if has_nodes else parsed
+        included = [(block.start, block.end) for block, _ in chosen]
+        readings.append(Reading(parsed, filled, included, stand_ins.names))
+    return _template_subject(text, targets, readings, read, blocks or [])
+
+
+def _template_subject(
+    text: TemplateText,
+    targets: Targets,
+    readings: list[Reading],
+    read: Read,
+    blocks: list[TemplateBlock],
+) -> Subject:
+    source, kind = text.source, text.kind
+    # The placeholders that are tags of a template language, such as `{{ name }}`.
+    tagged = [
+        tag
+        for tag in text.tags
+        if tag.kind == "value" and text.masked_text[tag.start] == PLACEHOLDER_MARK
+    ]
+    answer = _report_placeholders(text, complete=bool(readings))
+    # Existing baseline files record such tags under COR002, PCM001 or PCM007. So the finding is passed to
+    # those rules, in `AlteredConf` or `PacemakerFile.copy_or_template_finding`, and the baselines still
+    # match.
+    baseline_finding = (
+        _as_in_baselines(answer, text, targets) if isinstance(answer, Finding) and tagged else None
+    )
+    raw = read(source) if (text.is_ready_to_load or text.pasted) and not baseline_finding else None
+    undefined, incomplete = _find_uncertainties(text, readings)
+    template = Template(
+        None if baseline_finding else answer,
+        tuple(readings),
+        raw if isinstance(raw, Subject) else None,
+        branches=[(block.start, block.conditions) for block in flatten(blocks)],
+        placeholder_ranges=[
+            (word.start, word.end) for word in text.placeholder_words if not text.is_name(word)
+        ],
+        dependent_ranges=[
+            word.enclosing_range for word in text.placeholder_words if not text.is_name(word)
+        ],
+        incomplete=incomplete,
+        is_only_loaded_rendered=not text.is_ready_to_load
+        and (bool(text.control_tags) or text.is_declared_template),
+        name_ranges=[
+            *((word.start, word.end) for word in text.placeholder_words if text.is_name(word)),
+            *undefined,
+        ],
+    )
+    known: dict[type, object] = {Template: template}
+    if kind == CONF:
+        from hadoctor.model.corosync import Corosync, CorosyncFile
+
+        known |= {Corosync: NOT_FILLED, CorosyncFile: NOT_FILLED}
+        known |= (
+            {AlteredConf: AlteredConf("template", baseline_finding)} if baseline_finding else {}
+        )
+    else:
+        from hadoctor.facts.pacemaker_file import PacemakerFile
+        from hadoctor.model.pacemaker.pacemaker import Pacemaker
+
+        file = PacemakerFile(
+            source, kind, (), targets, accepted=False, copy_or_template_finding=baseline_finding
+        )
+        known |= {PacemakerFile: file, Pacemaker: NOT_FILLED}
+    parts = [part for reading in readings for part in with_parts([reading.subject])]
+    return Subject(
+        Input(source.name, kind),
+        Facts(known),
+        scope=COROSYNC if kind == CONF else PACEMAKER,
+        source=source,
+        suppression_comments=tuple(
+            remark
+            for part in parts
+            if isinstance(part, Subject)
+            for remark in part.suppression_comments
+        ),
+        targets=readings[0].subject.targets if readings else None,
+        allows_edit=changes_only_words,
+    )
+
+
+def _find_uncertainties(
+    text: TemplateText, readings: list[Reading]
+) -> tuple[list[tuple[int, int]], bool]:
+    """Returns the places of the undefined names that a placeholder may define, and whether the text may
+    have more in it than the readings show."""
+    may_have_more = text.has_unknown_lines
+    affects_others = any(_affects_other_statements(word, text) for word in text.placeholder_words)
+    if text.kind == CONF:
+        return [], may_have_more or affects_others
+    from hadoctor.facts.pacemaker_file import PacemakerFile
+
+    undefined: list[Span] = []
+    for reading in readings:
+        file = reading.subject.facts.get(PacemakerFile)
+        if isinstance(file, Unknown):
+            continue
+        lost = [refusal.at for refusal in file.refusals if not refusal.is_undefined_name]
+        for at in filter(
+            None, map(reading.place, (*lost, *(item.at for item in file.not_understood)))
+        ):
+            # A stand-in that does not fit makes its statement fail, so what that defines is missing.
+            may_have_more |= (
+                PLACEHOLDER_MARK in text.masked_text[at.start : min(at.end, at.start + 1000)]
+            )
+        names = (
+            *file.undefined_names,
+            *(refusal.at for refusal in file.refusals if refusal.is_undefined_name),
+        )
+        undefined += filter(None, map(reading.place, names))
+    may_define = text.may_define()
+    uncertain = [(at.start, at.end) for at in undefined if may_have_more or may_define(at.text)]
+    return uncertain, may_have_more or affects_others or bool(uncertain)
+
+
+def _affects_other_statements(word: PlaceholderWord, text: TemplateText) -> bool:
+    """Returns whether the value of a placeholder can change the meaning of other statements."""
+    if word.role is Role.WORD:
+        return not text.is_defined(word)
+    if word.role is Role.PAIRS:
+        start = text.masked_text[word.enclosing_range[0] : word.enclosing_range[0] + 80].lstrip(
+            CONTROL_MARK
+        )
+        return bool(re.search(r"property|defaults|stonith|^(?:clone|ms|master|group) ", start))
+    return text.kind != CONF and bool(re.fullmatch(_REFERRING_OPTIONS, word.key))
+
+
+def _report_placeholders(text: TemplateText, *, complete: bool) -> Finding | Unchecked:
+    """Returns a finding for the placeholders in a configuration that is ready to load, or else what was not
+    checked."""
+    source = text.source
+    public = (word for word in text.placeholder_words if not is_secret_word(word, text.kind))
+    first_uses: dict[str, Span] = {}
+    for start, end in (place for word in public for place in text.within(word.start, word.end)):
+        name = " ".join(decode_for_display(source.masked(start, min(end, start + 200))).split())
+        first_uses.setdefault(name if len(name) <= 40 else f"{name[:39]}…", source.span(start, end))
+    fallback: PlaceholderWord | Tag = (
+        text.placeholder_words[0] if text.placeholder_words else text.control_tags[0]
+    )
+    at, *others = first_uses.values() or [source.span(fallback.start, fallback.start)]
+    listed = ", ".join(f"'{name}'" for name in islice(first_uses, _MAX_LISTED))
+    listed += f" and {len(first_uses) - _MAX_LISTED} more" if len(first_uses) > _MAX_LISTED else ""
+    if text.is_ready_to_load and not (text.pasted and text.only_blanked):
+        return Finding(
+            f"{'placeholders are' if others else 'a placeholder is'} not filled in: {listed}",
+            at,
+            tuple(Occurrence(other, "another one") for other in others[: _MAX_LISTED - 1]),
+            why="nothing replaces them when the file is loaded",
+            fix=guided("replace them with the real values"),
+        )
+    if not complete:
+        return Unchecked("the template is too large, or its tags do not fit together", at)
+    return Unchecked(f"what depends on {listed or 'the tags and variables of the template'}", at)
+
+
+def _as_in_baselines(finding: Finding, text: TemplateText, targets: Targets) -> Finding:
+    """Returns the finding in the form that existing baseline files have recorded, so that they still match
+    it. That concerns its place, and whether it says that corosync rejects the file."""
+    from hadoctor.collect.inputs.alteration_finding import is_rejected_by_corosync
+
+    source, start = text.source, finding.at.start
+    if text.kind != CONF or not source.name.endswith(".conf"):
+        # The place is only the two characters that open the tag.
+        return finding._replace(at=source.span(start, start + 2))
+    return finding._replace(
+        blocks=Blocks.LOAD if is_rejected_by_corosync(source, targets.corosync) else None
+    )

@@ -1,0 +1,56 @@
+"""Reads the pasted output of `SAPHanaSR-showAttr`: the node attributes of SAP HANA's agents, as a table."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from hadoctor.collect.pasted.crm_mon import NO_LOG_LINE
+from hadoctor.collect.pasted.part import Part, PartData, Reader
+from hadoctor.facts.node.cluster import Attribute, ClusterState
+
+_HANA_ROLES = r"(?<!\S)\d:[A-Z]:\S*"
+"""The value of the `roles` attribute, such as `4:P:master1:master:worker:master`."""
+_HANA_ROW = r"\s{0,40}([\w.-]{1,64})\s{1,80}(?:PROMOTED|DEMOTED|UNDEFINED|WAITING\w{0,8})\b"
+"""The beginning of a node's row: its name and the state of its clone instance."""
+_HANA_HEADER = r"(?:[\w-]{1,30} +){0,20}(?:clone_state|sync_state|srHook)(?: +[\w-]{1,30}){1,20}$"
+"""The header of a table, or a piece of it if the terminal has wrapped it."""
+
+
+def _read_hana_attributes(part: Part) -> Iterator[PartData]:
+    """Reads the roles of the nodes, and a failed replication. Empty cells shift the columns once blanks are
+    lost, and rows may be wrapped, so a value is found by its form."""
+    found, with_roles, node = [], set(), ""
+    for line in part.text.splitlines():
+        if row := re.match(_HANA_ROW, line):
+            node = row[1]
+        elif not line.strip("- ") or (node in with_roles and re.search(_HANA_ROLES, line)):
+            # The table has ended, or this is the row of a node without a clone state.
+            node = ""
+        if (roles := re.search(_HANA_ROLES, line)) and (node or line[: roles.start()].strip()):
+            found.append(Attribute(node or line.split()[0], "hana_roles", roles[0]))
+            with_roles.add(node)
+        if "SFAIL" in line:
+            found.append(Attribute(node, "hana_sync_state", "SFAIL"))
+    # The table of the sites repeats SFAIL without naming a node. That entry is dropped if a node has SFAIL
+    # too.
+    on_node = any(attribute.node and attribute.value == "SFAIL" for attribute in found)
+    attributes = tuple(dict.fromkeys(entry for entry in found if entry.node or not on_node))
+    if attributes:
+        unshown = ("configuration", "dc", "nodes", "resources")
+        yield PartData(
+            facts={ClusterState: ClusterState("", attributes=attributes, missing_parts=unshown)}
+        )
+
+
+HANA_READERS = (
+    Reader(
+        "SAPHanaSR-showAttr",
+        rf"Global +cib-(?:time|update)|Hosts? +clone_state\b|{_HANA_HEADER}|{_HANA_ROW}",
+        rf"-{{8}}|global |(?:Resource|Sites?) +[a-z]|(?:msl|mst|cln|rsc)_"
+        rf"|{NO_LOG_LINE}.{{0,300}}(?:{_HANA_ROLES}"
+        r"|\b(?:PRIM|SOK|SFAIL|PROMOTED|DEMOTED|UNDEFINED|offline)\b)",
+        _read_hana_attributes,
+        r"(?:\S*/)?SAPHanaSR-showAttr",
+    ),
+)

@@ -1,0 +1,32 @@
+"""Reads the pasted output of `ha-manager status` of Proxmox VE."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from hadoctor.collect.pasted.part import Part, PartData, Reader
+from hadoctor.collect.pasted.readers.corosync import read_tool_errors
+from hadoctor.collect.probe.files.proxmox import read_ha_status
+from hadoctor.facts.node.proxmox_ve import HaStatus
+from hadoctor.facts.node.votequorum import Quorate
+
+
+def _read_ha_manager(part: Part) -> Iterator[PartData]:
+    yield from read_tool_errors(part)
+    if any(status := read_ha_status(part.text)):
+        yield PartData(facts={HaStatus: status})
+    if match := re.search(r"quorum No quorum on node '([\w.-]{1,64})'", part.text):
+        yield PartData(match[1], facts={Quorate: Quorate(False, "ha-manager status", match[0])})
+
+
+PROXMOX_READERS = (
+    Reader(
+        "ha-manager status",
+        r"\s{0,40}(?:quorum (?:OK\s*$|No quorum on node)|service (?:vm|ct):\d{1,10} \("
+        r"|(?:lrm|master) [\w.-]{1,64} \((?:active|idle|old timestamp|wait_for|lost_|maintenance|unable))",
+        r"\s{0,40}(?:lrm |master |fencing )",
+        _read_ha_manager,
+        r"ha-manager status",
+    ),
+)

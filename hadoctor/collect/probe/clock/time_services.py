@@ -1,0 +1,137 @@
+"""Finds the time services of this node, and whether its clock is synchronised."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from hadoctor.collect.probe.clock.chrony import chrony_config_error, chrony_state
+from hadoctor.collect.probe.clock.ntpd import ntp_state
+from hadoctor.collect.probe.clock.steps import find_clock_steps
+from hadoctor.collect.probe.clock.timesyncd import timesyncd_state
+from hadoctor.collect.probe.identity.host import CONTAINERS, virtualization
+from hadoctor.collect.probe.systemd.cluster_units import PROPERTIES, read_service
+from hadoctor.collect.probe.systemd.show import show_units, starts_at_boot
+from hadoctor.collect.probe.systemd.unit_failures import explain_unit
+from hadoctor.collect.probe.watched_world import best_effort
+from hadoctor.collect.probe.world import World, running_programs
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.time_sync import Clock, Synchronization, TimeDaemon
+from hadoctor.model.distributions import CHRONY_UNITS
+
+UNITS = {
+    "chrony": CHRONY_UNITS,
+    "ntp": ("ntp", "ntpd", "ntpsec"),
+    "timesyncd": ("systemd-timesyncd",),
+    "openntpd": ("openntpd",),
+}
+"""The units of each time service, under the names that the distributions use."""
+PROCESSES = {"chronyd": "chrony", "ntpd": "ntp", "systemd-timesyncd": "timesyncd"}
+OTHER_CLOCK_SETTERS = ("ptp4l", "phc2sys", "vmtoolsd", "VBoxService", "qemu-ga")
+"""Programs that can set the clock; whether they do is unknown."""
+_PROPERTIES = ("UnitFileState", "ActiveState", "Conflicts")
+
+
+def clock(world: World) -> Clock | Unknown:
+    processes = running_programs(world, (*PROCESSES, *OTHER_CLOCK_SETTERS))
+    if isinstance(processes, Unknown):
+        return processes
+    daemons = _time_daemons(
+        world, {PROCESSES[process] for process in processes if process in PROCESSES}
+    )
+    state = _best_state(best_effort(world), [daemon.kind for daemon in daemons if daemon.running])
+    # systemd is asked for details only if the clock does not follow a source.
+    if not (
+        isinstance(state, Synchronization) and state.follows_source and not state.unselected_sources
+    ):
+        daemons = tuple(_with_service(world, daemon, daemons) for daemon in daemons)
+    platform = virtualization(world)
+    starts = [process.started for name, process in processes.items() if name in PROCESSES]
+    return Clock(
+        daemons,
+        tuple(sorted(process for process in processes if process in OTHER_CLOCK_SETTERS)),
+        state if isinstance(state, Synchronization) else None,
+        state.why if isinstance(state, Unknown) else "",
+        find_clock_steps(
+            best_effort(world),
+            [daemon.kind for daemon in daemons if daemon.running or daemon.enabled],
+        ),
+        min((world.now() - start for start in starts if start is not None), default=None),
+        container=platform in CONTAINERS,
+        virtual=platform not in ("none", "") and platform not in CONTAINERS,
+    )
+
+
+def _with_service(world: World, daemon: TimeDaemon, daemons: Sequence[TimeDaemon]) -> TimeDaemon:
+    """Returns a daemon with what systemd says about it, if it runs or should run."""
+    should_run = (daemon.enabled or daemon.failed) and not any(other.running for other in daemons)
+    if not daemon.unit or not (daemon.running or should_run):
+        return daemon
+    unit = f"{daemon.unit}.service"
+    shown = show_units(best_effort(world), [unit], PROPERTIES)
+    if isinstance(shown, Unknown) or unit not in shown:
+        return daemon
+    return daemon._replace(service=explain_unit(world, read_service(daemon.unit, shown[unit])))
+
+
+def _time_daemons(world: World, processes: set[str]) -> tuple[TimeDaemon, ...]:
+    shown = show_units(
+        world, (f"{unit}.service" for units in UNITS.values() for unit in units), _PROPERTIES
+    )
+    properties = {} if isinstance(shown, Unknown) else shown
+    daemons = []
+    for kind, units in UNITS.items():
+        # chronyd.service may be an alias of chrony.service: the first existing one counts.
+        unit = next((unit for unit in units if _is_usable(properties, unit)), "")
+        values = properties.get(f"{unit}.service", {})
+        active = values.get("ActiveState") == "active"
+        failed = values.get("ActiveState") == "failed"
+        # OpenNTPD's process is also called ntpd; only systemd can tell them apart.
+        is_running = active if kind == "openntpd" else kind in processes
+        if kind == "ntp" and is_running and not active and _is_active(properties, "openntpd"):
+            is_running = False
+        if unit or is_running:
+            daemons.append(
+                TimeDaemon(
+                    kind,
+                    unit,
+                    is_running,
+                    starts_at_boot(values.get("UnitFileState", "")) if unit else None,
+                    tuple(
+                        conflict
+                        for conflict in values.get("Conflicts", "").split()
+                        if conflict != "shutdown.target"
+                    ),
+                    failed,
+                    chrony_config_error(world) if failed and kind == "chrony" else "",
+                )
+            )
+    return tuple(daemons)
+
+
+def _is_usable(properties: dict[str, dict[str, str]], unit: str) -> bool:
+    """Returns whether a unit is installed and not masked."""
+    # systemd does not report an alias of a masked unit as masked: its LoadState is `error`.
+    values = properties.get(f"{unit}.service", {})
+    masked = values.get("UnitFileState", "").startswith("masked")
+    return values.get("LoadState") in ("loaded", "merged") and not masked
+
+
+def _is_active(properties: dict[str, dict[str, str]], unit: str) -> bool:
+    return properties.get(f"{unit}.service", {}).get("ActiveState") == "active"
+
+
+def _best_state(world: World, kinds: list[str]) -> Synchronization | Unknown:
+    """Returns the status of the running time daemon. If several run, a synchronised one is preferred."""
+    readers = {"chrony": chrony_state, "ntp": ntp_state, "timesyncd": timesyncd_state}
+    best: Synchronization | Unknown = Unknown("no time service is running", Missing.NOT_RUNNING)
+    for kind in kinds:
+        if kind not in readers:
+            best = Unknown(f"{kind} gives no status")
+            continue
+        state = readers[kind](world)
+        if (
+            isinstance(state, Synchronization)
+            and (isinstance(best, Unknown) or not best.synchronized)
+        ) or isinstance(best, Unknown):
+            best = state
+    return best

@@ -1,0 +1,29 @@
+"""Declares the probes for the cluster's files, and for the space that they need.
+
+* `permissions` finds the owners and permissions of the cluster's files and keys.
+* `proxmox` asks the cluster file system and the HA manager of Proxmox VE.
+* `capacity` measures free space and memory."""
+
+from __future__ import annotations
+
+from hadoctor.collect.probe.declarations import Probe
+from hadoctor.collect.probe.files.capacity import memory, storage
+from hadoctor.collect.probe.files.permissions import authkey, cluster_files
+from hadoctor.collect.probe.files.proxmox import ha_status
+from hadoctor.facts.node.capacity import Memory, Storage
+from hadoctor.facts.node.files import Authkey, ClusterFiles
+from hadoctor.facts.node.proxmox_ve import (
+    HaStatus,
+)
+
+PROBES = (
+    Probe(ClusterFiles, "files", cluster_files),
+    Probe(Authkey, "key", authkey, runs_on_bundles=True),
+    Probe(HaStatus, "HA manager", ha_status),
+    Probe(Storage, "disks", storage, runs_on_bundles=True),
+    Probe(Memory, "memory", memory, runs_on_bundles=True),
+)
+
+
+READS = ("ha-manager status",)
+"""The commands and files that these probes may read: see `declarations`."""

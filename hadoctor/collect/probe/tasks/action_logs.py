@@ -1,0 +1,146 @@
+"""Reads on the node what the logs say about failed actions. Only the lines that explain them leave the
+node. This module also runs under Python 3.6."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from fnmatch import fnmatchcase
+from typing import Any, NamedTuple
+
+from hadoctor.collect.probe.tasks.recent_logs import LogExcerpt, read_journal, read_log_file
+from hadoctor.collect.probe.world import World
+from hadoctor.facts import Unknown
+from hadoctor.facts.logs.executions import result_time
+from hadoctor.facts.logs.failed_actions import (
+    MAX_FAILURE_DELAY,
+    ActionLog,
+    FailedAction,
+    LogRecords,
+)
+from hadoctor.facts.logs.failures import read_action
+from hadoctor.facts.logs.scan import JOURNAL
+from hadoctor.facts.logs.service_logs import service_records
+from hadoctor.facts.logs.timestamps import line_time
+
+PACEMAKER_LOG = "/var/log/pacemaker/pacemaker.log"
+UNIT_LINES_MAX, PACEMAKER_LINES_MAX = 300, 3000
+"""Maximum numbers of journal entries to read for an action."""
+SERVICE_LOG_BYTES = 256 * 1024
+"""Maximum number of bytes to read from the end of a service's log."""
+SERVICE_LOGS_MAX = 4
+_LOG_NAME = re.compile(r"(?!/(?:etc|proc|sys|dev|root)/).*(?:[/_]logs?/|log[^/]*$|\.(?:err|out)$)")
+
+
+class ServiceLogs(NamedTuple):
+    """Where a service logs. Paths can have a `*` in their last part."""
+
+    usual_paths: tuple[str, ...] = ()
+    """The usual paths, from hadoctor's catalogue of services."""
+    paths_from_cib: tuple[str, ...] = ()
+    """The paths that come from the resource's parameters in the CIB."""
+    configs: tuple[str, ...] = ()
+    setting: str = ""
+    """The setting in `configs` that names a log."""
+    users: tuple[str, ...] = ()
+    shared_mounts: tuple[str, ...] = ()
+    """The mount points that may hang, and so are not touched."""
+
+
+def read_failed_actions(world: World, requests: list[Any]) -> tuple[ActionLog, ...]:
+    """Returns what the logs say about each action. A request has the fields of a `FailedAction`, its time as
+    a log would print it, and the fields of `ServiceLogs`."""
+    now, has_journal = world.now(), not isinstance(world.stat("/run/systemd/system"), Unknown)
+    # These texts select the log lines to read. The 0 asks for no lines of context before a match.
+    search_texts = dict.fromkeys(
+        ["fence_", *(fields["resource"].lower() for fields, _, _ in requests)], 0
+    )
+    file = records_of_excerpt(PACEMAKER_LOG, read_log_file(world, PACEMAKER_LOG, 0, search_texts))
+    logs = []
+    for fields, stamp, places in requests:
+        action = FailedAction(**fields)._replace(time=line_time(stamp, now, None))
+        cluster, journal = file, LogRecords(JOURNAL, ())
+        if has_journal and action.has_result and not result_time(action, file.records):
+            # pacemaker.log is switched off, or the action is no longer in its last part.
+            moment, delay = int(action.time or now), int(MAX_FAILURE_DELAY)
+            matches = ["_SYSTEMD_UNIT=pacemaker.service"]
+            older = read_journal(
+                world, moment - delay, moment + delay, matches, PACEMAKER_LINES_MAX, search_texts
+            )
+            older_records = records_of_excerpt(JOURNAL, older)
+            cluster = older_records if result_time(action, older_records.records) else file
+        ended = result_time(action, cluster.records) or action.time
+        matches = [f"SYSLOG_IDENTIFIER={name}" for name in action.processes]
+        if action.unit:
+            # Any user can log with UNIT=, but not with _UID=0.
+            matches += [f"_SYSTEMD_UNIT={action.unit}", f"_UID=0 UNIT={action.unit}"]
+        # `read_journal` splits its command line at white space, so a name with any would become several
+        # arguments.
+        if (
+            has_journal
+            and matches
+            and not re.search(r"\s", action.unit + "".join(action.processes))
+        ):
+            since = 0 if action.unit else int(max(ended - 86400, 0))
+            until = int(ended) + 2 if ended else 0
+            journal = records_of_excerpt(
+                JOURNAL, read_journal(world, since, until, matches, UNIT_LINES_MAX, {"": 0})
+            )
+        files = list(read_service_logs(world, ServiceLogs(**places), ended - MAX_FAILURE_DELAY))
+        logs.append(read_action(action, cluster, journal, files))
+    return tuple(logs)
+
+
+def records_of_excerpt(origin: str, excerpt: LogExcerpt | Unknown) -> LogRecords:
+    return LogRecords(origin, () if isinstance(excerpt, Unknown) else excerpt.records)
+
+
+def read_service_logs(world: World, logs: ServiceLogs, since: float) -> Iterator[LogRecords]:
+    for path in _log_files(world, logs, since):
+        data = world.tail(path, SERVICE_LOG_BYTES)
+        if not isinstance(data, Unknown):
+            text = data.decode("utf-8", "replace")
+            yield LogRecords(path, service_records(text, world.now(), None))
+
+
+def _log_files(world: World, logs: ServiceLogs, since: float) -> list[str]:
+    """Returns the logs of a service that were written to since a time, and that root may quote.
+
+    The CIB, or the service's user by way of a link, can name any file, such as /etc/shadow or a key. So
+    unless it is a plain file that the catalogue names in /var/log, it must be named like a log, and belong
+    to the service's user or be world-readable."""
+
+    def may_hang(path: str) -> bool:
+        return any(f"{path}/".startswith(f"{mount}/") for mount in logs.shared_mounts)
+
+    configured: list[str] = []
+    setting = rf"""(?mi)^[ \t]*(?:{logs.setting})[ \t=]+["']?(/[^\s"';#]+)""".encode()
+    for config in logs.configs:
+        if not logs.setting or may_hang(config):
+            continue
+        text = world.read(config, SERVICE_LOG_BYTES)
+        paths = [] if isinstance(text, Unknown) else re.findall(setting, text)[:SERVICE_LOGS_MAX]
+        configured += (path.decode("utf-8", "replace") for path in paths)
+    chosen: dict[str, float] = {}
+    for pattern in (*logs.paths_from_cib, *logs.usual_paths, *configured):
+        if may_hang(pattern) or not pattern.startswith("/"):
+            continue
+        for path in _expand(world, pattern):
+            real = world.real(path)
+            state = Unknown("") if may_hang(real) else world.stat(real)
+            if isinstance(state, Unknown) or state.kind != "file" or state.modified < since:
+                continue
+            is_known = pattern in logs.usual_paths and real == path and path.startswith("/var/log/")
+            is_own = state.owner != "root" and state.owner in logs.users
+            if is_known or (_LOG_NAME.match(real) and (is_own or state.mode & 0o004)):
+                chosen[real] = state.modified
+    return sorted(chosen, key=chosen.__getitem__, reverse=True)[:SERVICE_LOGS_MAX]
+
+
+def _expand(world: World, pattern: str) -> list[str]:
+    folder, _, name = pattern.rpartition("/")
+    names = world.names(folder) if "*" in name else (name,)
+    if isinstance(names, Unknown):
+        return []
+    # Logs with a date in their name are sorted by it.
+    return [f"{folder}/{entry}" for entry in names if fnmatchcase(entry, name)][-100:]

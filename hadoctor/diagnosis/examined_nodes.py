@@ -1,0 +1,90 @@
+"""Lists the nodes of a diagnosis by Pacemaker's names, each with its facts and findings."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple, TypeVar
+
+from hadoctor.condition import Condition
+from hadoctor.diagnosis.graph import causal_role
+from hadoctor.engine.registry import rule_of
+from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.readiness import Readiness
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.finding import Reported, Severity
+
+if TYPE_CHECKING:
+    from hadoctor.collect.snapshots import Member
+    from hadoctor.diagnosis.run import Diagnosis
+
+
+Fact = TypeVar("Fact")
+
+
+class ExaminedNode(NamedTuple):
+    """A node with its facts, and the warnings and errors that were found on it."""
+
+    name: str
+    facts: Facts
+    findings: tuple[Reported, ...] = ()
+    why_unexamined: str = "the input does not show the host"
+    """The reason to give if a fact is missing."""
+
+    def fact(self, kind: type[Fact]) -> Fact | None:
+        known = self.facts.get(kind)
+        return None if isinstance(known, Unknown) else known
+
+    def quote(self, reported: Reported) -> str:
+        return f"on {self.name}, {message_with_code(reported)}"
+
+
+def conditions_of(reported: Reported) -> Condition:
+    """Returns all that a finding shows, causes or finds."""
+    role, rule = causal_role(reported), rule_of(reported.code)
+    return role.shows | role.causes | (rule.finds if rule else Condition.NONE)
+
+
+def message_with_code(reported: Reported) -> str:
+    return f"{reported.finding.message} ({reported.code})"
+
+
+def examined_nodes(diagnosis: Diagnosis, state: ClusterState) -> dict[str, ExaminedNode]:
+    """Returns all nodes by Pacemaker's names, with what the diagnosis knows about each."""
+    snapshots = diagnosis.snapshots
+    why = "the input does not show the host"
+    if snapshots.live:
+        why = "that needs --all" if snapshots.is_local_only else "it was not examined"
+    reasons = {node.name: why for node in state.nodes}
+    for host in snapshots.unreachable:
+        reasons[matching_node(host.name, state) or host.name] = f"it cannot be reached ({host.why})"
+    nodes = {name: ExaminedNode(name, Facts({}), (), reason) for name, reason in reasons.items()}
+    for member in snapshots.members:
+        findings = tuple(
+            reported
+            for reported in diagnosis.report.findings
+            if reported.severity > Severity.INFO and member.name in (reported.on or [member.name])
+        )
+        name, readiness = pacemaker_name(member, state), member.facts.get(Readiness)
+        has_failed = snapshots.ssh_results and isinstance(readiness, Unknown)
+        reason = readiness.why if has_failed and isinstance(readiness, Unknown) else why
+        nodes[name] = ExaminedNode(name, member.facts, findings, reason)
+    return nodes
+
+
+def pacemaker_name(member: Member, state: ClusterState) -> str:
+    """Returns Pacemaker's name for a host. The node ID only counts if the host's name says nothing, as a
+    corosync with the wrong file claims the ID of another node."""
+    running = member.facts.get(RunningMap)
+    by_id = state.name_of(running.local_nodeid) if isinstance(running, RunningMap) else None
+    return matching_node(member.name, state) or by_id or member.name
+
+
+def matching_node(name: str, state: ClusterState) -> str:
+    """Returns the only node with this name, with or without its domain; empty if there is none."""
+    names, wanted = [node.name for node in state.nodes], name.lower()
+    matches = [node for node in names if node.lower() == wanted] or [
+        node
+        for node in names
+        if node.lower().startswith(f"{wanted}.") or wanted.startswith(f"{node.lower()}.")
+    ]
+    return matches[0] if len(matches) == 1 else ""

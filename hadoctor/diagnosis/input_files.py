@@ -1,0 +1,204 @@
+"""Reads the files given to `diagnose`: bundles and saved facts, or else any text."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from hadoctor.collect.inputs import unsupported
+from hadoctor.collect.inputs.compression import UnpackError
+from hadoctor.collect.inputs.file_content import os_error_text, read_bytes, too_many_bytes
+from hadoctor.collect.inputs.notations import CONF as LANGUAGE_CONF
+from hadoctor.collect.inputs.notations import CRM, PCS, PCS_CONFIG, notation_by_name
+from hadoctor.collect.inputs.restore import Alteration
+from hadoctor.collect.inputs.size_limits import SIZE_MAX, too_large
+from hadoctor.collect.inputs.snapshot_secrets import configuration_masks
+from hadoctor.collect.inputs.unpack import decompress
+from hadoctor.collect.pasted.large_log import condense_log
+from hadoctor.collect.pasted.lines import FENCE, plain_lines, restored_lines
+from hadoctor.collect.pasted.part import LocatedPart, Part
+from hadoctor.collect.pasted.prompts import Prompt, parse_prompt
+from hadoctor.collect.pasted.readers import READERS
+from hadoctor.collect.pasted.readers.log import STRAY_READER
+from hadoctor.collect.pasted.split import PREFIX_LENGTH, split, typed_command
+from hadoctor.diagnosis import bundles
+from hadoctor.diagnosis.bundles import NodeCapture
+from hadoctor.diagnosis.pasted_parts import ParsedPart, parse_parts
+from hadoctor.facts.subject import Input
+
+STDIN = "<stdin>"
+NOTHING_RECOGNISED = (
+    "no status output, log lines or configuration of a cluster, and not a support bundle;"
+    " paste the output of 'pcs status --full' or 'crm status',"
+    " and of 'journalctl -u corosync -u pacemaker -n 200'"
+)
+ONLY_COMMANDS = (
+    "commands, but no output to diagnose; 'hadoctor plan FILE' shows what they would do to a cluster,"
+    " and 'hadoctor check FILE' finds mistakes in them"
+)
+MAX_FILES = 200
+_WRAPPED_TAIL = 20_000
+"""How many characters at the end of a part are searched for lines that were joined to it."""
+_MODIFYING_COMMAND = re.compile(
+    r"(?:pcs(?: -f \S+)?|crm) (?:resource|stonith|constraint|property|node|configure)"
+    r" (?!status|show|config|list)\w"
+)
+
+
+class DiagnoseInput(NamedTuple):
+    """The contents of the files given to `diagnose`: either nodes from bundles, or parts of pasted text."""
+
+    captures: Sequence[NodeCapture]
+    parts: Sequence[ParsedPart]
+    unreadable: Sequence[Input]
+
+
+def read_inputs(paths: Sequence[str], stdin: bytes) -> DiagnoseInput:
+    """Reads the files at `paths`, where `-` is standard input. If any of them is a bundle, plain text files
+    are ignored, because they may be from another time."""
+    inputs = [
+        entry
+        for path in paths
+        for entry in (
+            [Input(path, "unknown", bundles.NO_BUNDLE)]
+            if path == "-"
+            else bundles.read_bundle(path)
+        )
+    ]
+    unreadable = [entry for entry in inputs if isinstance(entry, Input)]
+    if captures := [entry for entry in inputs if isinstance(entry, NodeCapture)]:
+        return DiagnoseInput(captures, (), unreadable)
+    results: list[ParsedPart | Input] = []
+    for entry in unreadable:
+        # NO_BUNDLE only says that the file is not a bundle, so it may be text. Any other error stands.
+        if entry.error != bundles.NO_BUNDLE:
+            results.append(entry)
+        elif entry.path == "-":
+            results += _read_file(STDIN, stdin)
+        elif os.path.isdir(entry.path):
+            results += _read_folder(entry.path)
+        else:
+            results += _read_file(entry.path, read_bytes(entry.path))
+    parts = _mask_logs([entry for entry in results if isinstance(entry, ParsedPart)])
+    return DiagnoseInput((), parts, [entry for entry in results if isinstance(entry, Input)])
+
+
+def _mask_logs(parts: list[ParsedPart]) -> list[ParsedPart]:
+    """Returns the parts with the passwords of the pasted configurations masked in the pasted log lines."""
+    masks = configuration_masks(
+        part.source.part.text.encode(errors="replace")
+        for part in parts
+        if part.has_cib or part.source.reader.config_notation in (CRM, PCS, PCS_CONFIG)
+    )
+    if not masks.in_messages:
+        return parts
+    return [
+        part._replace(extracted=part.extracted._replace(log=masks.passwords(part.extracted.log)))
+        for part in parts
+    ]
+
+
+def split_into_parts(path: str, lines: Sequence[str]) -> list[LocatedPart]:
+    """Returns the parts of a pasted text, each with the reader that recognises it."""
+    return [LocatedPart(path, reader, part) for reader, part in split(lines)]
+
+
+def _with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> list[ParsedPart]:
+    """Returns the parsed parts. Each is followed by an extra part with its stray lines: the lines in and
+    after it that its reader does not know. Of these, only the lines that look like trouble are kept."""
+    parsed: list[ParsedPart] = []
+    ends = [located.part.line - 1 for located in parts[1:]] + [len(lines)]
+    for located, end in zip(parts, ends, strict=False):
+        _, reader, part, _ = located
+        own = parse_parts([located])
+        after = lines[part.line - 1 + part.text.count("\n") : end]
+        before = lines[: part.line - 1] if located is parts[0] else ()
+        # Joining wrapped lines has shortened the part, so its last lines come again in `after`.
+        tail = part.text[-_WRAPPED_TAIL:]
+        stray = [
+            line
+            for line in (*before, *after)
+            if line.strip() not in tail and not typed_command(line)
+        ]
+        is_read_whole = reader.config_notation or any(
+            entry.extracted.log or entry.has_cib for entry in own
+        )
+        if not is_read_whole and not part.text.lstrip().startswith("<"):
+            patterns = re.compile(reader.first_line_pattern), re.compile(reader.later_line_pattern)
+            inside = (line[:PREFIX_LENGTH] for line in part.text.split("\n"))
+            stray += (
+                line
+                for line in inside
+                if not any(known.match(line) or known.match(line.lstrip()) for known in patterns)
+            )
+        # The stray lines are assigned to the node of their part, so that they do not add an unnamed node.
+        leftover = Part("\n".join(stray), own[-1].node if own else part.node, line=part.line)
+        parsed += (*own, *parse_parts([LocatedPart(located.path, STRAY_READER, leftover)]))
+    return parsed
+
+
+def _read_folder(folder: str) -> Sequence[ParsedPart | Input]:
+    """Reads the files directly in a folder, and skips those that it does not recognise."""
+    try:
+        paths = [os.path.join(folder, name) for name in sorted(os.listdir(folder))]
+    except OSError as error:
+        return [Input(folder, "unknown", os_error_text(error))]
+    paths = [path for path in paths if os.path.isfile(path) and not os.path.islink(path)]
+    if len(paths) > MAX_FILES or sum(map(os.path.getsize, paths)) > SIZE_MAX:
+        return [Input(folder, "unknown", "not a support bundle, and too large; name the files")]
+    results = (result for path in paths for result in _read_file(path, read_bytes(path)))
+    parts: list[ParsedPart | Input] = [
+        result for result in results if isinstance(result, ParsedPart)
+    ]
+    return parts or [Input(folder, "unknown", NOTHING_RECOGNISED)]
+
+
+def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
+    """Returns the parts of a text file, or one `Input` that says why the file cannot be used."""
+    if isinstance(data, Input):
+        return [data]
+    try:
+        if len(data) > SIZE_MAX:
+            raise UnpackError(too_many_bytes(data))
+        data = decompress(data, SIZE_MAX) if unsupported.is_packed(data[:8]) else data
+    except UnpackError as error:
+        return [Input(path, "unknown", str(error))]
+    if unsupported.describe_binary(data):
+        return [Input(path, "unknown", NOTHING_RECOGNISED)]
+    # A large log is reduced to its relevant lines.
+    data, lost_relevant_lines = condense_log(data)
+    if why := too_large("", data):
+        return [Input(path, "unknown", why)]
+    notation = notation_by_name(os.path.basename(path))
+    # A corosync.conf or crm file, recognised by its name, is read as a whole and not split into parts.
+    if notation in (LANGUAGE_CONF, CRM):
+        reader = next(reader for reader in READERS if reader.config_notation == notation)
+        return parse_parts(
+            [
+                LocatedPart(
+                    path, reader, Part(data.decode(errors="surrogateescape")), is_whole_file=True
+                )
+            ]
+        )
+    restored = restored_lines(data)
+    cut = lost_relevant_lines or Alteration.CUT in restored.alterations
+    parsed = _with_stray_lines(split_into_parts(path, restored.lines), restored.lines)
+    parts: Sequence[ParsedPart | Input] = [part._replace(is_truncated=cut) for part in parsed]
+    return parts or [
+        Input(path, "unknown", ONLY_COMMANDS if _has_only_commands(data) else NOTHING_RECOGNISED)
+    ]
+
+
+def _has_only_commands(data: bytes) -> bool:
+    """Returns whether a text is just crm or pcs commands, of which one changes something."""
+    lines = "\n".join(plain_lines(data)).replace("\\\n", " ").split("\n")
+    prompts_or_text = [parse_prompt(line, lambda _: False) or line for line in lines]
+    commands = [line.command for line in prompts_or_text if isinstance(line, Prompt)]
+    other_lines = (
+        line for line in prompts_or_text if isinstance(line, str) and line not in ("", FENCE)
+    )
+    return any(map(_MODIFYING_COMMAND.match, commands)) and all(
+        line.startswith("#") for line in other_lines
+    )

@@ -1,0 +1,86 @@
+"""Finds the causes in a report of `check`, which may cover the saved facts of several clusters as well
+as plain files."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from hadoctor.collect.roster import saved_file_of
+from hadoctor.collect.snapshots import Member, Snapshots
+from hadoctor.diagnosis.cluster_members import group_by_cluster
+from hadoctor.diagnosis.run import explain_report, without_outdated_cibs
+from hadoctor.engine import Report
+from hadoctor.facts.subject import NODE, Subject
+from hadoctor.finding import Reported, Severity
+from hadoctor.host_name import short_name
+
+
+def with_causes(report: Report) -> Report:
+    """Returns the report with the findings about saved nodes arranged as causes, cluster by cluster. The
+    other findings follow unchanged."""
+    clusters = [
+        _with_unique_names(cluster)
+        for cluster in group_by_cluster(list(_saved_members(report)))
+        if cluster
+    ]
+    # The number of the cluster for each file of saved facts. Findings in other files get None.
+    numbers = {
+        member.subject.saved_facts_path: n
+        for n, cluster in enumerate(clusters)
+        for member in cluster
+    }
+    per_cluster: dict[int | None, list[Reported]] = {}
+    for reported in report.findings:
+        per_cluster.setdefault(numbers.get(saved_file_of(reported.finding.at, numbers)), []).append(
+            reported
+        )
+    parts, skipped = [], report.skipped
+    for number, members in enumerate(clusters):
+        unfiltered = report._replace(findings=tuple(per_cluster.get(number, ())), skipped=())
+        part = without_outdated_cibs(unfiltered, members)
+        # The exit code of `check` must reflect every file that it was given, even an outdated CIB.
+        part = part if _worst_severity(part) == _worst_severity(unfiltered) else unfiltered
+        parts.append(explain_report(part, Snapshots(members)))
+        skipped += part.skipped
+    causes = tuple(cause for part in parts for cause in part.causes)
+    infos = (
+        reported
+        for part in parts
+        for reported in part.findings
+        if reported.severity is Severity.INFO
+    )
+    findings = (
+        *(reported for cause in causes for reported in cause.findings),
+        *infos,
+        *per_cluster.get(None, ()),
+    )
+    account = parts[0].account if len(parts) == 1 else report.account
+    return report._replace(findings=findings, causes=causes, skipped=skipped, account=account)
+
+
+def _saved_members(report: Report) -> Iterator[Member]:
+    """Yields the nodes whose saved facts the report covers."""
+    files: dict[str, list[Subject]] = {}
+    for subject in report.subjects:
+        files.setdefault(subject.saved_facts_path, []).append(subject)
+    # The subjects of a saved file are its configurations, followed by the node itself.
+    for *inputs, node in files.values():
+        if node.saved_facts_path and node.scope == NODE:
+            name = short_name(node.input.path.removeprefix(node.prefix))
+            yield Member(name, (*inputs, node), node.targets or report.targets)
+
+
+def _with_unique_names(members: Sequence[Member]) -> tuple[Member, ...]:
+    """Returns the members with unique names. Nodes with the same host name are named after their files."""
+    counts = Counter(member.name for member in members)
+    return tuple(
+        member
+        if counts[member.name] == 1
+        else member._replace(name=member.subject.saved_facts_path)
+        for member in members
+    )
+
+
+def _worst_severity(report: Report) -> Severity | None:
+    return max((reported.severity for reported in report.findings), default=None)

@@ -1,0 +1,131 @@
+"""Describes the failed actions in the cluster's status: their exit codes, what these mean, and their log
+lines."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from hadoctor.facts.logs.failed_actions import ActionLog, FailedAction
+from hadoctor.facts.logs.timestamps import wall_time
+from hadoctor.facts.node.cluster import Failure, without_instance_number
+from hadoctor.phrase import listed
+
+EXIT_CODE_NAMES = {
+    0: "ok",
+    1: "error",
+    2: "invalid parameter",
+    3: "unimplemented feature",
+    4: "insufficient privileges",
+    5: "not installed",
+    6: "not configured",
+    7: "not running",
+    8: "promoted",
+    9: "promoted (failed)",
+}
+"""The exit codes of agents, in Pacemaker's words."""
+
+
+EXIT_CODE_MEANINGS = {
+    1: "the service or its agent reported an error",
+    2: "a parameter of the resource is wrong on {node}, or the agent has a shell error",
+    3: "the agent does not support this action",
+    4: "the agent lacks a permission, or a file has the wrong owner or mode",
+    5: "a program or file that the agent needs is missing on {node}, or cannot be used",
+    6: "a parameter of the resource is wrong, on every node",
+    7: "the service had stopped unexpectedly",
+    8: "it is promoted, but should not be",
+    9: "it failed while it was promoted",
+    124: "it did not finish in time",
+    198: "it did not finish in time",
+}
+"""The meaning of each OCF exit code (resource agent API 1.1; Pacemaker Explained, `OCF Return Codes`)."""
+
+
+def summarize_failure(failure: Failure) -> str:
+    """Returns a failure as one line: `monitor on n1: not running (exit reason)`."""
+    outcome = failure.meaning.lower() or f"exit code {failure.code}"
+    # Pacemaker 3 says "Done" for an action that ran to its end, and capitalises the result.
+    if failure.status.lower() not in ("", "complete", "done"):
+        outcome = failure.status.lower()
+    reason = f" ({failure.reason})" if failure.reason else ""
+    return f"{failure.task} on {failure.node}: {outcome}{reason}"
+
+
+def failed_action(failure: Failure) -> FailedAction:
+    """Returns a failure in the form that `read_action` takes to search the logs for its cause. Its time is
+    read as if it were UTC."""
+    return FailedAction(
+        without_instance_number(failure.resource),
+        failure.task,
+        wall_time(failure.when) or 0.0,
+        failure.reason,
+        failure.status.lower() == "timed out",
+    )
+
+
+def with_action_log(failure: Failure, log: ActionLog) -> Failure:
+    """Returns a failure with the log lines that `logs.failures.read_action` has found about it."""
+    if not log.lines:
+        return failure
+    return failure._replace(
+        logged=tuple(line.text for line in log.lines),
+        log=log.lines[0].origin,
+        by_service=log.by_service,
+        ending=log.ending,
+    )
+
+
+def merge_failures(failures: Iterable[Failure]) -> list[Failure]:
+    """Merges failures that differ only in their node, for messages. `node` then lists all those nodes."""
+    alike: dict[str, list[Failure]] = {}
+    for failure in failures:
+        alike.setdefault(summarize_failure(failure._replace(node="")), []).append(failure)
+    return [
+        next((failure for failure in group if failure.logged), group[0])._replace(
+            node=listed(dict.fromkeys(failure.node for failure in group))
+        )
+        for group in alike.values()
+    ]
+
+
+def effective_exit_code(failure: Failure) -> int:
+    """Returns the exit code of a failure, or the equivalent code if the action timed out (124) or its agent
+    is not installed (5)."""
+    status = failure.status.lower()
+    return 124 if "timed out" in status else 5 if "not installed" in status else failure.code
+
+
+def lacks_agent(failure: Failure) -> bool:
+    """Returns whether Pacemaker found no agent to run. The exit code does not show this, as an agent that
+    lacks a program returns the same code."""
+    return failure.status.lower() == "not installed"
+
+
+def explain_exit_code(failure: Failure) -> str:
+    """Returns the meaning of a failure in plain words; empty if its exit code has none."""
+    if lacks_agent(failure):
+        return f"its agent or unit is not installed on {failure.node}"
+    # 7 is "not running".
+    if failure.task == "start" and effective_exit_code(failure) == 7:
+        return "the service did not come up"
+    return EXIT_CODE_MEANINGS.get(effective_exit_code(failure), "").format(node=failure.node)
+
+
+class FailedOn(NamedTuple):
+    """The data of a finding about a resource: the nodes on which it has failed or hangs, whichever node
+    reports it."""
+
+    nodes: tuple[str, ...]
+    actions: tuple[Failure, ...] = ()
+    """The failed actions of a pasted status that the message names."""
+
+
+class ListedInStatus(NamedTuple):
+    """The data of a finding that only repeats a failure from a pasted status. The diagnosis drops it if
+    another finding reports that failure."""
+
+    action: Failure | None = None
+    """The failed action, if it is one."""
+    target: str = ""
+    """The node whose fencing failed, if it is a failed fencing action."""

@@ -1,0 +1,134 @@
+"""Defines what resources need in order to start on a node."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from enum import Enum
+from typing import NamedTuple
+
+from hadoctor.facts.compared import never_compared
+from hadoctor.facts.stored_names import stored_as
+
+
+class NeedKind(Enum):
+    """The kinds of things that a resource needs. The earlier ones can explain the later ones."""
+
+    AGENT = "agent"
+    """The resource's own OCF agent or unit."""
+    UNIT = "unit"
+    PROGRAM = "program"
+    USER = "user"
+    GROUP = "group"
+    DEVICE = "device"
+    INTERFACE = "interface"
+    FILE = "file"
+    ADDRESS = "address"
+    PORT = "port"
+    TEST = "test"
+    """The service's own test of its configuration."""
+    REPLICA = "replica"
+    """An up-to-date copy of the replicated data on this node."""
+
+
+@never_compared
+@stored_as(prevents_start="certain", why_unchecked="unchecked")
+class Need(NamedTuple):
+    """Something that a resource needs, and its state on one node."""
+
+    kind: NeedKind
+    name: str
+    """The path, name or number; for a test, its command."""
+    origin: str = ""
+    """What asks for it, such as a parameter or the line of a configuration."""
+    problem: str = ""
+    """What is wrong, as a predicate such as "is missing"; empty if nothing is."""
+    prevents_start: bool = False
+    """Whether the problem is certain to prevent a start, so that no comparison with the node that runs the
+    resource is needed."""
+    value: str = ""
+    """The ID of an account that owns shared files, the address of a bound port, or the shared folder that a
+    file is in."""
+    lines: tuple[str, ...] = ()
+    """The evidence for the problem."""
+    why_unchecked: str = ""
+    """Why it could not be checked."""
+    alternatives: tuple[str, ...] = ()
+    """All paths that would do, if none of them exists."""
+
+    @property
+    def subject(self) -> str:
+        """Returns what messages call the need, such as "the user www-data"."""
+        if self.kind is NeedKind.FILE:
+            return self.name
+        return f"the {self.kind.value} {self.name.removeprefix('/sys/class/net/')}"
+
+    @property
+    def description(self) -> str:
+        """Returns the problem as a clause."""
+        if self.kind is not NeedKind.TEST:
+            return f"{self.subject} {self.problem}"
+        quote = f": {self.lines[0]}" if self.lines else ""
+        return f"its configuration test fails{quote}"
+
+
+@never_compared
+class BoundPort(NamedTuple):
+    """A TCP port on which a process listens."""
+
+    address: str
+    port: int
+    process: str = ""
+
+    def blocks(self, address: str, port: str) -> bool:
+        """Returns whether this keeps another program from binding. `*` stands for both IP versions."""
+        pair = {address, self.address}
+        wildcard = "::" if all(":" in address for address in pair) else "0.0.0.0"
+        same_version = len({":" in address for address in pair}) == 1
+        overlaps = len(pair) == 1 or "*" in pair or (same_version and wildcard in pair)
+        return str(self.port) == port and overlaps
+
+
+@never_compared
+@stored_as(neutral_digest="digest", exact_digest="plain")
+class ComparedSetting(NamedTuple):
+    """A setting that is in effect for a service. Its value is only known by digests, without secrets."""
+
+    name: str
+    place: str
+    """The file and the number of the line."""
+    exact_digest: str = ""
+    """The digest of the value."""
+    neutral_digest: str = ""
+    """The same with placeholders for all IP addresses, and for the names of the nodes."""
+    addresses: tuple[str, ...] = ()
+    """The digests of those addresses."""
+    nodes: tuple[str, ...] = ()
+    """The names of the nodes that it gives as the host of a URL, or with a port; in lower case."""
+
+
+@never_compared
+@stored_as(unread_files="unread")
+class ServiceSettings(NamedTuple):
+    """The settings of a service that must be equal on all nodes, from its configuration and its unit."""
+
+    settings: tuple[ComparedSetting, ...] = ()
+    unread_files: tuple[str, ...] = ()
+    """The files that could not be read, such as those on shared storage."""
+    own_addresses: tuple[str, ...] = ()
+    """The digests of the node's addresses, except the floating ones."""
+
+
+@never_compared
+class Readiness(NamedTuple):
+    """What each resource needs in order to start on a node. The needs are only checked with --probe, --all or
+    --on."""
+
+    node: str = ""
+    """Pacemaker's name for the node."""
+    needs: Mapping[str, tuple[Need, ...]] = {}
+    """The needs by the ID of the primitive."""
+    ports: tuple[BoundPort, ...] = ()
+    settings: Mapping[str, ServiceSettings] = {}
+    """The settings by the ID of the primitive."""
+    mount_users: Mapping[str, tuple[str, ...]] = {}
+    """By the ID of a mounted Filesystem without force_unmount: what uses it outside the cluster."""

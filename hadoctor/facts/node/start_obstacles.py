@@ -1,0 +1,101 @@
+"""Finds what keeps a resource from starting on a node, by comparing its needs there with those on the node
+where it runs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from hadoctor.facts.node.readiness import BoundPort, Need, NeedKind, Readiness
+from hadoctor.facts.stored_names import stored_as
+
+
+@stored_as(active_node="active")
+class StartObstacle(NamedTuple):
+    """A need that a node does not meet, or that could not be checked there."""
+
+    resource: str
+    node: str
+    need: Need
+    active_node: str = ""
+    """The node on which the resource runs without this problem; empty if there was no comparison."""
+
+
+def start_obstacles(
+    resource: str, target: Readiness, active: Readiness | None
+) -> Iterator[StartObstacle]:
+    """Yields what keeps a resource from starting on a node, the most basic first.
+
+    Unless a problem is certain, it only counts if the `active` node does not have it: the resource runs
+    there, so it cannot need what that node lacks."""
+    compared_needs = active.needs.get(resource) if active else None
+    on_active = {(need.kind, need.name): need for need in compared_needs or ()}
+    active_node = active.node if active and compared_needs is not None else ""
+    # Of several alternatives, the one that the active node uses is named.
+    needs = [
+        need._replace(
+            name=next(
+                (path for path in need.alternatives if (need.kind, path) in on_active), need.name
+            )
+        )
+        for need in target.needs.get(resource, ())
+        if need.kind is not NeedKind.PORT
+    ]
+    test_passes = any(
+        need.kind is NeedKind.TEST and not (need.problem or need.why_unchecked) for need in needs
+    )
+    obstacles = []
+    for need in needs:
+        other = on_active.get((need.kind, need.name), Need(need.kind, need.name))
+        differs = bool(active_node) and not (other.problem or other.why_unchecked)
+        # A string that only this node's configuration has may look like a path without being one. So the
+        # missing file is ignored if the service's own test of its configuration passes.
+        if test_passes and need.kind is NeedKind.FILE and (need.kind, need.name) not in on_active:
+            differs = False
+        # If the active node shows the same error and the resource runs there, the error is not certain to
+        # prevent a start.
+        certain = need.prevents_start and not (other.why_unchecked and other.lines == need.lines)
+        is_account = need.kind in (NeedKind.USER, NeedKind.GROUP)
+        if need.why_unchecked or (need.problem and (certain or differs)):
+            # The active node is named only if it does not have the problem.
+            obstacles.append(
+                StartObstacle(resource, target.node, need, active_node if differs else "")
+            )
+        elif need.problem and need.kind is NeedKind.TEST:
+            why = (
+                f"it also fails on {active_node}"
+                if active_node
+                else "it fails, but was not compared with the active node"
+            )
+            obstacles.append(
+                StartObstacle(resource, target.node, need._replace(problem="", why_unchecked=why))
+            )
+        elif is_account and need.value and other.value and need.value != other.value:
+            problem = f"has the ID {need.value}, but the shared files are written with the ID {other.value}"
+            obstacles.append(
+                StartObstacle(resource, target.node, need._replace(problem=problem), active_node)
+            )
+    for need in _port_problems(compared_needs or (), target.needs.get(resource, ()), target.ports):
+        obstacles.append(StartObstacle(resource, target.node, need, active_node))
+    # A parameter and a configuration may name the same file, also as a program.
+    unique = {obstacle.need.name: obstacle for obstacle in reversed(obstacles)}
+    kept = (obstacle for obstacle in obstacles if unique[obstacle.need.name] is obstacle)
+    yield from sorted(kept, key=lambda obstacle: list(NeedKind).index(obstacle.need.kind))
+
+
+def _port_problems(
+    active: Sequence[Need], target: Sequence[Need], bound: Sequence[BoundPort]
+) -> Iterator[Need]:
+    """Yields the ports on which a service listens on the active node, but would not on the target."""
+    ports = [need for need in active if need.kind is NeedKind.PORT]
+    # A port without a `value` is only named in the configuration; one with a `value` is bound at that
+    # address.
+    configured = {need.name: need for need in ports if not need.value}
+    named = {need.name for need in target if need.kind is NeedKind.PORT}
+    for need in (need for need in ports if need.value):
+        # systemd listens on behalf of a service that it starts on demand.
+        users = (port.process for port in bound if port.blocks(need.value, need.name))
+        if (user := next((user for user in users if user != "systemd"), None)) is not None:
+            yield need._replace(problem=f"is used by {user or 'another program'}")
+        elif need.name in configured.keys() - named:
+            yield configured[need.name]._replace(problem="is not in its configuration")

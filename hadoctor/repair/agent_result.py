@@ -1,0 +1,29 @@
+"""Defines what a node's agent answers about a repair or its undo. It also runs on the nodes, under
+Python 3.6."""
+
+from __future__ import annotations
+
+from enum import Enum
+from typing import NamedTuple
+
+
+class Status(Enum):
+    WAITING = "waiting"
+    """The repair is applied, but not yet confirmed."""
+    KEPT = "kept"
+    UNCHANGED = "unchanged"
+    NO_ROUTE = "no route"
+    """Nothing was changed, because the node could not fetch the authkey from another node."""
+    UNDONE = "undone"
+    STUCK = "stuck"  # the rollback or the undo has failed
+    LOST = "lost"
+    """The connection ended before the node had reported the result."""
+
+
+class Result(NamedTuple):
+    status: Status
+    why: str = ""
+    entry: str = ""
+    """The ID of the repair in the node's journal."""
+    backup: str = ""
+    """The path of the journal's copy of the first replaced file."""

@@ -1,0 +1,76 @@
+"""Plans the repairs of another node over ssh, from the facts of that node alone."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from contextlib import suppress
+
+from hadoctor.collect.probe.world import is_absent
+from hadoctor.collect.remote.agent_source import PROBE_AGENT
+from hadoctor.collect.remote.connection import connect
+from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.collect.remote.survey import NodeResult
+from hadoctor.collect.remote.world import RemoteWorld
+from hadoctor.collect.snapshots import local_snapshots
+from hadoctor.diagnosis.run import diagnose
+from hadoctor.engine import Report
+from hadoctor.engine.registry import RuleSelection
+from hadoctor.engine.settings import Settings
+from hadoctor.engine.upgrade import with_upgrade
+from hadoctor.facts import Facts
+from hadoctor.repair import sessions
+from hadoctor.repair.failed_before import defer_failed
+from hadoctor.repair.journal import Journal
+from hadoctor.repair.node_plan import Plan, plan_node
+from hadoctor.repair.planners.cluster_context import ClusterContext
+from hadoctor.repair.procedure import Procedure
+from hadoctor.repair.unmask import AFFECTS_SECRET, has_stars
+from hadoctor.repair.urgency import sort_by_urgency
+from hadoctor.target import Targets
+
+
+def plan_remote_node(
+    result: NodeResult,
+    targets: Targets,
+    codes: Collection[str],
+    rules: RuleSelection,
+    settings: Settings,
+    *,
+    selected: bool = False,
+    upgrade_to: Targets | None = None,
+) -> Plan | None:
+    """Plans for one node, or returns None if it no longer answers.
+
+    `codes` are the root causes on this node; its other findings follow from faults elsewhere in the cluster.
+    `selected` means that the user asked for these rules. `upgrade_to` is the distribution to prepare for."""
+    alone = diagnose(local_snapshots(result.node, targets), rules, settings)
+    report = with_upgrade(alone.report, upgrade_to, rules, settings) if upgrade_to else alone.report
+    try:
+        planned = _plan_remotely(result, report, alone.facts, targets, codes)
+    except ConnectionLostError:
+        return None
+    if ClusterContext.derived(alone.facts).local not in ("", result.name):
+        # The node takes itself for another one, so its rollouts would address the wrong host.
+        manual = tuple(procedure._replace(rollouts=()) for procedure in planned.procedures)
+        planned = planned._replace(procedures=manual)
+    return sort_by_urgency(planned, report, selected=selected)
+
+
+def _plan_remotely(
+    result: NodeResult, report: Report, facts: Facts, targets: Targets, codes: Collection[str]
+) -> Plan:
+    """Plans through a connection. Raises LostError if an answer was missing because it ended."""
+    with connect(result.route, PROBE_AGENT) as connection:
+        world = RemoteWorld(connection)
+        planned = plan_node(report, facts, world, targets, lambda finding: finding.code in codes)
+        if planned.repairs and not is_absent(world, Journal().folder):
+            # As on the node itself, a journal that cannot be read prevents no plan.
+            with suppress(ConnectionLostError), connect(result.route, sessions.AGENT) as agent:
+                planned = defer_failed(planned, sessions.read_journal(agent), world)
+        if connection.lost is not None:
+            raise connection.lost
+    masked = [repair for repair in planned.repairs if any(map(has_stars, repair.steps))]
+    lines = ("Run 'hadoctor diagnose --fix' on the node itself, or make this change there.",)
+    local_only = (Procedure(repair.title, repair.cures, AFFECTS_SECRET, lines) for repair in masked)
+    repairs = tuple(repair for repair in planned.repairs if repair not in masked)
+    return planned._replace(repairs=repairs, procedures=(*local_only, *planned.procedures))

@@ -1,0 +1,115 @@
+"""Verifies a change: its findings must be gone, and the cluster must be no worse than before."""
+
+from __future__ import annotations
+
+import time
+from collections import Counter
+from collections.abc import Callable, Collection, Iterable
+
+from hadoctor.engine import Report
+from hadoctor.engine.fix import new_errors
+from hadoctor.repair.health import SYNC_TIME, Approval, LiveLoss, LossKind, losses, read_health
+from hadoctor.repair.planners.context import symptoms_of
+from hadoctor.repair.status import NodeAccess, poll
+from hadoctor.repair.step import CuredSymptom
+from hadoctor.repair.waiting import Notify, wait
+
+RECOVERY_TIMEOUT = 20.0
+"""Seconds for an idle cluster to be as good as before, e.g. for links to connect again."""
+_LOSSES_THAT_STAY = (LossKind.MOVE, LossKind.UNCHECKED)  # waiting does not end these losses
+_REACTING = "the cluster is still reacting"
+
+
+class Baseline:
+    """Records the health of the cluster before a change, to judge the change and its rollback."""
+
+    def __init__(self, access: NodeAccess, notify: Notify) -> None:
+        self._access, self._notify = access, notify
+        self._health = read_health(access, poll(access, access.routes))
+
+    def losses(self, accepted: Approval) -> list[LiveLoss]:
+        """Waits for the cluster to recover, and returns the losses that the user has not accepted."""
+        worse: list[LiveLoss] = []
+        busy, start = False, time.monotonic()
+
+        def obstacle() -> str:
+            nonlocal busy
+            polled = poll(self._access, self._health.nodes)
+            lost = losses(self._health, read_health(self._access, polled))
+            worse[:] = [loss for loss in lost if not accepted.covers(loss)]
+            busy = polled.in_transition
+            reacting = "the cluster is busy" if busy and accepted.disruption else ""
+            return next(
+                (loss.text for loss in worse if loss.kind not in _LOSSES_THAT_STAY), reacting
+            )
+
+        def progressing() -> bool:
+            catching_up = {loss.kind for loss in worse} - {LossKind.MOVE} == {LossKind.REPLICA}
+            return bool(worse) and (busy or catching_up) and time.monotonic() < start + SYNC_TIME
+
+        wait(obstacle, RECOVERY_TIMEOUT, self._notify, progressing=progressing)
+        return worse
+
+
+def why_unresolved(
+    cures: Collection[CuredSymptom],
+    before: Report,
+    diagnose: Callable[[], Report],
+    limit: float,
+    reacting: Callable[[], bool] = lambda: False,
+    notify: Notify = lambda _: None,
+) -> str:
+    """Returns why a change has not helped, or nothing if the findings `cures` are gone and no error is new.
+
+    Daemons need a while to react, so this diagnoses for up to `limit` seconds. All must be well twice in a
+    row, as something may undo the change at once. A result while the cluster is `reacting` does not count."""
+    # Preparations are the findings that must be fixed before a planned upgrade.
+    preparations = symptoms_of(before.upgrade.preparations) if before.upgrade else ()
+    prepared = {symptom.key for symptom in cures if symptom in preparations}
+    before, deadline = _with_future_findings(before, prepared), time.monotonic() + limit
+
+    def obstacle() -> str:
+        why = _remaining_problem(cures, before, _with_future_findings(diagnose(), prepared))
+        if why:
+            return why
+        return _REACTING if reacting() and time.monotonic() < deadline else ""
+
+    why = wait(obstacle, limit, notify, times=2)
+    return "" if why == _REACTING else why
+
+
+def added_errors(before: Report, after: Report) -> Iterable[str]:
+    codes = new_errors(before, after)
+    return (f"new error: {finding}" for finding in after.findings if finding.code in codes)
+
+
+def _remaining_problem(cures: Collection[CuredSymptom], before: Report, after: Report) -> str:
+    # Findings are counted, because an equal finding in another file may rightly remain.
+    old, new = (
+        Counter((reported.code, reported.finding.about) for reported in report.findings)
+        for report in (before, after)
+    )
+    cured = Counter(symptom.key for symptom in cures)
+    for finding in after.findings:
+        key = finding.code, finding.finding.about
+        if key in cured and new[key] > max(old[key] - cured[key], 0):
+            return f"still found: {finding}"
+    # A rule that could not run proves nothing.
+    unchecked = {skipped.code: skipped.why for skipped in after.skipped if skipped.at is None}
+    crashed = {broken.code: broken.error for broken in after.broken}
+    for symptom in cures:
+        if symptom.code in crashed:
+            return f"{symptom.code} could not be checked afterwards: {crashed[symptom.code]}"
+        if symptom.code in unchecked and symptom.code not in after.checked:
+            return f"{symptom.code} could not be checked afterwards: {unchecked[symptom.code]}"
+    return next(iter(added_errors(before, after)), "")
+
+
+def _with_future_findings(report: Report, keys: Collection[object]) -> Report:
+    """Replaces the findings with these keys by those for the release that an upgrade will install."""
+    if not report.upgrade:
+        return report
+    future = (change.reported for change in report.upgrade.changes)
+    findings = [item for item in report.findings if (item.code, item.finding.about) not in keys]
+    findings += (new for new in future if (new.code, new.finding.about) in keys)
+    return report._replace(findings=tuple(findings))

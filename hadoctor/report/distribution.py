@@ -1,0 +1,162 @@
+"""Shows the plan for files that differ between nodes: their versions, the choice, and what each node
+gets."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from hadoctor.repair.cluster_plan import ManualStep
+from hadoctor.repair.distribute import ManualTransfer, Proposal
+from hadoctor.repair.file_versions import ChosenVersion, FileVersion
+from hadoctor.repair.transfer import Transfer, transfer_commands
+from hadoctor.report import repairs
+from hadoctor.report.text import Lines, Piece, difference, indented_line, printable
+
+
+def distribution_document(proposal: Proposal) -> Lines:
+    yield indented_line("code", f"{proposal.file} is not the same on all nodes", 0)
+    for version in proposal.versions:
+        yield indented_line("plain", f"{version.names}: {_describe_version(version, proposal)}")
+    if proposal.missing:
+        yield indented_line("plain", f"{', '.join(proposal.missing)}: missing")
+    choice = proposal.choice
+    if isinstance(choice, ChosenVersion):
+        yield indented_line(
+            "good", f"proposed: the version of {choice.version.names}; {choice.why}"
+        )
+    else:
+        yield indented_line("warning", f"hadoctor does not choose: {choice.why}")
+    for excluded in proposal.excluded:
+        yield indented_line("warning", f"not for {excluded.node}: {excluded.why}")
+    yield []
+    for transfer in proposal.transfers:
+        yield indented_line("code", f"plan: {transfer.order.title}", 0)
+        yield from transfer_details(transfer)
+        yield []
+    for manual in proposal.manual:
+        yield from manual_lines(manual)
+    for transfers in proposal.alternatives:
+        source = transfers[0].order.origin.node
+        yield indented_line("code", f"by hand, if the {proposal.file} of {source} is correct:", 0)
+        yield from _transfer_command_lines(transfers)
+
+
+def manual_lines(manual: ManualTransfer) -> Lines:
+    yield indented_line("code", f"by hand: {manual.transfer.order.title}", 0)
+    yield indented_line("dim", f"why not automatic: {manual.why}")
+    yield from _transfer_command_lines([manual.transfer])
+
+
+def remaining_steps(title: str, steps: Iterable[ManualStep]) -> Lines:
+    yield indented_line("code", title, 0)
+    for step in steps:
+        yield indented_line("plain", f"{step.node}: {step.text}")
+        if step.command:
+            yield _command(step.command)
+    yield []
+
+
+def _describe_version(version: FileVersion, proposal: Proposal) -> str:
+    parts = (
+        "another version" if proposal.versions.index(version) else "one version",
+        f" (config_version {version.number})" if version.number else "",
+        f"; {version.defect}" if version.defect else "",
+    )
+    return "".join(parts)
+
+
+def transfer_details(transfer: Transfer) -> Lines:
+    """Yields the lines below the title of a transfer, which copies a file from one node to another."""
+    node = transfer.node
+    yield from _colored_changes(transfer)
+    if transfer.is_key:
+        yield indented_line(
+            "dim", f"{node} fetches the key with its own ssh; hadoctor sees only a digest"
+        )
+    if transfer.why_confirm:
+        yield indented_line(
+            "warning",
+            f"note: {transfer.why_confirm}, so --yes needs --allow"
+            f" {transfer.disruption.word}; nothing is restarted",
+        )
+    yield indented_line(
+        "dim", f"{node} rolls it back if verification fails or the connection is lost"
+    )
+
+
+def _transfer_command_lines(transfers: Iterable[Transfer]) -> Lines:
+    groups: dict[tuple[str, str], list[Transfer]] = {}
+    for transfer in transfers:
+        groups.setdefault(transfer_commands(transfer), []).append(transfer)
+    for lines, group in groups.items():
+        yield from _colored_changes(group[0])
+        names = ", then on ".join(member.node for member in group)
+        yield indented_line(
+            "plain", f"As root on {names} (any secure way of copying can replace scp):"
+        )
+        yield from map(_command, lines)
+    yield indented_line(
+        "plain", "If this does not print 'installed', nothing was replaced. Diagnose again."
+    )
+    yield []
+
+
+def _colored_changes(transfer: Transfer) -> Lines:
+    return repairs.colored_lines(transfer_changes(transfer))
+
+
+def transfer_changes(transfer: Transfer) -> list[str]:
+    """Returns what a transfer changes: a diff, or only the sizes if the new content is not known, as for a
+    key."""
+    order = transfer.order
+    old = printable(f"{transfer.node}:{order.path}")
+    new = printable(f"{order.origin.node}:{order.origin.path}")
+    if transfer.new is not None:
+        return difference(transfer.old or b"", transfer.new, old, new)
+    before = f"{order.before.size} bytes" if order.before else "missing"
+    return [f"-{old} ({before})", f"+{new} ({order.after.size} bytes)"]
+
+
+def _command(text: str) -> list[Piece]:
+    """Returns the line for a command. It is never wrapped, so that it can be copied."""
+    return [("plain", f"     $ {printable(text)}")]
+
+
+def distribution_object(proposal: Proposal) -> dict[str, Any]:
+    """Returns the proposal for a file as a JSON object."""
+    choice = proposal.choice
+    return {
+        "file": proposal.file,
+        "versions": [
+            {
+                "nodes": version.nodes,
+                "config_version": version.number or None,
+                "defect": version.defect or None,
+            }
+            for version in proposal.versions
+        ],
+        "missing": proposal.missing,
+        "chosen": choice.version.nodes if isinstance(choice, ChosenVersion) else None,
+        "why": choice.why,
+        "transfers": [_transfer_object(transfer) for transfer in proposal.transfers],
+        "by_hand": [
+            {**_transfer_object(transfer), "why": why} for transfer, why in proposal.manual
+        ],
+        "left_out": [excluded._asdict() for excluded in proposal.excluded],
+        "alternatives": [
+            [*map(_transfer_object, transfers)] for transfers in proposal.alternatives
+        ],
+    }
+
+
+def _transfer_object(transfer: Transfer) -> dict[str, Any]:
+    return {
+        "title": transfer.order.title,
+        "node": transfer.node,
+        "from": transfer.order.origin.node,
+        "path": transfer.order.path,
+        "disruption": transfer.disruption.word,
+        "shows": transfer_changes(transfer),
+        "commands": transfer_commands(transfer),
+    }

@@ -1,0 +1,141 @@
+"""Shows the diagnosis of pasted text: the recognised input, the cause, and the output that is still
+needed."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from hadoctor.defect import KeptFromRunning
+from hadoctor.finding import Severity
+from hadoctor.phrase import listed
+from hadoctor.report.board import remaining_lines
+from hadoctor.report.causes import FoldedCause, fold_causes, full_cause_lines, select_causes
+from hadoctor.report.detail import Detail
+from hadoctor.report.entry import full_entry_lines
+from hadoctor.report.fold import fold
+from hadoctor.report.node_messages import with_nodes
+from hadoctor.report.screen import fit_screen, last_cause_lines
+from hadoctor.report.short_entry import short_lines
+from hadoctor.report.text import HANG, Lines, plural, printable
+
+if TYPE_CHECKING:
+    from hadoctor.collect.snapshots import Pasted
+    from hadoctor.diagnosis.run import Diagnosis
+
+
+LOOKS_NORMAL = "this looks normal: it shows none of the problems that hadoctor knows"
+ONLY_PAST_INCIDENT = "the logs show an incident; the rules found no other problem"
+
+
+def describe_recognised(pasted: Pasted) -> str:
+    """Returns a line that names the kinds of output in the pasted text, grouped by the nodes they come
+    from."""
+    nodes: dict[str, list[str]] = {}
+    for what, node in pasted.recognised:
+        nodes.setdefault(what, []).extend(filter(None, [node]))
+    kinds: dict[str, list[str]] = {}
+    for what, names in nodes.items():
+        kinds.setdefault(f" from {listed(names)}" if names else "", []).append(what)
+    return "Recognised: " + "; ".join(
+        listed(outputs, len(outputs)) + suffix for suffix, outputs in kinds.items()
+    )
+
+
+def requests_for_output(pasted: Pasted) -> Iterator[str]:
+    for command, node in pasted.wanted_outputs:
+        yield f"To find the cause, add the output of this, from {node or 'the same node'}: {command}"
+
+
+def pasted_document(
+    diagnosis: Diagnosis, pasted: Pasted, columns: int, *, verbose: bool, only_some_rules: bool
+) -> Lines:
+    report, names = diagnosis.report, [member.name for member in diagnosis.snapshots.members]
+    causes = fold_causes([with_nodes(cause, names, repeats=True) for cause in report.causes])
+
+    def render(detail: Detail) -> Lines:
+        yield [HANG, ("path", printable(describe_recognised(pasted)))]
+        yield []
+        yield from _pasted_causes(causes, detail, columns)
+        yield from _pasted_conclusion(
+            diagnosis, causes, detail, columns, only_some_rules=only_some_rules
+        )
+        if pasted.wanted_outputs:
+            where = printable(pasted.wanted_outputs[0].node) or "the same node"
+            yield [HANG, ("plain", f"to find the cause, run this on {where} and add the output:")]
+            yield from ([("plain", f"  {request.command}")] for request in pasted.wanted_outputs)
+
+    ending: Lines = iter(())
+    if diagnosis.history and not causes:
+        from hadoctor.report.history.excerpt import repeat_incident
+
+        ending = repeat_incident(diagnosis.history)
+    return fit_screen(report, causes, render, columns, verbose=verbose, ending=ending)
+
+
+def _pasted_causes(causes: Sequence[FoldedCause], detail: Detail, columns: int) -> Lines:
+    causes, unlisted = select_causes(causes, detail)
+    # Even if there is room, further warnings without consequences get no evidence.
+    full = [
+        cause
+        for number, cause in enumerate(causes)
+        if detail.verbose
+        or detail.short
+        or not number
+        or cause.shown.reported.severity is Severity.ERROR
+        or cause.consequences
+        or cause.similar
+    ]
+    yield from full_cause_lines(full, columns, detail)
+    if others := [cause for cause in causes if cause not in full]:
+        if len(full) == 1:
+            yield [("plain", "also found:")]
+        yield from (line for cause in others for line in short_lines(cause.shown))
+        yield []
+    yield from unlisted
+
+
+def _pasted_conclusion(
+    diagnosis: Diagnosis,
+    causes: Sequence[FoldedCause],
+    detail: Detail,
+    columns: int,
+    *,
+    only_some_rules: bool,
+) -> Lines:
+    """Yields the lines below the causes: the incident in the logs, and the verdict."""
+    report, verbose = diagnosis.report, detail.verbose
+    infos = (reported for reported in report.findings if reported.severity is Severity.INFO)
+    # An info finding about a stopped resource is shown even without -v, as it says why the resource does
+    # not run.
+    stopped = [info for info in infos if isinstance(info.finding.data, KeptFromRunning)]
+    if stopped and not verbose:
+        yield from full_entry_lines(list(fold(stopped)), columns)
+        yield []
+    if diagnosis.history:
+        from hadoctor.report.history.excerpt import excerpt_lines
+
+        # Without a finding, the incident is the whole answer.
+        brief = detail.short and bool(causes)
+        yield from excerpt_lines(diagnosis.history, diagnosis, verbose=verbose, brief=brief)
+    yield from remaining_lines(report, verbose, columns)
+    if detail.cause_last:
+        yield from last_cause_lines(report, causes, columns)
+    shown = [reported.severity for cause in causes for reported in cause.findings]
+    if shown:
+        details = "" if verbose else ", -v (details)"
+        yield [("dim", f"more: hadoctor rule {causes[0].shown.reported.code}{details}")]
+        counts = (
+            plural(shown.count(level), level.word) for level in sorted(set(shown), reverse=True)
+        )
+        yield [(max(shown).word, ", ".join(counts))]
+    elif report.broken or report.unreadable:
+        yield [("warning", "no problems found, but not everything could be checked")]
+    elif diagnosis.history:
+        yield [("warning", ONLY_PAST_INCIDENT)]
+    elif stopped:
+        yield [("good", "no problems found, if that is on purpose")]
+    else:
+        yield [
+            ("good", "the selected rules found no problems" if only_some_rules else LOOKS_NORMAL)
+        ]

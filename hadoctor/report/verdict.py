@@ -1,0 +1,106 @@
+"""Shows whether the cluster survives the loss of each node, and why not."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import TYPE_CHECKING
+
+from hadoctor.report.text import Piece, plural, printable
+
+if TYPE_CHECKING:
+    from hadoctor.scheduler.moves import Move
+    from hadoctor.scheduler.stopped import DownResource
+    from hadoctor.scheduler.verdict import Loss, Verdict
+
+
+MAX_NAMES = 8
+"""The maximum number of moves, and of resources with the same reason, shown without -v."""
+
+
+def verdict_lines(verdicts: Iterable[Verdict], verbose: bool) -> Iterator[list[Piece]]:
+    verdicts = list(verdicts)
+    if not verdicts:
+        yield [("plain", "verdict: "), ("dim", "no Pacemaker configuration given")]
+    for verdict in verdicts:
+        yield []
+        yield from _cluster_verdict_lines(verdict, 1_000_000 if verbose else MAX_NAMES)
+
+
+def _cluster_verdict_lines(verdict: Verdict, limit: int) -> Iterator[list[Piece]]:
+    path = printable(verdict.path)
+    if verdict.unchecked:
+        yield [
+            ("path", path),
+            ("plain", ": verdict: "),
+            ("warning", "not checked"),
+            ("plain", f": {printable(verdict.unchecked)}"),
+        ]
+        return
+    nodes = plural(len(verdict.nodes), "node")
+    yield [
+        ("path", path),
+        ("plain", f": verdict of {printable(verdict.program)}, with {nodes} online"),
+    ]
+    for down in down_reasons(verdict.always_down, limit):
+        yield [("warning", "  never starts"), ("plain", f": {printable(down)}")]
+    for loss in verdict.losses:
+        yield from _loss_lines(loss, limit)
+    if not verdict.losses:
+        yield [("plain", "  nothing is running that could fail with a node")]
+    for assumed in verdict.assumed:
+        yield [("dim", f"  assumes: {printable(assumed)}")]
+
+
+def _loss_lines(loss: Loss, limit: int) -> Iterator[list[Piece]]:
+    head: Piece = ("code", f"  without {printable(loss.node)}")
+    if loss.unchecked:
+        yield [head, ("plain", ": "), ("warning", "not checked")]
+        yield [("plain", f"    {printable(loss.unchecked)}")]
+        return
+    yield [head, ("plain", ": "), loss_outcome(loss), ("plain", describe_moves(loss.moves, limit))]
+    explained = {down.why for down in loss.down}
+    for down in down_reasons(loss.down, limit):
+        yield [("plain", f"    down: {printable(down)}")]
+    for note in loss.notes:
+        if note not in explained:
+            yield [("dim", f"    {printable(note)}")]
+
+
+def loss_outcome(loss: Loss) -> Piece:
+    """Returns the styled result of losing a node, in a few words."""
+    if loss.survived:
+        return "good", "survives"
+    if not loss.running:
+        return "error", "everything stops"
+    return "error", f"{plural(len(loss.down), 'resource')} down"
+
+
+def describe_moves(moves: tuple[Move, ...], limit: int) -> str:
+    """Returns a suffix that says where the resources move, such as `; web, db to beta`."""
+    by_target: dict[tuple[tuple[str, ...], bool], list[str]] = {}
+    for move in moves:
+        by_target.setdefault((move.to, move.promoted), []).append(move.resource)
+    words = [
+        f"{_format_names(names, limit)} {'promoted on' if promoted else 'to'} {', '.join(to)}"
+        for (to, promoted), names in by_target.items()
+    ]
+    if words[limit:]:
+        words[limit:] = [f"and to {len(words) - limit} more places"]
+    return printable(f"; {'; '.join(words)}" if words else "")
+
+
+def down_reasons(down: tuple[DownResource, ...], limit: int) -> Iterator[str]:
+    """Yields a line for each reason, with the resources that are down because of it."""
+    by_reason: dict[str, list[str]] = {}
+    for entry in down:
+        by_reason.setdefault(entry.why, []).append(entry.resource)
+    for number, (why, names) in enumerate(by_reason.items()):
+        if number == limit:
+            yield f"and more, for {len(by_reason) - limit} other reasons (-v shows them)"
+            return
+        yield f"{_format_names(names, limit)}: {why}"
+
+
+def _format_names(names: list[str], limit: int) -> str:
+    shown = ", ".join(names[:limit])
+    return f"{shown} and {len(names) - limit} more" if names[limit:] else shown

@@ -1,0 +1,96 @@
+"""Predicts what a change of corosync.conf needs and does. This module has the types of the result.
+
+* `predict` is the entry point.
+* `current_state` finds the settings that corosync uses now, and `pcs_commands` those after a script.
+* `steps` orders the steps of the rollout, and `notes` adds warnings and advice."""
+
+from __future__ import annotations
+
+from enum import Enum
+from typing import NamedTuple
+
+from hadoctor.model.reload import CorosyncChange, Requires
+from hadoctor.scheduler.plan import PlanOutcome
+from hadoctor.source import Source
+
+
+class CorosyncAction(Enum):
+    """What the administrator does in one step of the rollout."""
+
+    COPY_KEY = "copy-key"
+    COPY = "copy"
+    STOP = "stop"
+    RELOAD = "reload"
+    RESTART = "restart"
+    START = "start"
+    STOP_DEVICE = "stop-device"
+    START_DEVICE = "start-device"
+
+
+class StepQuorum(NamedTuple):
+    """The votes at the worst moment of a step."""
+
+    votes: int
+    needed: int
+    """The votes that quorum requires."""
+    holds: bool
+    """Whether the nodes have quorum. A tie breaker can keep it with one vote less than needed."""
+
+
+class CorosyncStep(NamedTuple):
+    """One step of the rollout, and the nodes on which it is done."""
+
+    action: CorosyncAction
+    nodes: tuple[str, ...]
+    """Empty if the file lists no nodes."""
+    quorum: StepQuorum | None = None
+    """None if the votes are not counted for this step."""
+
+
+class CorosyncNote(NamedTuple):
+    """A warning or advice about the change."""
+
+    kind: str
+    """A fixed word for programs, such as `config-version`."""
+    text: str
+    """`{}` is replaced by the nodes."""
+    nodes: tuple[str, ...] = ()
+    disrupts: bool = False
+    """Whether the note alone makes the change disruptive."""
+
+
+class CorosyncPlan(NamedTuple):
+    """The edits of a new corosync.conf, and the steps that put them into effect."""
+
+    release: str = ""
+    """The release of corosync."""
+    running: bool = False
+    """Whether the settings of a running daemon were compared, and not only a file."""
+    edits: tuple[CorosyncChange, ...] = ()
+    required_action: Requires = Requires.NOTHING
+    """What the change as a whole needs to take effect."""
+    steps: tuple[CorosyncStep, ...] = ()
+    notes: tuple[CorosyncNote, ...] = ()
+    rejected: str = ""
+    """Why corosync does not start with the new file."""
+    unknown: tuple[str, ...] = ()
+    """What could not be predicted."""
+    text: Source | None = None
+    """The new file, which pcs commands may have made."""
+
+    @property
+    def loses_quorum(self) -> bool:
+        return any(step.quorum and not step.quorum.holds for step in self.steps)
+
+    @property
+    def outcome(self) -> PlanOutcome:
+        if self.rejected:
+            return PlanOutcome.REJECTED
+        if self.unknown:
+            return PlanOutcome.INCOMPLETE
+        stops = any(
+            step.action in (CorosyncAction.STOP, CorosyncAction.RESTART) for step in self.steps
+        )
+        if stops or self.loses_quorum or any(note.disrupts for note in self.notes):
+            return PlanOutcome.DISRUPTIVE
+        return PlanOutcome.HARMLESS

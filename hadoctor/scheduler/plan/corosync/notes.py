@@ -1,0 +1,72 @@
+"""Gives warnings and advice about a change of corosync.conf."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.reload import NODE_PATH, Requires, match_nodes
+from hadoctor.scheduler.plan.corosync import CorosyncNote, CorosyncPlan
+from hadoctor.scheduler.plan.corosync.current_state import ClusterBeforeChange
+
+CONFIG_VERSION = "totem.config_version"
+
+
+def plan_notes(
+    before: ClusterBeforeChange, new: Corosync, plan: CorosyncPlan, *, proxmox: bool
+) -> Iterator[CorosyncNote]:
+    yield from _config_version_notes(before.file, new, plan, proxmox)
+    if before.stopped:
+        yield CorosyncNote(
+            "stopped", "Corosync is not running. It uses the new file when it starts."
+        )
+        return
+    new_by_old = match_nodes(before.file, new)
+    if absent := [after.label for node, after in new_by_old.items() if node not in before.members]:
+        text = "Not in the cluster now: {}. Copy the file before corosync starts there."
+        yield CorosyncNote("absent", text, tuple(absent))
+    for node, after in new_by_old.items():
+        if node.name and node.label != after.label:
+            text = (
+                "Pacemaker still knows {} by its old name. It must be restarted there,"
+                " and constraints and fencing must use the new name."
+            )
+            yield CorosyncNote("renamed", text, (after.label,), disrupts=node in before.members)
+    if new.transport == "knet" and any(edit.fails_reload for edit in plan.edits):
+        text = (
+            "To change a link without a restart, remove it and add it again, with a reload after"
+            " each step. Another link must work meanwhile."
+        )
+        yield CorosyncNote("link", text)
+    renames_cluster = any(edit.key == "totem.cluster_name" for edit in plan.edits)
+    if renames_cluster and plan.required_action is not Requires.FULL_STOP:
+        text = "DLM and GFS2 use the name of the cluster. With them, stop all nodes instead."
+        yield CorosyncNote("cluster-name", text)
+    if plan.loses_quorum and sum(edit.key == NODE_PATH for edit in plan.edits) > 1:
+        yield CorosyncNote(
+            "one-at-a-time", "Add or remove one node at a time, with a reload for each."
+        )
+    if new.votes.wait_for_all and plan.required_action >= Requires.ROLLING_RESTART:
+        text = "With wait_for_all, a node that starts has no quorum until it has seen all others."
+        yield CorosyncNote("wait-for-all", text)
+
+
+def _config_version_notes(
+    old: Corosync, new: Corosync, plan: CorosyncPlan, proxmox: bool
+) -> Iterator[CorosyncNote]:
+    """Yields a note if the old file has a `config_version` that the new one should have raised."""
+    before, after = old.number(CONFIG_VERSION) or 0, new.number(CONFIG_VERSION) or 0
+    if after > before or not before:
+        return
+    if proxmox:
+        text = f"Proxmox VE applies the file only if config_version is above {before}."
+        yield CorosyncNote("config-version", text)
+    elif 0 < after < before:
+        text = (
+            f"config_version goes down from {before} to {after}: a node that starts with the new"
+            " file exits while another one runs with the old number."
+        )
+        yield CorosyncNote("config-version", text)
+    elif plan.required_action:
+        text = f"Raise config_version above {before}, so that a node with the old file cannot join."
+        yield CorosyncNote("config-version", text)

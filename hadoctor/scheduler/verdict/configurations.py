@@ -1,0 +1,115 @@
+"""Gives a verdict on each Pacemaker configuration of a run, or says why it cannot be simulated."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from hadoctor.collect.inputs.notations import NOTATIONS
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.pacemaker_file import PacemakerFile
+from hadoctor.facts.pairing import pair_configurations
+from hadoctor.facts.subject import PACEMAKER, Subject
+from hadoctor.model.cib.releases import SHIPPED_SCHEMAS, newest_schema
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.pacemaker.node_attributes import attribute_readers, ping_resources
+from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
+from hadoctor.scheduler.verdict import Verdict
+from hadoctor.scheduler.verdict.survive import Configuration, simulate_losses
+from hadoctor.syntax.xml_output import render
+
+
+def verdicts(subjects: Iterable[Subject]) -> tuple[Verdict, ...]:
+    """Returns one verdict for each Pacemaker configuration.
+
+    The nodes of a cluster have copies of the same configuration, so duplicates are simulated only once."""
+    subjects = [subject for subject in subjects if subject.is_whole_configuration]
+    results: list[Verdict] = []
+    seen: set[str] = set()
+    for corosync, subject in pair_configurations(subjects):
+        if subject is None or subject.scope != PACEMAKER:
+            continue
+        configuration = _prepare_configuration(subject, corosync)
+        if isinstance(configuration, Verdict):
+            results.append(configuration)
+            continue
+        text = render(configuration.pacemaker.configuration)
+        if text not in seen:
+            seen.add(text)
+            results.append(simulate_losses(configuration))
+    return tuple(results)
+
+
+def _prepare_configuration(
+    subject: Subject, corosync_subject: Subject | None
+) -> Configuration | Verdict:
+    """Returns the configuration to simulate, or a verdict that says why it cannot be simulated."""
+    path = subject.input.path
+    file, pacemaker = subject.facts.get(PacemakerFile), subject.facts.get(Pacemaker)
+    if isinstance(file, Unknown):
+        return Verdict(path, unchecked=file.why)
+    if isinstance(pacemaker, Unknown):
+        return Verdict(path, unchecked=pacemaker.why)
+    if file.first_session_sign is not None:
+        return Verdict(path, unchecked="these are commands, not a whole configuration")
+    if not file.accepted:
+        return Verdict(path, unchecked=f"{NOTATIONS[file.notation].rejection_phrase} it")
+    if not pacemaker.is_complete:
+        return Verdict(path, unchecked="this is only a part of a configuration")
+    if command := _missing_output_command(pacemaker):
+        return Verdict(
+            path, unchecked=f"placement depends on the nodes; add the output of {command}"
+        )
+    corosync = corosync_subject.facts.get(Corosync) if corosync_subject is not None else None
+    return Configuration(
+        path,
+        pacemaker,
+        corosync if isinstance(corosync, Corosync) else None,
+        file.cib,
+        _candidate_schemas(file),
+        tuple(_current_locations(subject, pacemaker)),
+    )
+
+
+def _missing_output_command(pacemaker: Pacemaker) -> str:
+    """Returns the command that shows what the scheduler needs and `pcs config` leaves out; empty if nothing
+    is missing."""
+    if HiddenParts.CAPACITIES in pacemaker.hidden_parts and pacemaker.property(
+        "placement-strategy"
+    ):
+        return "pcs node utilization"
+    if HiddenParts.NODE_ATTRIBUTES not in pacemaker.hidden_parts:
+        return ""
+    names = [
+        *attribute_readers(pacemaker),
+        *(element.get("target-attribute") for element in pacemaker.elements),
+    ]
+    measured = ping_resources(pacemaker)
+    uses_attributes = any(
+        name and name not in measured and not name.startswith("#") for name in names
+    )
+    return "pcs node attribute" if uses_attributes else ""
+
+
+def _current_locations(subject: Subject, pacemaker: Pacemaker) -> Iterator[tuple[str, str]]:
+    """Yields each resource other than clones with the node where it runs now.
+
+    Stickiness keeps resources where they are, which may not be where they would first start."""
+    state = subject.facts.get(ClusterState)
+    if not isinstance(state, ClusterState):
+        return
+    for resource in state.resources:
+        if (
+            len(resource.nodes) == 1
+            and not resource.is_clone_instance
+            and resource.id in pacemaker.resources
+        ):
+            yield resource.id, resource.nodes[0]
+
+
+def _candidate_schemas(file: PacemakerFile) -> tuple[str, ...]:
+    named = file.cib.get("validate-with") if file.cib is not None else None
+    if named is not None:
+        return (named,)
+    # A configuration for one release may be simulated by another.
+    return tuple(dict.fromkeys([newest_schema(file.targets.pacemaker), *SHIPPED_SCHEMAS]))

@@ -1,0 +1,72 @@
+"""Searches for the reasons of many stopped resources at once, with one line for each reason."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from hadoctor.facts.reasons import Reason, Reasons, SchedulerAnswer, WhyDownQuestion
+from hadoctor.scheduler.simulate import Scheduler, SchedulerError
+from hadoctor.scheduler.situation import Situation
+from hadoctor.scheduler.why.answer import Aim, Factor, FactorKind, Goal
+from hadoctor.scheduler.why.search import Search
+
+RUN_LIMIT_RANGE = range(20, 101)
+"""The bounds for the number of scheduler runs. Within them, `MAX_TOTAL_BYTES` decides."""
+MAX_TOTAL_BYTES = 4_000_000
+"""The limit for the size of the CIBs of all runs together. Unlike a time limit, it gives the same answers
+on a busy machine."""
+MAX_FACTORS = 6
+"""The maximum number of clauses in the line for one reason."""
+
+
+def find_reasons(
+    scheduler: Scheduler,
+    situation: Situation,
+    questions: Sequence[WhyDownQuestion],
+    lost_node: str = "",
+) -> Reasons:
+    """Answers the questions in order, until a limit is reached.
+
+    `lost_node` is a node that the reader already knows to be lost or in standby."""
+    answers: dict[WhyDownQuestion, SchedulerAnswer] = {}
+    runs = max(RUN_LIMIT_RANGE[0], min(RUN_LIMIT_RANGE[-1], MAX_TOTAL_BYTES // len(situation.cib)))
+    try:
+        search = Search(scheduler, situation, max_runs=runs)
+    except SchedulerError as error:
+        return Reasons(why_not_asked=str(error))
+    for question in questions:
+        goal = Goal(Aim.PROMOTED if question.promoted else Aim.RUNS, question.resource)
+        explanation = search.explain(goal, remedies=False)
+        lines = tuple(
+            _format_reason(reason.summary, reason.factors, lost_node)
+            for reason in explanation.reasons
+        )
+        answers[question] = SchedulerAnswer(lines, explanation.is_reached, explanation.limit)
+        if explanation.limit:
+            return Reasons(answers, explanation.limit)
+    return Reasons(answers)
+
+
+def _format_reason(summary: str, factors: Sequence[Factor], lost_node: str) -> Reason:
+    """Returns a reason as one line. That `lost_node` is absent or in standby is left out, unless nothing
+    else remains."""
+    known_kinds = (FactorKind.ABSENT, FactorKind.STANDBY)
+    new_factors = [
+        factor
+        for factor in factors
+        if not (factor.kind in known_kinds and factor.node == lost_node)
+    ] or factors
+    texts = list(map(_format_factor, new_factors))
+    if len(texts) > MAX_FACTORS:
+        # The cause comes last, so the middle is shortened: the first two clauses and the last three stay.
+        texts[2 : 3 - MAX_FACTORS] = [f"{len(texts) - MAX_FACTORS + 1} more facts"]
+    return Reason(
+        summary, "; ".join(texts), frozenset(factor.id for factor in factors if factor.id)
+    )
+
+
+def _format_factor(factor: Factor) -> str:
+    if not factor.details:
+        return factor.text
+    start = f"{factor.text[:-1]}; " if factor.text.endswith(")") else f"{factor.text} ("
+    return f"{start}{'; '.join(factor.details)})"

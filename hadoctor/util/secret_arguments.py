@@ -1,0 +1,132 @@
+"""Finds the arguments of the unknown programs that a text quotes, as any of them may be a password.
+
+Arguments are shown only for the programs that hadoctor understands, whose secrets `secret_places`
+finds. This module also runs under Python 3.6."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from hadoctor.util.secret_values import QUOTED_STRING
+
+_CLUSTER_COMMAND = (
+    rb"(?<![\w.-])(?:(?:pcs|crm|\$\{?_?(?:PCS|CRM|pcs|crm)\w{0,9}\}?\"?)[ \t]+(?:[a-z$\\]|-[fFw] |--)"
+    rb"|(?:crm_[a-z]{1,12}|corosync-[a-z]{1,12}|cibadmin|cibsecret|stonith_admin|attrd_updater) +-"
+    rb"|(?:systemctl|drbdadm) [a-z-]|params |kill -s 0 |reboot -f|sysrq-trigger)"
+)
+"""Matches the start of a cluster command, whose secrets `secret_places` can find. Such a command stays
+readable even among the arguments of an unknown program, such as `sshpass`."""
+_UNDERSTOOD_PROGRAM = (
+    rb"pcs|crm\w*|corosync[\w-]*|pacemaker[\w-]*|cib(?:admin|secret)|stonith_admin|attrd_updater|sbd|booth"
+    rb"|pvecm|ha-manager|drbd\w+|systemctl|service|journalctl|p?kill(?:all)?|reboot|shutdown|poweroff|halt"
+    rb"|ip|tc|if(?:up|down|config|reload)|ethtool|nmcli|netplan|networkctl|nft|ip6?tables[\w-]*|ufw"
+    rb"|firewall-cmd|apt(?:-get)?|dpkg|dnf|yum|rpm|zypper|needrestart|date|timedatectl|hostnamectl|sysctl"
+    rb"|modprobe|setenforce|u?mount|[lv][vg](?:change|remove)|rm|mv|cp|ln|mkdir|ch(?:mod|own|grp|attr)"
+    rb"|exportfs|fuser|hdbnsutil|cat|head|tail|tee|truncate"
+    rb"|cd|set|sleep|exit|return|export|local|readonly|declare|test|\[|op|meta"
+)
+"""Matches the programs whose arguments are shown: the cluster's tools, commands that help to explain an
+incident, and the shell's built-ins. `op` and `meta` are not programs: they begin the continuation of a crm
+or pcs command whose backslash was lost."""
+_WRAPPERS = {
+    b"sudo": (b"gu", 0),
+    b"env": (b"u", 0),
+    b"nohup": (b"", 0),
+    b"exec": (b"", 0),
+    b"timeout": (b"ks", 1),
+    b"ssh": (b"FJilop", 1),
+}
+"""The programs that run another one, each with the letters of its options that take a value, and the number
+of its operands."""
+_COMMAND_INTRODUCTION = (
+    rb"COMMAND=|\bCMD \(|\b(?i:execut(?:e|ing)|run(?:ning)?|calling|command(?: failed| line)?|cmd)"
+    rb"(?: command)?(?:(?::|=|: | )[\"'`\[]? ?(?=/(?:[\w.-]{1,40}/){0,6}(?:s?bin|exe|libexec)/)"
+    rb"|(?:=|: )[\"'`\[]? ?(?=/|(?:[\w.-]{1,40} ){1,4}-{1,2}[A-Za-z]))|\bExecuting: "
+)
+"""Matches the words with which a message introduces a command line, such as sudo's `COMMAND=`."""
+_BEFORE_OPTION = (
+    rb"(?<![\w./$-])(?=[\w./$-]{1,200}[}\"]{0,2}(?:[ \t]|\\\r?\n){1,200}-{1,2}[A-Za-z])"
+    rb"(?!(?:no|the|with|use|try|option) )(?![\w./$-]+ +-(?:[A-Z][A-Z\d_]+|inf(?:inity)?)\b)"
+)
+"""The beginning of a word that an option follows. `-EIO` and `-INFINITY` are no options, and a
+sentence may mention one, as in "no -T specified"."""
+_COMMAND_WORD = (
+    rb"(?:[ \t]|\\\r?\n)*(?!(?:[]|;]|&&|\|\||failed|returned|exited)[:,.]?(?!\S)|\(code=)"
+    rb"((?:-\w|[\w-]{1,99}=)?(?:%s)[^\s;:]*|\S*[^\s\"'`)\],;:])([\"'`)\],;:]*)" % QUOTED_STRING
+)
+"""A word of a command within other text, and the punctuation after it."""
+_PATH = rb"\d?>{0,2}(?:/[\w.-]+){2,}/?"
+
+
+def quoted_argument_places(text: bytes) -> Iterator[tuple[int, int]]:
+    """Yields the places of the arguments of the unknown programs that a text quotes.
+
+    A command that the text does not announce is recognised by an option. Its end is unknown, so the words
+    that may belong to the sentence around it are not masked."""
+    if not re.search(rb"[ \t]--?[A-Za-z]|[ =:(\"'`\[]/|Executing: |COMMAND=", text):
+        return
+    starts = re.compile(
+        rb"(?P<announced>%s)|(?=%s)|%s" % (_COMMAND_INTRODUCTION, _CLUSTER_COMMAND, _BEFORE_OPTION)
+    )
+    start = starts.search(text)
+    while start:
+        words = list(_command_words(text, start.end()))
+        places = unknown_argument_places(text, words)
+        if start["announced"]:
+            yield from places
+        else:
+            yield from _without_prose(text, places)
+        start = starts.search(text, words[-1][1] if words else start.end() + 1)
+
+
+def _command_words(text: bytes, at: int) -> Iterator[tuple[int, int]]:
+    """Yields the places of the words of the command that begins at `at` within other text."""
+    pattern = re.compile(_COMMAND_WORD)
+    word = pattern.match(text, at)
+    while word:
+        yield word.span(1)
+        word = None if word[2].strip(b",") else pattern.match(text, word.end())
+
+
+def unknown_argument_places(text: bytes, words: list[tuple[int, int]]) -> list[tuple[int, int]]:
+    """Returns the places of the arguments of a command, unless its program is understood. `words` are the
+    places of all its words. Paths are not masked, as they often are the cause of a failure."""
+    if not words:
+        return []
+    understood = re.compile(_CLUSTER_COMMAND).search(text, words[0][0], words[-1][1])
+    limit = understood.start() if understood else len(text)
+    letters_with_value, wrapper_words_left = b"", 0
+    for number, (start, end) in enumerate(words):
+        word = text[start:end]
+        name = word.rpartition(b"/")[2]
+        if word.startswith(b"-"):
+            wrapper_words_left += len(word) == 2 and word[1] in letters_with_value
+        elif wrapper_words_left:
+            wrapper_words_left -= 1
+        elif name in _WRAPPERS:
+            letters_with_value, wrapper_words_left = _WRAPPERS[name]
+        elif re.fullmatch(_UNDERSTOOD_PROGRAM, name):
+            break
+        elif not re.match(rb"\w+=", word):
+            return [
+                (first, min(last, limit))
+                for first, last in words[number + 1 :]
+                if first < limit and not re.fullmatch(_PATH, text[first:last])
+            ]
+    return []
+
+
+def _without_prose(text: bytes, arguments: list[tuple[int, int]]) -> Iterator[tuple[int, int]]:
+    """Yields the arguments without the names of options, and without the plain words and small numbers
+    that are not the value of a short option."""
+    previous_end, takes_value = 0, False
+    for start, end in arguments:
+        word = text[start:end]
+        is_value = takes_value and not text[previous_end:start].strip(b" \t\\\r\n")
+        option = re.match(rb"--[\w-]*=?|-[A-Za-z]", word)
+        if option:
+            yield start + option.end(), end
+        elif is_value or not re.fullmatch(rb"\(?(?:[A-Za-z][a-z']*|\d{1,3}|rc=\d+)\.?", word):
+            yield start, end
+        previous_end, takes_value = end, bool(option) and len(word) == 2
