@@ -16,8 +16,8 @@ from tests.diagnosis.test_cause import found, tree
 
 def test_the_diagnosis_names_no_rule():
     """The module that prepares bundles knows which rules those cannot answer."""
-    modules = Path(hadoctor.diagnosis.__file__).parent.glob("*.py")
-    sources = (path for path in modules if path.stem != "bundles")
+    modules = Path(hadoctor.diagnosis.__file__).parent.rglob("*.py")
+    sources = (path for path in modules if path.stem != "bundle_facts")
     assert [
         code for one in sources for code in re.findall(r"[A-Z]{2,}\d{3}", one.read_text())
     ] == []

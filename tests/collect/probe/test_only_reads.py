@@ -101,20 +101,16 @@ def test_only_a_probe_that_declares_it_can_send() -> None:
 def test_probes_reach_the_machine_through_the_world_only() -> None:
     doors = {"subprocess", "socket", "shutil", "urllib", "http", "ctypes", "psutil"}
     writing = {"write_text", "write_bytes", "unlink", "rename", "mkdir", "chmod", "open", "system"}
-    for path in (ROOT / "hadoctor" / "probe").glob("*.py"):
-        if path.name in (
-            "command.py",
-            "echo.py",
-            "outage.py",
-            "packets.py",
-            "local.py",
-            "local_releases.py",
-            "system.py",
-            "process_list.py",
-            "redis_task.py",
-            "wire.py",
-        ):
-            continue
+    folder = ROOT / "hadoctor" / "collect" / "probe"
+    # These are the World of this machine, and what it runs on the node.
+    behind_the_world = """
+        capture icmp local_releases outage/pollers packets process_list programs psutil_queries system
+        tasks/processes tasks/redis tasks/sandbox
+    """.split()
+    exempt = {folder / f"{name}.py" for name in behind_the_world}
+    modules = set(folder.rglob("*.py"))
+    assert exempt < modules
+    for path in sorted(modules - exempt):
         for found in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
             if isinstance(found, ast.Import):
                 assert not {a.name.split(".")[0] for a in found.names} & doors, path.name
