@@ -217,6 +217,68 @@ def test_files_are_short() -> None:
     assert [str(path) for path in FILES + RULE_FILES if code_lines(path) > 600] == []
 
 
+def is_empty(node: ast.expr) -> bool:
+    return ast.unparse(node) in ("()", "[]", "{}", "''")
+
+
+def is_truth_value(node: ast.expr) -> bool:
+    if isinstance(node, ast.Call):
+        return ast.unparse(node.func) in ("bool", "any", "all", "isinstance")
+    if isinstance(node, ast.BoolOp):
+        return all(map(is_truth_value, node.values))
+    return isinstance(node, ast.Compare) or isinstance(getattr(node, "op", None), ast.Not)
+
+
+def hidden_conditions(tree: ast.AST) -> Iterator[ast.expr]:
+    """Loops over `xs if ok else ()`, and multiplications by a truth value."""
+    for node in nodes_of(tree):
+        if isinstance(node, ast.For | ast.comprehension | ast.YieldFrom):
+            items = node.value if isinstance(node, ast.YieldFrom) else node.iter
+            if isinstance(items, ast.IfExp) and (is_empty(items.body) or is_empty(items.orelse)):
+                yield items
+        elif isinstance(node, ast.BinOp) and isinstance(node.op, ast.Mult):
+            yield from filter(is_truth_value, (node.left, node.right))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "for x in xs if ok else (): pass",
+        "[x for x in ([] if bad else xs)]",
+        "text * bool(ok)",
+        "'s' * (count != 1)",
+    ],
+)
+def test_a_hidden_condition_is_noticed(text: str) -> None:
+    assert list(hidden_conditions(ast.parse(text)))
+
+
+def test_conditions_are_written_with_if() -> None:
+    wrong = [
+        f"{path}:{node.lineno}"
+        for path in FILES + RULE_FILES
+        for node in hidden_conditions(tree_of(path))
+    ]
+    assert wrong == []
+
+
+def test_no_banner_begins_another_topic() -> None:
+    """A comment that stands alone between definitions is a heading. The topic below it needs a file."""
+    banner = re.compile(r"\n\n((?:#.*\n)+)\n")
+    wrong = [
+        f"{path}: {heading}"
+        for path in FILES + RULE_FILES
+        for heading in banner.findall(path.read_text(encoding="utf-8").split('"""', 2)[-1])
+    ]
+    assert wrong == []
+
+
+def test_one_function_shortens_the_names_of_hosts() -> None:
+    cut = re.compile(r"(?:host|node|name)\w*(?:\.lower\(\))?\.(?:partition|split)\(\"\.\"\)\[0\]")
+    wrong = [path for path in FILES + RULE_FILES if cut.search(path.read_text(encoding="utf-8"))]
+    assert wrong == [PACKAGE / "host_name.py"]
+
+
 def test_no_possessive_groups() -> None:
     """Python 3.10 has neither possessive quantifiers nor atomic groups."""
     wrong = [
