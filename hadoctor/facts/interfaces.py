@@ -20,7 +20,7 @@ _MAC = r"[0-9a-f]{2}(?::[0-9a-f]{2}){5}"
 class HostAddress(NamedTuple):
     """An IP address of this host.
 
-    `literal` is the parsed address and `prefix_length` its prefix length. `dynamic` says that it was assigned by
+    `dynamic` says that it was assigned by
     DHCP or the like, not configured manually."""
 
     literal: IpLiteral

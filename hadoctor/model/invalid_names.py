@@ -19,7 +19,7 @@ from hadoctor.syntax.corosync_tree import Pair, Section
 class BadName(NamedTuple):
     """A path that corosync cannot store.
 
-    `invalid_part` is the invalid part of the path: `key`, `section`, `value` (of subsys or name, which become a
+    `invalid_part` is `key`, `section`, `value` (of subsys or name, which become a
     part of the path), or `short` if the whole path has fewer than three characters."""
 
     fault: CmapFault
@@ -70,8 +70,8 @@ def option_of_dotted_key(schema: Schema, path: str) -> Option | None:
 def _invalid_part(
     pair: Pair, parent: Section, parents: dict[int, tuple[Section, str]]
 ) -> tuple[str, Span]:
-    """Returns the invalid part of a key's path, as in `BadName.invalid_part`, and its place. `parents` has the
-    parent and the path of each section, by its `id()`."""
+    """Returns the invalid part of a key's path, as in `BadName.invalid_part`, and its place. `parents` has
+    the parent and the path of each section, by its `id()`."""
     if illegal_characters(pair.key) or not pair.key.strip(":"):
         return "key", pair.key_span if pair.key else pair.span
     section = parent

@@ -71,8 +71,8 @@ class MakeFolder(NamedTuple):
 class Run(NamedTuple):
     """A command (`do`), and the command that undoes it, if there is anything to undo.
 
-    The undo may run after `do` has failed or never started. `done_query` is a command that succeeds only while
-    `do` is in effect. Without it, the undo command always runs, and its failure is ignored."""
+    The undo may run after `do` has failed or never started. `done_query` is a command that succeeds only
+    while `do` is in effect. Without it, the undo command always runs, and its failure is ignored."""
 
     do: Argv
     undo: Argv = ()

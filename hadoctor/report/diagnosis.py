@@ -25,8 +25,8 @@ def render_diagnosis(
     plan: Plan | None = None,
     repairing: bool = False,
 ) -> None:
-    """Writes the diagnosis. `only_some_rules` says whether only some rules were run, `plan` is what --fix could
-    do, and `repairing` whether the diagnosis is shown as part of a repair."""
+    """Writes the diagnosis. `plan` is what --fix could do, and `repairing` says whether the diagnosis is
+    shown as part of a repair."""
     report, snapshots, columns = (
         diagnosis.report,
         diagnosis.snapshots,

@@ -51,8 +51,8 @@ def summary(
     """Yields the summary.
 
     `shown` and `uncounted` are the displayed findings that do and do not affect the exit code. `hidden` is
-    the number of info findings that are not in `shown`. `has_compact_list` says whether some findings got only one
-    line, and `omits_upgrade_findings` whether `omit_upgrade_findings` has removed findings from
+    the number of info findings that are not in `shown`. `has_compact_list` says whether some findings got
+    only one line, and `omits_upgrade_findings` whether `omit_upgrade_findings` has removed findings from
     `uncounted`.
     """
     if report.searched and (read := _describe_files_read(report)):

@@ -31,8 +31,7 @@ def upgrade_verdict(upgrade: Upgrade) -> str:
 
 
 def upgrade_lines(upgrade: Upgrade, *, brief: bool, only_some_rules: bool) -> Iterator[list[Piece]]:
-    """Yields the upgrade report. `brief` means that the findings were already shown, and `only_some_rules` that
-    only some rules were run."""
+    """Yields the upgrade report. `brief` means that the findings were already shown."""
     yield []
     for before, heading in _UPGRADE_HEADINGS.items():
         findings = [

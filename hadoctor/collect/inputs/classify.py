@@ -110,8 +110,8 @@ class ChosenFile(NamedTuple):
 
     path: str
     optional_kind: str = ""
-    """One of `COUNTABLE_KINDS` if its findings normally affect the exit code only with `--count`; empty if they always
-    do."""
+    """One of `COUNTABLE_KINDS` if its findings normally affect the exit code only with `--count`; empty if
+    they always do."""
     notation: str = ""
     """The notation in which release 0.1 read it, if it did."""
     is_certainly_configuration: bool = True

@@ -100,7 +100,9 @@ def best_origin(known: Sequence[tuple[str, Origin, float]]) -> tuple[Origin, flo
 
 def _describe_setting(intent: Intent, origin: Origin, node_time: float) -> str:
     """Returns a sentence on who set a state, and when."""
-    since = f"{intent.state} since {_format_time(origin, node_time)}{'' if origin.is_exact else ' or earlier'}"
+    since = f"{intent.state} since {_format_time(origin, node_time)}"
+    if not origin.is_exact:
+        since += " or earlier"
     if not origin.user:
         return f"{since}; it is not known who set it"
     return f"{since}, set by {origin.user}" + (f" on {origin.node}" if origin.node else "")

@@ -69,8 +69,8 @@ def find_complaints(
     records: Sequence[Record], foreign_records: Sequence[Record] = ()
 ) -> list[Complaint]:
     """Returns the problems that log lines report: the known ones in order of time, and then the lines that
-    look like trouble, the most severe first. `foreign_records` are lines of programs that the catalogue does not
-    cover."""
+    look like trouble, the most severe first. `foreign_records` are lines of programs that the catalogue does
+    not cover."""
     catalogue = message_kinds()
     timeline = sorted(
         (

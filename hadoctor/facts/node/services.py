@@ -150,7 +150,7 @@ class Service(NamedTuple):
     signal: str = ""
     """The signal that ended its process, such as SEGV."""
     failed_command: str = ""
-    """The program of an ExecStartPre or ExecStartPost that has failed. `exit_status` is then its exit code."""
+    """The program of an ExecStartPre or ExecStartPost that failed. `exit_status` is then its exit code."""
     kernel_line: str = ""
     """What the kernel logged about the end of its process."""
     unmet_setting: str = ""

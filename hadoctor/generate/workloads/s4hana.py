@@ -100,8 +100,8 @@ def s4hana(section: WorkloadTable, cluster: Description) -> Workload | None:
         ports=tuple((port, port) for port in sorted(ports)),
         preparations=tuple(_s4hana_preparations(sid, ascs, ers)),
         healthy_status="ascs-group and ers-group started on different nodes",
-        takeover_advice="Hold a lock while ASCS moves, and check in transaction SM12 that it survives. If ASCS"
-        " starts on the node of the ERS, the ERS moves away as soon as another node is online.",
+        takeover_advice="Hold a lock while ASCS moves, and check in transaction SM12 that it survives. If"
+        " ASCS starts on the node of the ERS, the ERS moves away as soon as another node is online.",
         token=TOKEN_TIMEOUT_MS,
     )
 

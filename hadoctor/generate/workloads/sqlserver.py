@@ -64,6 +64,6 @@ def sqlserver(section: WorkloadTable, cluster: Description) -> Workload | None:
             f"Create the listener with the address {address.address}, and register its name in DNS.",
         ),
         healthy_status="ag promoted on the primary replica, ag-ip on the same node",
-        takeover_advice="Before each test, wait until the secondary replicas are SYNCHRONIZED. Always fail over"
-        " with the cluster's tools, never with Transact-SQL.",
+        takeover_advice="Before each test, wait until the secondary replicas are SYNCHRONIZED. Always fail"
+        " over with the cluster's tools, never with Transact-SQL.",
     )

@@ -110,7 +110,8 @@ def _describe_values(row: Option) -> str:
             "load": "anything else is refused",
             "start": "with anything else the daemon does not start",
         }
-        return f"{words} ({other_values.get(row.rejection_stage, 'anything else silently means the default')})"
+        effect = other_values.get(row.rejection_stage, "anything else silently means the default")
+        return f"{words} ({effect})"
     bounds = row.kind.bounds
     if bounds is None:
         labels = {Kind.ADDRESS: "an address or a host name", Kind.PATH: "a path"}

@@ -21,8 +21,8 @@ CHANGES = {
 def loss_result(loss: Loss) -> Piece:
     if loss.unchecked:
         return "warning", "not checked"
-    # `loss_outcome` would give the number of resources that are down. The verdict counts a group once, while the
-    # table shows each member, so the number would not match the rows.
+    # `loss_outcome` would give the number of resources that are down. The verdict counts a group once, while
+    # the table shows each member, so the number would not match the rows.
     return ("error", "outage") if loss.down and loss.running else loss_outcome(loss)
 
 

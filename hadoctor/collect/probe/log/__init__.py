@@ -7,7 +7,6 @@
 
 from __future__ import annotations
 
-
 from hadoctor.collect.probe.declarations import Probe
 from hadoctor.collect.probe.log.daemon_events import read_log
 from hadoctor.collect.probe.log.discarded import discarded_cibs

@@ -55,7 +55,7 @@ class ProbedAddress(NamedTuple):
     resource: str
     address: IpLiteral
     port: int = 0
-    """If this is set, `resource` is the service that listens there, and `address_resource` the floating IP."""
+    """If set, `resource` is the service that listens there, and `address_resource` the floating IP."""
     address_resource: str = ""
 
     @property
