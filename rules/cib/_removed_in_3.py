@@ -134,7 +134,6 @@ def _check_meta_attribute(setting: Setting) -> Iterator[RemovedSetting]:
     name = setting.name
     # The table of options has one row for each range of releases in which an option is the same.
     definitions = rows_of_all_releases(Place.RESOURCE, name)
-    # `until` is the first release without the option, so no release from 3.0 on has it.
     if definitions and all(row.until and _PACEMAKER_3_0.since(row.until) for row in definitions):
         message = f"obsolete meta attribute '{name}'"
         yield RemovedSetting(

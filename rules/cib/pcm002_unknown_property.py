@@ -67,7 +67,6 @@ command that sets it."""
 
 @rule("PCM002", severity=Severity.WARNING, depends_only_on=Reach.WORD)
 def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
-    # `is_rejected` tells whether loading already fails at a place, which another rule reports.
     target, is_rejected, unknown_count = effective_target(pacemaker), file.make_is_rejected(), 0
     # The sets with Pacemaker's own properties. Agents keep their own data in the other sets.
     pacemaker_sets = {
@@ -93,7 +92,6 @@ def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
             continue
         if option(Place.PROPERTY, name, target) or is_rejected(setting.span):
             continue
-        # These are the definitions of the property in other releases; `since` is the first release of each.
         variants = rows_of_all_releases(Place.PROPERTY, name)
         # Only releases newer than the one that wrote this CIB have the property.
         if (

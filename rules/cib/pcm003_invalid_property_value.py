@@ -44,10 +44,8 @@ from hadoctor.phrase import must_be
 from hadoctor.rule import Findings, rule
 from hadoctor.spelling import suggest
 
-ERROR_TYPES = (
-    OptionType.BOOLEAN,
-    OptionType.WORD,
-)  # For the other types, an invalid value is only a warning.
+ERROR_TYPES = (OptionType.BOOLEAN, OptionType.WORD)
+"""For the other types, an invalid value is only a warning."""
 
 
 @rule("PCM003", severity=Severity.ERROR, depends_only_on=Reach.WORD)
@@ -55,7 +53,6 @@ def invalid_property_value(pacemaker: Pacemaker) -> Findings:
     target = effective_target(pacemaker)
     for setting in pacemaker.properties.all:
         definition, value = option(Place.PROPERTY, setting.name, target), setting.value
-        # `generated` properties are set by the cluster itself.
         if (
             definition is None
             or definition.is_set_by_cluster

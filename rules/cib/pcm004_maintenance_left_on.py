@@ -62,8 +62,6 @@ def maintenance_left_on(pacemaker: Pacemaker) -> Findings:
                 setting.at,
                 fix=fix(f"remove {name}", remove_pair(setting)),
                 about=(thing.option(name),),
-                # `intents` marks a state that a person may have set on purpose, so that `diagnose` adds who
-                # set it and when.
                 intents=(Intent(setting.pair.id, state, unmonitored),),
             )
     in_maintenance = [

@@ -75,8 +75,6 @@ def standby_left_on(pacemaker: Pacemaker) -> Findings:
         severity=Severity.ERROR if no_node_left else None,
         fix=fix("end the standby", *(remove_pair(setting) for _, setting in in_standby)),
         about=tuple(thing.node(node.name) for node, _ in in_standby),
-        # `intents` marks a state that a person may have set on purpose, so that `diagnose` adds who set it
-        # and when.
         intents=tuple(
             Intent(setting.pair.id, f"'{node.name}' in standby") for node, setting in in_standby
         ),

@@ -58,7 +58,6 @@ def schema_version(file: PacemakerFile) -> Findings:
         why = "Pacemaker stores invalid configuration, too, and cannot upgrade this CIB"
         yield Finding("validation of the CIB is off: validate-with is 'none'", at, why=why)
     elif schema not in SCHEMA_NAMES:
-        # `beyond` means that the release is newer than those that hadoctor knows.
         if target.beyond:
             return  # A release newer than all known ones may have new schemas.
         yield Finding(f"unknown schema '{schema}'", at, why=rejected)

@@ -43,7 +43,7 @@ from hadoctor.target import leading_release, release
 @rule("PCM009", severity=Severity.ERROR)
 def feature_set_too_new(file: PacemakerFile) -> Findings:
     target = file.targets.pacemaker
-    # `beyond` means that the release is newer than those that hadoctor knows.
+    # hadoctor cannot know the feature set of a release that is newer than all known ones.
     if file.cib is None or target.beyond:
         return
     written, at = file.cib.get("crm_feature_set") or "", file.cib.place("crm_feature_set")

@@ -65,7 +65,9 @@ def quorum_policy_needs_fencing(pacemaker: Pacemaker) -> Findings:
                 notes=fencing_off_notes,
                 why="Pacemaker uses 'stop' instead",
             )
-    for ticket in pacemaker.tickets if fencing_off_notes else ():
+    if not fencing_off_notes:
+        return
+    for ticket in pacemaker.tickets:
         if ticket.element.get("loss-policy") == "fence":
             yield Finding(
                 f"loss-policy 'fence' of ticket '{ticket.ticket}' requires fencing, which is off",

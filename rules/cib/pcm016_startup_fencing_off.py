@@ -41,9 +41,8 @@ def startup_fencing_off(pacemaker: Pacemaker) -> Findings:
     setting = pacemaker.property("startup-fencing")
     if setting is None or boolean(setting.value or "") is not False:
         return
-    if (
-        pacemaker.is_fencing_enabled is not False
-    ):  # Without fencing, FEN001 reports the larger problem.
+    # Without fencing, FEN001 reports the larger problem.
+    if pacemaker.is_fencing_enabled is not False:
         yield Finding(
             f"startup-fencing is '{setting.value}': nodes not seen yet are assumed to be down",
             setting.at,

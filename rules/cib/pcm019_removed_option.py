@@ -50,7 +50,6 @@ from ._removed_in_3 import RemovedSetting, find_removed_settings
 @rule("PCM019", severity=Severity.WARNING, depends_only_on=Reach.WORD)
 def removed_option(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     is_version_3 = pacemaker.target.since("3.0")
-    # `is_rejected` tells whether loading already fails at a place, which another rule reports.
     is_rejected = file.make_is_rejected()
     by_kind: dict[str, list[RemovedSetting]] = {}
     for setting in find_removed_settings(pacemaker, translated=pacemaker.has_legacy_schema):
@@ -75,7 +74,6 @@ def removed_option(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
             severity=severity,
             fix=_combine_fixes(group),
             # With this data, the report merges the findings of a file that was written for Pacemaker 1.
-            # `proof` says whether the file certainly was.
             data=ForOlderRelease("pacemaker", proof=is_written_before(pacemaker, "2")),
         )
 

@@ -50,8 +50,6 @@ from hadoctor.target import release
 @rule("PCM021", severity=Severity.INFO, depends_only_on=Reach.WORD)
 def deprecated_option(pacemaker: Pacemaker) -> Findings:
     target = effective_target(pacemaker)
-    # In the definition of an option, `renamed` is the release that gave it its present name, and `legacy` has
-    # its older names.
     old_names: list[tuple[Setting, PacemakerOption]] = []
     new_names: list[tuple[Setting, PacemakerOption]] = []
     for setting in pacemaker.properties.all:
@@ -61,8 +59,8 @@ def deprecated_option(pacemaker: Pacemaker) -> Findings:
             None,
         )
         if definition is None and renamed_option and renamed_option.name == setting.name:
-            # The target does not know the new name yet. Unless the user has asked for exactly this release
-            # (`pinned`), the release of the DC decides, if the CIB names it.
+            # The target does not know the new name yet. Unless the user has asked for exactly this release,
+            # the release of the DC decides, if the CIB names it.
             if target.pinned or (dc_release(pacemaker) or target.release) < release(
                 renamed_option.renamed_in
             ):

@@ -37,7 +37,6 @@ from hadoctor.rule import Findings, rule
 
 @rule("PCM024", severity=Severity.INFO)
 def pasted_session(file: PacemakerFile) -> Findings:
-    # `session` is the first place that shows the text to be a session, such as a prompt.
     if file.first_session_sign is None:
         return
     if file.is_batch_input:
@@ -50,8 +49,8 @@ def pasted_session(file: PacemakerFile) -> Findings:
     is_script = file.source.file.data.startswith(b"#!") or file.source.name.endswith(
         (".sh", ".bash")
     )
-    # Nobody loads a script or a document. And if every command begins with the prompt `#` (`commented`), crm
-    # takes the lines for comments and loads the file without an error.
+    # Nobody loads a script or a document. And if every command begins with the prompt `#`, crm takes the
+    # lines for comments and loads the file without an error.
     refused = not (is_script or file.is_commented_out or file.source.name.endswith((".txt", ".md")))
     yield Finding(
         f"{'shell script' if is_script else 'pasted shell session'}: only the statements in it are checked",

@@ -43,7 +43,6 @@ from hadoctor.rule import Findings, rule
 
 @rule("PCM272", severity=Severity.WARNING)
 def change_undone_by_push(file: PacemakerFile) -> Findings:
-    # `undone` has the place of each command whose change is overwritten, and of the `cib-push` that does it.
     for at, push in file.undone_commands:
         yield Finding(
             "this change is lost: a copy of the configuration without it is pushed later",

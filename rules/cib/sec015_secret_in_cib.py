@@ -48,8 +48,6 @@ from hadoctor.rule import Findings, rule
 
 @rule("SEC015", severity=Severity.WARNING, depends_only_on=Reach.WORD)
 def secret_in_cib(pacemaker: Pacemaker, file: SecretsFile | Unknown) -> Findings:
-    # `in_git` says whether the file is in a Git working tree and not ignored; it is None if that is
-    # uncertain.
     if isinstance(file, Unknown) or file.in_git is False:
         return
     secrets = [

@@ -140,7 +140,7 @@ def _needs_order(resource: Resource, clone: Resource) -> bool:
 
     An IP address need not wait for DRBD, because clients do not connect to DRBD. They connect to a service
     on top of it, which has its own order constraint."""
-    # The vendors of some agents recommend no order, or have a tool that writes the constraints (`generated`).
+    # The vendors of some agents recommend no order, or have a tool that writes the constraints.
     primitives = list(clone.primitives())
     if any(
         primitive.agent_traits.colocated_without_order

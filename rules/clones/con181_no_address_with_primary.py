@@ -58,7 +58,7 @@ def no_address_with_primary(pacemaker: Pacemaker) -> Findings:
     addresses = {service.outermost for service in pacemaker.services if _takes_clients(service)}
     if not addresses or not has_all_constraints(pacemaker):
         return
-    by_state, checked = placed_by_service_state(pacemaker), set()
+    placed_by_state, checked = placed_by_service_state(pacemaker), set()
     # A part of a configuration may only add an address for readers.
     colocations = pacemaker.cached(colocation_pairs) if pacemaker.is_complete else ()
     for pair in (*colocations, *pacemaker.cached(order_pairs)):
@@ -68,7 +68,7 @@ def no_address_with_primary(pacemaker: Pacemaker) -> Findings:
         checked.add(clone)
         # Clients do not connect to DRBD. CON160 reports a colocation without a role.
         if not any(is_agent(part, DRBD_AGENT) for part in clone.primitives()) and not any(
-            address.id in by_state
+            address.id in placed_by_state
             or pacemaker.cached(ColocatedResources).roles(address, clone) - {"unpromoted"}
             for address in addresses
         ):

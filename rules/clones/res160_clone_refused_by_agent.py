@@ -42,13 +42,13 @@ from hadoctor.thing import resources
 
 @rule("RES160", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def clone_refused_by_agent(pacemaker: PacemakerResources) -> Findings:
-    for service in pacemaker.services if pacemaker.is_fully_parsed else ():
+    if not pacemaker.is_fully_parsed:
+        return
+    for service in pacemaker.services:
         clone, metadata = service.clone, service.agent_metadata
         # RES026 checks the clones of DRBD.
         if clone is None or metadata is None or is_agent(service, "ocf:linbit:drbd"):
             continue
-        # Each item is a meta attribute that the agent requires, the setting that violates it if there is one,
-        # and the value in effect.
         for required, setting, value in unmet_requirements(pacemaker, service):
             name = setting.name if setting else required.name
             actual = f"not '{setting.value}'" if setting else f"but it defaults to {value}"

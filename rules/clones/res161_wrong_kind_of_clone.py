@@ -82,12 +82,11 @@ def wrong_kind_of_clone(pacemaker: PacemakerResources) -> Findings:
 
 def _cannot_be_promoted(resource: Resource) -> bool:
     metadata = resource.agent_metadata
-    # An agent that only has the name of a known one (`is_presumed_copy`) may have been changed in any way.
+    # An agent that only has the name of a known one may have been changed in any way.
     return metadata is not None and not metadata.is_presumed_copy and not metadata.promotable
 
 
 def _lacks_clone(pacemaker: Pacemaker, resource: Resource) -> bool:
-    # The kind of clone that the agent requires: `clone`, `promotable clone`, or empty for none.
     kind = resource.agent_traits.required_clone_kind
     # RES026 checks the clones of DRBD.
     if not kind or is_agent(resource, "ocf:linbit:drbd"):

@@ -50,7 +50,7 @@ def fence_timeout_too_low_for_platform(pacemaker: Pacemaker, platform: Platform)
             continue
         key, timeout_ms, setting, _ = effective_timeout(pacemaker, device)
         # The guides for one platform may differ. Only a timeout below all of them is reported, but the fix
-        # uses `fence_timeout`, which satisfies all.
+        # sets one that satisfies all.
         minimum = min(platform.fence_timeouts)
         if (
             timeout_ms is None

@@ -40,8 +40,9 @@ from hadoctor.rule import Findings, rule
 
 @rule("CLD003", severity=Severity.WARNING, layer="resources")
 def netmask_wrong_for_platform(pacemaker: Pacemaker, platform: Platform) -> Findings:
-    # `host_netmask` says that the platform requires the prefix length 32.
-    for address in floating_addresses(pacemaker) if platform.needs_prefix_32 else ():
+    if not platform.needs_prefix_32:
+        return
+    for address in floating_addresses(pacemaker):
         if (
             address.mask
             and address.literal

@@ -78,8 +78,6 @@ def leftover_cli_constraint(pacemaker: Pacemaker, identity: Identity | Unknown) 
             why="" if expires else f"it applies until someone runs '{command}'",
             severity=Severity.INFO if expires else None,
             fix=None if expires else fix(f"remove {location.id}", remove(location.element)),
-            # `intents` marks a state that a person may have set on purpose, so that `diagnose` adds who set
-            # it and when.
             intents=(Intent(location.id, f"'{location.id}' in place"),),
         )
 

@@ -90,11 +90,14 @@ def contradictory_constraints(pacemaker: Pacemaker) -> Findings:
             why = "if all of them have to start, none of them does"
             yield _cycle_finding(cycle, f"circular order: {text}", why)
     one_way = {order for order in pacemaker.orders if not order.symmetrical}
-    for cycle in order_graph(pacemaker, ("mandatory",), stopping=True).cycles() if one_way else ():
-        if one_way.intersection(cycle.constraints) and len(cycle.constraints) > 1:
-            text = " after ".join(_cycle_names(cycle))
-            why = "a symmetrical order also applies to stops, in reverse: these resources can never move"
-            yield _cycle_finding(cycle, f"circular order of stops: {text}", why, Severity.WARNING)
+    if one_way:
+        for cycle in order_graph(pacemaker, ("mandatory",), stopping=True).cycles():
+            if one_way.intersection(cycle.constraints) and len(cycle.constraints) > 1:
+                text = " after ".join(_cycle_names(cycle))
+                why = "a symmetrical order also applies to stops, in reverse: these resources can never move"
+                yield _cycle_finding(
+                    cycle, f"circular order of stops: {text}", why, Severity.WARNING
+                )
     for cycle in pacemaker.cached(ConstraintGraphs).mandatory_colocations.cycles():
         if not self_referring & {constraint.id for constraint in cycle.constraints}:
             text = " with ".join(_cycle_names(cycle))
@@ -179,9 +182,8 @@ def _conflict_finding(
 ) -> Finding:
     """Returns the finding for two resources that `ban` keeps apart and `other` keeps together.
 
-    `other` is None if a group or a chain of colocations keeps them together.
-    `never_runs` says that `dependent` must both follow and
-    avoid `primary`, so that it cannot run."""
+    `other` is None if a group or a chain of colocations keeps them together. `never_runs` says that
+    `dependent` must both follow and avoid `primary`, so that it cannot run."""
     if never_runs:
         why = f"'{dependent.name}' never runs"
     else:

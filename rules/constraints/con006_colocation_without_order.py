@@ -60,13 +60,13 @@ from hadoctor.rule import Findings, rule
 def colocation_without_order(pacemaker: Pacemaker) -> Findings:
     if not has_all_constraints(pacemaker):
         return
-    located, by_state = (
+    located, placed_by_state = (
         constrained_resources(pacemaker, Location),
         placed_by_service_state(pacemaker),
     )
     reported = set()
     for user, storage, path, constraint in pacemaker.cached(storage_needs):
-        tops = user.outermost.id, storage.outermost.id
+        outer_user_id, outer_storage_id = user.outermost.id, storage.outermost.id
         roles = pacemaker.cached(ColocatedResources).roles(user, storage)
         if (
             not roles
@@ -85,23 +85,32 @@ def colocation_without_order(pacemaker: Pacemaker) -> Findings:
             or user.clone
             or (storage.clone and not storage.promotable)
             or len(pacemaker.nodes) == 1
-            or (not constraint and (located.issuperset(tops) or tops[0] in by_state))
+            or (
+                not constraint
+                and (
+                    located.issuperset((outer_user_id, outer_storage_id))
+                    or outer_user_id in placed_by_state
+                )
+            )
         )
-        if tops in reported or not (is_unordered or is_apart):
+        if (outer_user_id, outer_storage_id) in reported or not (is_unordered or is_apart):
             continue
-        reported.add(tops)
+        reported.add((outer_user_id, outer_storage_id))
         if is_unordered and is_apart:
-            fault = f"needs '{tops[1]}' but is neither colocated with it nor ordered after it"
+            fault = (
+                f"needs '{outer_storage_id}' but is neither colocated with it nor ordered after it"
+            )
         elif is_apart:
-            fault = f"is ordered after '{tops[1]}' but not colocated with it"
+            fault = f"is ordered after '{outer_storage_id}' but not colocated with it"
         elif constraint:
-            fault = f"is colocated with '{tops[1]}' but not ordered after it"
+            fault = f"is colocated with '{outer_storage_id}' but not ordered after it"
         else:
-            fault = f"needs '{tops[1]}' for '{path}' but is not ordered after it"
-        remedies = (
-            *[f"a colocation of '{user.id}' with '{tops[1]}'"] * is_apart,
-            *[f"an order constraint: '{tops[1]}', then '{user.id}'"] * is_unordered,
-        )
+            fault = f"needs '{outer_storage_id}' for '{path}' but is not ordered after it"
+        remedies = []
+        if is_apart:
+            remedies.append(f"a colocation of '{user.id}' with '{outer_storage_id}'")
+        if is_unordered:
+            remedies.append(f"an order constraint: '{outer_storage_id}', then '{user.id}'")
         yield Finding(
             f"'{user.id}' {fault}",
             constraint.span if constraint else user.id_at,

@@ -51,18 +51,20 @@ from hadoctor.rule import Findings, rule
 
 @rule("CON007", severity=Severity.WARNING, depends_only_on=Reach.REPORTED_STATEMENTS)
 def colocation_direction(pacemaker: Pacemaker) -> Findings:
-    for constraint, lower, upper, as_lower, _ in reversed_colocations(pacemaker):
+    for constraint, follower, leader, follower_member, _ in reversed_colocations(pacemaker):
         if constraint.sets:
             continue  # CON012 reports sets.
         # Other resources may follow what starts after them on purpose, as an address follows its proxy.
-        if (is_promoted(as_lower.role) and _waits_for_promotion(pacemaker, upper, lower)) or any(
-            upper in need.user.self_and_ancestors and lower in need.storage.self_and_ancestors
+        if (
+            is_promoted(follower_member.role) and _waits_for_promotion(pacemaker, leader, follower)
+        ) or any(
+            leader in need.user.self_and_ancestors and follower in need.storage.self_and_ancestors
             for need in pacemaker.cached(storage_needs)
         ):
             yield Finding(
-                f"reversed colocation: '{lower.id}' follows '{upper.id}', which needs it",
+                f"reversed colocation: '{follower.id}' follows '{leader.id}', which needs it",
                 constraint.span,
-                why=f"'{lower.id}' stops where '{upper.id}' cannot run: the first resource"
+                why=f"'{follower.id}' stops where '{leader.id}' cannot run: the first resource"
                 " follows the second",
                 fix=_swap_fix(constraint),
             )

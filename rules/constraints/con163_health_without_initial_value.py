@@ -56,7 +56,9 @@ SET_AT_START = ("#health-cpu", "#health-iowait", "#health-smart", "#health_disk"
 
 @rule("CON163", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def health_without_initial_value(pacemaker: Pacemaker, file: PacemakerFile | Unknown) -> Findings:
-    for location in pacemaker.locations if pacemaker.is_complete else ():
+    if not pacemaker.is_complete:
+        return
+    for location in pacemaker.locations:
         for rule_element in location.rules:
             name = rule_element.get("score-attribute") or ""
             # An attribute that is named after a resource, as in `#health-ID`, is assumed to be set by that

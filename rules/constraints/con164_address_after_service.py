@@ -67,10 +67,11 @@ def address_after_service(pacemaker: Pacemaker) -> Findings:
         if not address.is_lvs_real_server
     }
     reported = set()
-    for service, address in _services_with_addresses(pacemaker, by_ip) if by_ip else ():
-        if is_ordered_before(pacemaker, service, address):
-            reported.add(address)
-            yield _late_address_finding(service, address, certain=True)
+    if by_ip:
+        for service, address in _services_with_addresses(pacemaker, by_ip):
+            if is_ordered_before(pacemaker, service, address):
+                reported.add(address)
+                yield _late_address_finding(service, address, certain=True)
     for group in pacemaker.resources.values():
         first_address = next(filter(_is_floating_ip, group.children), None)
         if first_address is None or first_address in reported:
@@ -105,7 +106,9 @@ def _services_with_addresses(
 ) -> Iterator[tuple[Resource, Resource]]:
     """Yields each service with every IP address resource that its parameters say it listens on."""
     for service in pacemaker.services:
-        for setting in () if is_address(service) else service.own_params.all:
+        if is_address(service):
+            continue
+        for setting in service.own_params.all:
             text = setting_text(setting)
             # An IPv4 address has three dots.
             if text.count(".") >= 3 and re.search(LISTEN_PATTERN, f"{setting.name} {text}"):

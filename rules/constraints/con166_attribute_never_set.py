@@ -133,14 +133,16 @@ def _patterns_set_by_agent(resource: Resource) -> Iterator[str]:
 
 def _attributes_in_parameters(resource: Resource) -> Iterator[str]:
     """Yields the values of the parameters that name a node attribute."""
-    for parameter in resource.agent_metadata.parameters.values() if resource.agent_metadata else ():
+    if not resource.agent_metadata:
+        return
+    for parameter in resource.agent_metadata.parameters.values():
         if parameter.name == "name" or "attr" in parameter.name:
             yield setting_text(resource.param(parameter.name)) or parameter.default or ""
 
 
 def _has_unknown_agent(resource: Resource) -> bool:
     agent, metadata = resource.agent, resource.agent_metadata
-    # An agent that only has the name of a known one (`is_presumed_copy`) may have been changed in any way.
+    # An agent that only has the name of a known one may have been changed in any way.
     return agent is None or (
         agent.class_ == "ocf" and (metadata is None or metadata.is_presumed_copy)
     )

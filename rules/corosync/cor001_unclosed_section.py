@@ -78,7 +78,9 @@ def unclosed_section(corosync: CorosyncFile) -> Findings:
     # The lines of the sections without a name. `head` below is also empty for a name of invisible
     # characters, which corosync accepts, so only the parser's problems tell the two apart.
     kind = SyntaxProblemKind.NO_SECTION_NAME
-    nameless = {problem.at.line for problem in corosync.document.problems if problem.kind is kind}
+    nameless_lines = {
+        problem.at.line for problem in corosync.document.problems if problem.kind is kind
+    }
     if find_template_tag(corosync.source.text):
         del problems[1:]  # One finding is enough; COR002 reports the tags of the template.
     for problem in problems:
@@ -86,7 +88,7 @@ def unclosed_section(corosync: CorosyncFile) -> Findings:
         head = problem.at.text.partition("{")[0].strip()
         name, colon, _ = head.partition(":")
         if not head:
-            if problem.at.line in nameless and corosync.target.since("3.0"):
+            if problem.at.line in nameless_lines and corosync.target.since("3.0"):
                 continue  # COR036 reports the missing name, which has to be fixed first.
             message = "a section without a name is not closed"
         # A `key: value` line with a brace in its value, which corosync reads as the start of a section.
@@ -98,7 +100,6 @@ def unclosed_section(corosync: CorosyncFile) -> Findings:
         notes: list[Note] = [
             Occurrence(brace, "corosync reads this '}' as part of the value") for brace in swallowed
         ]
-        # `other` is the line whose indentation shows where the brace is missing.
         if problem.cause_at:
             notes.append(_indentation_note(problem.cause_at))
         yield Finding(

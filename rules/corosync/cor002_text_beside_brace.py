@@ -68,8 +68,7 @@ _KEY = re.compile(r"[\w.-]+[ \t]*:")
 
 @rule("COR002", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
 def text_beside_brace(corosync: CorosyncFile | Unknown, altered: AlteredConf | Unknown) -> Findings:
-    # If the file is a template, hadoctor has restored the intended text before checking it. `altered` then
-    # has the finding about the original.
+    # The other rules check the text that hadoctor has restored from the template.
     if isinstance(altered, AlteredConf) and altered.cause == "template":
         yield altered.finding
     if isinstance(corosync, Unknown):

@@ -70,8 +70,7 @@ _CONFLICT_MARKERS = ("<<<<<<<", "|||||||", "=======", ">>>>>>>")
 
 @rule("COR003", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
 def not_a_directive(corosync: CorosyncFile, altered: AlteredConf | Unknown) -> Findings:
-    # If the file has other lines around the configuration, hadoctor has restored the intended text before
-    # checking it. `altered` then has the finding about the original.
+    # The other rules check the text that hadoctor has restored, without the lines around the configuration.
     if isinstance(altered, AlteredConf) and altered.cause == "lines":
         yield altered.finding
     yield from merge_faults(_find_faults(corosync))
@@ -83,8 +82,10 @@ def _find_faults(corosync: CorosyncFile) -> Iterator[LineFault]:
         for problem in corosync.document.problems
         if problem.kind is SyntaxProblemKind.NOT_A_DIRECTIVE
     }
+    if not starts:
+        return
     strict = corosync.target.since("3.0")
-    for place, line in junk_lines(corosync.document) if starts else ():
+    for place, line in junk_lines(corosync.document):
         if line.span.start in starts and _is_reported_here(line):
             fault = _classify_line(corosync, place, line)
             # corosync 2 ignores the line, so turning it into a comment changes nothing there.
@@ -106,8 +107,7 @@ def _is_reported_here(line: Junk) -> bool:
 
 
 def _classify_line(corosync: CorosyncFile, place: TreePosition, line: Junk) -> LineFault:
-    """Returns the fault that best explains the line. The first argument of a LineFault is a key: all faults
-    with the same key become one finding."""
+    """Returns the fault that best explains the line."""
     text, at, source = line.text, line.span, line.source
     below = place.next_sibling
     edit: Edit | None

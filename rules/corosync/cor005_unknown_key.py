@@ -115,10 +115,10 @@ def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
                 siblings[id(place.parent_section)] = {
                     child.key for child in children if isinstance(child, Pair)
                 }
-            # The second item of a diagnosis is the key that was probably meant.
-            meant_is_set = diagnosis[1] in siblings[id(place.parent_section)]
-            fault = _make_fault(place, pair, *diagnosis, meant_is_set)
-            if fault and diagnosis[1] == "bindnetaddr" and corosync.nodes:
+            message, meant = diagnosis
+            meant_is_set = meant in siblings[id(place.parent_section)]
+            fault = _make_fault(place, pair, message, meant, meant_is_set)
+            if fault and meant == "bindnetaddr" and corosync.nodes:
                 # The correct key would have no effect either; see NET002.
                 fault = fault._replace(severity=Severity.INFO)
             if fault:
@@ -134,7 +134,7 @@ def _diagnose_key(corosync: Corosync, section: str, key: str) -> tuple[str, str 
     if dotted_option:
         message = f"{key} has no effect: a number must be set inside its section"
         # corosync stores the value of a dotted key as text, which works unless it expects a number. So only
-        # numeric options, those with `bounds`, are reported.
+        # numeric options are reported.
         return (message, None) if dotted_option.kind.bounds else None
     if release_remark := describe_supporting_releases(f"{section}.{key}", corosync.target):
         return f"{key} {release_remark}", None

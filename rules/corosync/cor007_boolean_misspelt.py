@@ -59,8 +59,8 @@ def boolean_misspelt(corosync: Corosync) -> Findings:
     yield from merge_faults(
         _make_fault(word)
         for word in invalid_words(corosync)
-        # `switch` means an on/off option. SEC009 reports a wrong word for secauth, and other rules report
-        # a word that is invalid only because of quotes, a comment or unusual characters.
+        # SEC009 reports a wrong word for secauth, and other rules report a word that is invalid only
+        # because of quotes, a comment or unusual characters.
         if word.is_switch and word.option.key != "secauth" and not word.is_valid_when_cleaned
     )
 

@@ -67,8 +67,7 @@ def missing_nodeid(corosync: Corosync) -> Findings:
         ", …" if len(missing) > 3 else ""
     )
     blocks = Blocks.LOAD if knet and _is_file_rejected(corosync, missing) else None
-    # `possible_local_nodes` are the nodes that this host may be. Without the host, it is unknown which one it
-    # is.
+    # Without the host, it is unknown which node is the local one.
     if (
         knet
         and not blocks

@@ -61,7 +61,9 @@ def dead_pacemaker_plugin(corosync: Corosync, files: ServiceFiles | Unknown) -> 
             ),
             data=Obsolete("service", "2"),
         )
-    for document in files.files if isinstance(files, ServiceFiles) else ():
+    if not isinstance(files, ServiceFiles):
+        return
+    for document in files.files:
         for child in document.root.children:
             if isinstance(child, Section) and child.name == "service":
                 yield Finding(

@@ -78,7 +78,7 @@ def ringnumber_on_corosync3(corosync: Corosync) -> Findings:
             )
     if not pairs:
         return
-    # Settings that are meant for another link, but that corosync applies to link 0.
+    # corosync applies the settings that are meant for another link to link 0.
     misdirected = bool(other_settings.items() - link_0_settings.items())
     fix_keeps_links = all(
         "linknumber" in _values_by_key(section)

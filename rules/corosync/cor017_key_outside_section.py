@@ -61,8 +61,7 @@ def key_outside_section(corosync: Corosync) -> Findings:
 
 
 def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
-    # These are the offsets of the keys that corosync rejects because they are too short.
-    refused = {
+    short_key_offsets = {
         name.at.start
         for name in bad_names(corosync)
         if name.invalid_part == "short" and name.fault.rejects_file
@@ -72,8 +71,7 @@ def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
             continue  # COR038 reports illegal keys.
         key = pair.key
         dotted_option = option_of_dotted_key(corosync.schema, key)
-        # corosync reads a dotted key such as `totem.cluster_name`, unless its value is a number. Only numeric
-        # options have `bounds`.
+        # corosync reads a dotted key such as `totem.cluster_name`, unless its value is a number.
         if corosync.schema.option("", key) or (dotted_option and not dotted_option.kind.bounds):
             continue
         homes = [section for section in corosync.schema.sections_with_option(key) if section]
@@ -82,7 +80,7 @@ def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
             message += f"; it belongs in {either(homes[:3])}"
         elif "." in key:
             message = f"{key} has no effect when written as one key"
-        blocks = Blocks.LOAD if pair.key_start in refused else None
+        blocks = Blocks.LOAD if pair.key_start in short_key_offsets else None
         yield LineFault(
             # Faults with the same word here become one finding.
             "short" if blocks else "dotted" if "." in key else "plain",

@@ -70,8 +70,8 @@ def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
     for word in invalid_words(corosync):
         # TOT001 reports the old transports on builds without udp.
         removed_transport = word.option.words == ("knet",) and word.entry.text in ("udp", "udpu")
-        # COR007 reports on/off options (`switch`). Other rules report a word that is invalid only because of
-        # quotes, a comment or unusual characters.
+        # COR007 reports on/off options. Other rules report a word that is invalid only because of quotes, a
+        # comment or unusual characters.
         if not word.is_switch and not removed_transport and not word.is_valid_when_cleaned:
             yield _make_fault(word, corosync.target.name)
     for fault in corosync.cmap.faults:

@@ -95,8 +95,7 @@ class OddText(NamedTuple):
     depends_only_on=Reach.STATEMENT,
 )
 def odd_bytes(corosync: CorosyncFile, altered: AlteredConf | Unknown) -> Findings:
-    # If the file has damaged characters throughout, hadoctor has restored the intended text before checking
-    # it. `altered` then has the finding about the original.
+    # The other rules check the text that hadoctor has restored, without the damaged characters.
     if isinstance(altered, AlteredConf) and altered.cause == "bytes":
         yield altered.finding
     yield from merge_faults(_check_lines(corosync))

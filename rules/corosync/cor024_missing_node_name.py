@@ -69,7 +69,6 @@ from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import option
 
 
-# `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
 @rule("COR024", severity=Severity.INFO, finds=Condition.OPTION_MISSING, always_in_overview=True)
 def missing_node_name(corosync: Corosync, proxmox: Proxmox, cib: CibNames | Unknown) -> Findings:
     links = corosync.links if corosync.target.since("3.0") else ()
@@ -83,11 +82,11 @@ def missing_node_name(corosync: Corosync, proxmox: Proxmox, cib: CibNames | Unkn
         ),
         key=lambda node: node.position,
     )
-    # True if one of those first nodes has no name.
-    refused = checked_count > sum(
+    # It rejects the file if one of those nodes has no name.
+    is_rejected = checked_count > sum(
         node.position < checked_count and node.name is not None for node in corosync.nodes
     )
-    if not (nameless or refused) or not corosync.is_certainly_unset("nodelist.node.name"):
+    if not (nameless or is_rejected) or not corosync.is_certainly_unset("nodelist.node.name"):
         return
     names = ", ".join(f"'{node.label}'" for node in nameless[:3]) + (
         ", …" if len(nameless) > 3 else ""
@@ -115,10 +114,10 @@ def missing_node_name(corosync: Corosync, proxmox: Proxmox, cib: CibNames | Unkn
         at=nameless[0].span if nameless else corosync.place("nodelist"),
         notes=repetition_notes([node.span for node in nameless], "here too"),
         why="corosync requires names if there are several links, and rejects the whole file"
-        if refused
+        if is_rejected
         else f"{manager} uses {fallback} instead",
-        blocks=Blocks.LOAD if refused else None,
-        severity=Severity.ERROR if refused else None,
+        blocks=Blocks.LOAD if is_rejected else None,
+        severity=Severity.ERROR if is_rejected else None,
         about=(option("nodelist.node.name"),),
         fix=Fix(title, tuple(edits), Applicability.UNSAFE)
         if all_known

@@ -58,7 +58,7 @@ REPORTED_ELSEWHERE = ("totem.rrp_mode", "totem.interface.ringnumber")
 def obsolete_key(corosync: Corosync) -> Findings:
     for entry in corosync.cmap.entries.values():
         option = entry.option
-        # An option with `transports` works with some transports; TOT002 and TOT011 report it with the others.
+        # TOT002 and TOT011 report the options that work with some transports only.
         if (
             option
             and option.why_ignored

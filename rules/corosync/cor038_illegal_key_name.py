@@ -72,8 +72,6 @@ def _find_faults(corosync: CorosyncFile) -> Iterator[LineFault]:
     version = corosync.target.name
     reported: set[int] = set()
     broken = broken_head_lines(corosync.document)
-    # `bad_name.part` says what is invalid: the name of a `key` or a `section`, the `value` that names a
-    # logging section, or a key that is too `short`.
     for bad_name in bad_names(corosync):
         pair, refused = bad_name.fault.pair, bad_name.fault.rejects_file
         assert pair is not None
@@ -110,8 +108,7 @@ def _find_faults(corosync: CorosyncFile) -> Iterator[LineFault]:
 
 
 def _classify_name(corosync: CorosyncFile, bad_name: BadName, pair: Pair) -> LineFault | None:
-    """Returns the fault that best explains the line. The first argument of a LineFault is a key: all faults
-    with the same key become one finding."""
+    """Returns the fault that best explains the line."""
     edit: Edit | None
     text, at, source = bad_name.text, bad_name.at, bad_name.at.source
     chars = " and ".join(

@@ -54,19 +54,17 @@ SHARED_STORAGE_AGENTS = (
 )
 
 
-# `deliberate`: clusters are often set up like this on purpose, so `diagnose` lists it after likely
-# oversights.
 @rule("FEN001", severity=Severity.ERROR, finds=Condition.FENCING_OFF, is_often_intentional=True)
 def fencing_disabled(pacemaker: Pacemaker) -> Findings:
     fencing_setting = pacemaker.fencing_enabled_setting
     if fencing_setting is None or pacemaker.is_fencing_enabled is not False:
         return
-    with_data = next((service for service in pacemaker.services if _keeps_data(service)), None)
-    severity = Severity.WARNING if with_data is None else Severity.ERROR
+    data_service = next((service for service in pacemaker.services if _keeps_data(service)), None)
+    severity = Severity.WARNING if data_service is None else Severity.ERROR
     if pacemaker.is_complete and len(pacemaker.members) == 1:
         severity = Severity.INFO
     devices = [device for device in fence_devices(pacemaker) if not device.disabled]
-    remark = f", although '{with_data.id}' stores data" if with_data is not None else ""
+    remark = f", although '{data_service.id}' stores data" if data_service is not None else ""
     yield Finding(
         f"fencing is off{remark}: {fencing_setting.name} is '{fencing_setting.value}'",
         fencing_setting.at,

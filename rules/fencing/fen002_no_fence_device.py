@@ -59,7 +59,6 @@ def no_fence_device(pacemaker: Pacemaker) -> Findings:
     if watchdog_timeout(pacemaker) is not None:
         return
     fencing_setting = pacemaker.fencing_enabled_setting
-    # `spellings` gives the names that this release has for a property, such as stonith-enabled.
     name = pacemaker.property_names("fencing-enabled")[0]
     have_watchdog = pacemaker.property("have-watchdog")
     sbd_runs = have_watchdog is not None and values.boolean(have_watchdog.value or "") is True

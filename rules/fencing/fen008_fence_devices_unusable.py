@@ -64,13 +64,12 @@ from hadoctor.thing import node, resources
 )
 def fence_devices_unusable(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     conf = corosync if isinstance(corosync, Corosync) else None
-    # `only_on` is set if a single node may use the device, and that node is the one that it fences.
-    for device, bans, only_on in unusable_devices(pacemaker, conf):
+    for device, bans, only_allowed_node in unusable_devices(pacemaker, conf):
         role = device.resource.meta("target-role") if device.disabled else None
         if role is not None:
             reason = "it is stopped (target-role)"
-        elif only_on:
-            reason = f"it fences '{only_on}', the only node that may use it"
+        elif only_allowed_node:
+            reason = f"it fences '{only_allowed_node}', the only node that may use it"
         else:
             reason = "it is banned from all nodes"
         yield Finding(
@@ -84,8 +83,6 @@ def fence_devices_unusable(pacemaker: Pacemaker, corosync: Corosync | Unknown) -
             about=(*resources(device.id), *map(node, device.targets or ())),
             # This data tells repairs that the resource is not broken, but only prevented from running.
             data=KeptFromRunning(),
-            # `intents` marks a state that a person may have set on purpose, so that `diagnose` adds who set
-            # it and when.
             intents=(Intent(role.pair.id, f"'{device.id}' stopped"),) if role else (),
         )
 

@@ -71,7 +71,7 @@ def node_without_fencing(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> 
     misnamed = {nodes.similar_name(name) for name in covered if not nodes.has(name)}
     # The only node of a cluster needs no fence device.
     to_fence = {key: name for key, name in nodes.members.items() if len(nodes.members) > 1}
-    # `connected` are the remote nodes that are not guests. They are fenced like members.
+    # Remote nodes that are not guests are fenced like members.
     to_fence.update(nodes.remote_without_guests)
     missing = [
         name for key, name in to_fence.items() if key not in covered and name not in misnamed

@@ -105,7 +105,7 @@ def _fixed_delay(device: FenceDevice) -> int | None:
     if values.interval(device.text("pcmk_delay_max") or "0", device.target):
         return None
     times = parse_delay_base(device.text("pcmk_delay_base") or "0").times
-    # Each item is a node and its delay. The node is empty if the delay applies to all nodes.
+    # A time without a node applies to all nodes.
     if len(times) != 1 or times[0][0]:
         return None
     fencer_ms = values.interval(times[0][1], device.target)

@@ -89,11 +89,12 @@ def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findi
             )
     yield from _check_device_targets(pacemaker, nodes)
     for topology in pacemaker.configuration.all("fencing-topology"):
-        written = topology.source.text[topology.start : topology.end].split()
+        statement_words = topology.source.text[topology.start : topology.end].split()
         # A fragment that defines no nodes is loaded into a cluster that has some, and each gets the levels.
         has_nodes_elsewhere = pacemaker.is_partial and not pacemaker.nodes
-        # `written` has more than the keyword, so the statement does name devices.
-        is_empty = pacemaker.notation == "crm" and not topology.children and len(written) > 1
+        is_empty = (
+            pacemaker.notation == "crm" and not topology.children and len(statement_words) > 1
+        )
         if is_empty and not has_nodes_elsewhere:
             yield Finding(
                 "fencing topology without nodes",
@@ -157,10 +158,12 @@ def _check_device_targets(pacemaker: Pacemaker, nodes: NodeNames) -> Findings:
 
     That is an error only if the node has no other usable level, since the fencer continues with the next
     one."""
+    if not pacemaker.fencing_levels:
+        return
     # A device that names an unknown node has its own finding.
     targets_of = {
         device.id: targets
-        for device in (fence_devices(pacemaker) if pacemaker.fencing_levels else ())
+        for device in fence_devices(pacemaker)
         if (targets := device.targets) and all(map(nodes.has, targets))
     }
     useless: list[tuple[Element, str, str]] = []

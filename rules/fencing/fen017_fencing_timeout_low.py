@@ -73,7 +73,6 @@ def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Find
     timeout_ms, setting = timeout
     if setting is None and not pacemaker.is_complete:
         return
-    # `spellings` gives the names that this release has for a property, such as stonith-timeout.
     name = setting.name if setting is not None else pacemaker.property_names("fencing-timeout")[0]
     state = f"{name} is '{setting.value}'" if setting is not None else f"{name} defaults to 60s"
     watchdog = watchdog_timeout(pacemaker)

@@ -80,10 +80,14 @@ def sbd_delay_exceeds_deadtime(
     deadtime_ms = values.milliseconds(setting.value or "", pacemaker.target) if setting else None
     deadtime = deadtime_ms // 1000 if deadtime_ms else DEFAULT_DEADTIME
     disk = None if isinstance(disks, Unknown) else disks.first_readable
-    # `wait` is the delay in seconds. It is None if the delay is the msgwait of a disk that was not read.
-    wait = sbd.sbd.start_delay(disk.msgwait if disk else None)
-    if (USUAL_MSGWAIT if wait is None else wait) > deadtime:
-        duration = f"{wait} s" if wait else f"msgwait (usually {USUAL_MSGWAIT} s or more)"
+    # The delay is unknown if it is the msgwait of a disk that was not read.
+    delay_seconds = sbd.sbd.start_delay(disk.msgwait if disk else None)
+    if (USUAL_MSGWAIT if delay_seconds is None else delay_seconds) > deadtime:
+        duration = (
+            f"{delay_seconds} s"
+            if delay_seconds
+            else f"msgwait (usually {USUAL_MSGWAIT} s or more)"
+        )
         yield Finding(
             f"SBD_DELAY_START '{delay.value}' delays Pacemaker by {duration}, but dc-deadtime is {deadtime} s",
             delay.at,

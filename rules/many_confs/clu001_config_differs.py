@@ -117,7 +117,6 @@ DifferenceGroup = list[SettingDifference]
 def config_differs(fleet: Fleet) -> Findings:
     for cluster in fleet.clusters:
         by_files: dict[object, list[DifferenceGroup]] = {}
-        # Each difference compares the `value` in one file with the `majority_value` in another.
         for item in _group_differences(cluster):
             if isinstance(item, Unchecked):
                 yield item

@@ -94,8 +94,6 @@ MAX_SHOWN_ADDRESSES = 8
     advice="if the nodes belong together, give them the same cluster_name and nodelist; otherwise remove the address from one of the clusters",
 )
 def address_in_two_clusters(fleet: Fleet) -> Findings:
-    # A claim is an address that a cluster uses, with its ports. In a clash, `cluster` claims an address that
-    # the earlier cluster `owner` has already claimed.
     claims = (
         (cluster, claim)
         for cluster in fleet.clusters
@@ -107,7 +105,7 @@ def address_in_two_clusters(fleet: Fleet) -> Findings:
         pairs.setdefault((clash.cluster, clash.earlier_cluster), {}).setdefault(
             clash.claim.address, clash
         )
-    for (cluster, owner), by_address in pairs.items():
+    for (cluster, earlier_cluster), by_address in pairs.items():
         first, *more = by_address.values()
         same_port = [
             clash
@@ -115,18 +113,18 @@ def address_in_two_clusters(fleet: Fleet) -> Findings:
             if set(clash.claim.ports) & set(clash.earlier_claim.ports)
         ]
         # Separate networks can use the same private address, so other cases are only warnings.
-        certain = cluster.hosts == owner.hosts or any(
+        certain = cluster.hosts == earlier_cluster.hosts or any(
             is_globally_unique(clash.claim.address) for clash in same_port
         )
         others = f" and {len(more)} more" if more else ""
         yield Finding(
-            f"'{first.claim.address}'{others} of {cluster.label} is also a node of {owner.label}",
+            f"'{first.claim.address}'{others} of {cluster.label} is also a node of {earlier_cluster.label}",
             at=first.claim.at,
             notes=tuple(
                 note
                 for clash in [first, *more][:MAX_SHOWN_ADDRESSES]
                 for note in (
-                    Occurrence(clash.earlier_claim.at, owner.label),
+                    Occurrence(clash.earlier_claim.at, earlier_cluster.label),
                     *((Occurrence(clash.claim.at, "the same here"),) if clash is not first else ()),
                 )
             ),

@@ -68,11 +68,9 @@ WHY = "a slow stop counts as failed: the node is fenced, or without fencing the 
 def stop_timeout_short(pacemaker: PacemakerResources) -> Findings:
     if not pacemaker.is_fully_parsed:
         return
-    # Each group of too short timeouts becomes one finding. `allowed` is the timeout that the action has, and
-    # `worst` the one that falls short by the largest factor.
-    for shorts in group_by_origin(_short_timeouts(pacemaker)):
+    for short_timeouts in group_by_origin(_short_timeouts(pacemaker)):
         worst = max(
-            shorts,
+            short_timeouts,
             key=lambda short: short.needed_milliseconds / max(short.configured.milliseconds, 1),
         )
         timeout, needed = worst.configured, worst.needed_milliseconds
@@ -94,28 +92,28 @@ def stop_timeout_short(pacemaker: PacemakerResources) -> Findings:
             timeout.resource.agent_metadata is not None
             and timeout.resource.agent_metadata.is_presumed_copy
         ):
-            far_too_short = (
-                False  # The advice is that of a known agent, which this one only resembles.
-            )
+            # The advice is that of a known agent, which this one only resembles.
+            far_too_short = False
         edits = set_timeouts(
-            (short.configured, format_milliseconds(short.needed_milliseconds)) for short in shorts
+            (short.configured, format_milliseconds(short.needed_milliseconds))
+            for short in short_timeouts
         )
         yield Finding(
-            describe_short_timeouts(shorts, worst, pacemaker),
+            describe_short_timeouts(short_timeouts, worst, pacemaker),
             timeout.at,
             tuple(
                 Occurrence(
                     short.configured.at,
                     f"'{short.configured.resource.id}': {format_milliseconds(short.needed_milliseconds)}",
                 )
-                for short in shorts
+                for short in short_timeouts
                 if short is not worst and short.configured.at != timeout.at
             ),
             why=WHY,
             severity=None if far_too_short and pacemaker.is_fencing_enabled else lower_severity,
             fix=fix("set the recommended timeout", *edits),
             data=ShortStopTimeout(
-                tuple(short.configured.resource.id for short in shorts),
+                tuple(short.configured.resource.id for short in short_timeouts),
                 far_too_short
                 or (worst.is_systemd_limit and timeout.milliseconds < DEFAULT_OP_TIMEOUT),
             ),

@@ -56,7 +56,9 @@ def threshold_vs_start_failure(pacemaker: PacemakerResources) -> Findings:
     above_one = [threshold for threshold in thresholds(pacemaker) if threshold.failures > 1]
     if above_one:
         first, *others = above_one
-        notes: list[Note] = [Occurrence(other.setting.at, f"'{other.setting.value}'") for other in others]
+        notes: list[Note] = [
+            Occurrence(other.setting.at, f"'{other.setting.value}'") for other in others
+        ]
         if setting is not None:
             notes.append(Note(setting.at, PROPERTY))
         yield Finding(

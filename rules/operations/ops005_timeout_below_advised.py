@@ -54,29 +54,28 @@ from hadoctor.rule import Condition, Findings, rule
 def timeout_below_advised(pacemaker: PacemakerResources) -> Findings:
     if not pacemaker.is_fully_parsed:
         return
-    # Each group of too short timeouts becomes one finding. `allowed` is the timeout that the action has, and
-    # `worst` the one that falls short by the largest factor.
-    for shorts in group_by_origin(_short_timeouts(pacemaker)):
+    for short_timeouts in group_by_origin(_short_timeouts(pacemaker)):
         worst = max(
-            shorts,
+            short_timeouts,
             key=lambda short: short.needed_milliseconds / max(short.configured.milliseconds, 1),
         )
         timeout, needed = worst.configured, worst.needed_milliseconds
 
         edits = set_timeouts(
-            (short.configured, format_milliseconds(short.needed_milliseconds)) for short in shorts
+            (short.configured, format_milliseconds(short.needed_milliseconds))
+            for short in short_timeouts
         )
         # A timeout is far too short if it is configured, and less than half of what the agent advises.
         far_too_short = timeout.configured_text is not None and timeout.milliseconds * 2 < needed
         yield Finding(
-            describe_short_timeouts(shorts, worst, pacemaker),
+            describe_short_timeouts(short_timeouts, worst, pacemaker),
             timeout.at,
             tuple(
                 Occurrence(
                     short.configured.at,
                     f"{short.configured.action} of '{short.configured.resource.id}': {format_milliseconds(short.needed_milliseconds)}",
                 )
-                for short in shorts
+                for short in short_timeouts
                 if short is not worst and short.configured.at != timeout.at
             ),
             why=f"under load, a slow {timeout.action} counts as failed",

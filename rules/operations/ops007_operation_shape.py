@@ -131,7 +131,6 @@ def _check_name(resource: Resource, operation: ConfiguredOperation) -> Iterator[
     if is_script and name in ("restart", "force-reload"):
         return  # Init scripts have these, and pcs adds them.
     normalized = name.lower().replace("_", "-")
-    # `meant` is the action that the name is probably a misspelling of.
     meant = next((action for action in ACTIONS if action.replace("_", "-") == normalized), None)
     meant = meant or suggest(name, ACTIONS)
     if meant is None and normalized.startswith("monitor"):

@@ -45,16 +45,16 @@ def threshold_never_reached(pacemaker: PacemakerResources) -> Findings:
         for resource in threshold.resources
         if threshold.failures > 1
     }
-    # An expiry is one failure-timeout setting, with the resources that it applies to.
     for expiry in expiries(pacemaker):
         for resource in expiry.resources:
             monitors = recurring_monitors(pacemaker, resource)
-            # Each monitor is a pair of the operation and its interval in milliseconds.
             fastest = min(monitors, key=lambda monitor: monitor[1], default=None)
             threshold = by_resource.get(resource.id)
-            if fastest is None or threshold is None or fastest[1] < expiry.milliseconds:
+            if fastest is None or threshold is None:
                 continue
-            operation = fastest[0]
+            operation, interval_ms = fastest
+            if interval_ms < expiry.milliseconds:
+                continue
             yield Finding(
                 f"'{resource.id}': failure-timeout '{expiry.setting.value}' is not longer than the"
                 f" monitor interval '{operation.interval}'",

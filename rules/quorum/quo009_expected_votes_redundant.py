@@ -51,12 +51,12 @@ def expected_votes_redundant(corosync: Corosync) -> Findings:
         return
     # If a quorum device has no votes configured, expected_votes is not redundant: without it, corosync
     # would calculate votes for the device.
-    # With `tracking` (expected_votes_tracking), corosync uses a number from the disk instead.
+    # With expected_votes_tracking, corosync uses a number from the disk instead.
     if not entry or votes.tracks_expected_votes or (votes.device and votes.device_votes is None):
         return
     if votes.expected_votes and votes.expected_votes == votes.node_votes:
         # Corosync 2 also uses expected_votes on a node that does not find itself in the nodelist. There,
-        # removing it is only safe if this host is known to be in the nodelist (`local`).
+        # removing it is only safe if this host is known to be in the nodelist.
         is_safe = corosync.target.since("3.0") or corosync.assumed_local_node is not None
         yield Finding(
             "expected_votes is redundant: corosync counts the nodelist",

@@ -58,8 +58,7 @@ def tie_breaker_misuse(corosync: Corosync) -> Findings:
     breaker_node = corosync.entry("quorum.auto_tie_breaker_node")
     if not votes.uses_votequorum:
         return
-    # `tie_breaker_dropped` means that corosync gives up the tie breaker: the number of votes is odd, and
-    # wait_for_all is off.
+    # corosync gives up the tie breaker if the number of votes is odd and wait_for_all is off.
     if breaker and breaker.value and votes.tie_breaker_dropped:
         lms = corosync.entry("quorum.last_man_standing") if votes.last_man_standing else None
         edits = set_key(corosync, "quorum.wait_for_all", "1")

@@ -87,13 +87,14 @@ def qdevice_net_incomplete(corosync: Corosync) -> Findings:
         "quorum.device.net.host": net_sections[0].head_span,
         "totem.cluster_name": corosync.place("totem"),
     }
-    for path, place in required.items() if corosync.votes.device == "net" else ():
-        if corosync.is_certainly_unset(path):
-            yield Finding(
-                f"{path} is not set",
-                at=place,
-                why="corosync-qdevice requires it and does not start",
-            )
+    if corosync.votes.device == "net":
+        for path, place in required.items():
+            if corosync.is_certainly_unset(path):
+                yield Finding(
+                    f"{path} is not set",
+                    at=place,
+                    why="corosync-qdevice requires it and does not start",
+                )
     for entry in corosync.cmap.entries.values():
         option = entry.option
         if option is None or not entry.schema_path.startswith("quorum.device."):
@@ -138,11 +139,10 @@ def _expected_value(option: Option, text: str) -> str:
         return "" if strtol(text) in (0, 4, 6) else "0, 4 or 6"
     if option.key == "algorithm" and text == "test":
         return "an algorithm for production ('test' is only for testing)"
-    # A WORD option takes one of `option.words`. A TEXT option with limits is a number that corosync stores as
-    # text.
     if option.kind is Kind.WORD:
         word = text.lower() if option.key in CASE_INSENSITIVE else text
         return "" if word in option.words else _list_choices(option)
+    # An option with limits is a number, although corosync stores it as text.
     if option.kind is Kind.TEXT and option.low is not None and option.high is not None:
         number = strtol(text)
         if number is None or not option.low <= number <= option.high:

@@ -63,7 +63,7 @@ ONE_VOTE_FIX = guided("give every node one vote")
 @rule("QUO017", severity=Severity.WARNING, may_cause=Condition.NO_QUORUM)
 def votes_asymmetric(corosync: Corosync) -> Findings:
     votes, nodes = corosync.votes, corosync.nodes
-    # The last test skips a file with a quorum_votes that could not be read, as the votes are then unknown.
+    # The votes are unknown if a quorum_votes is in the file, but could not be read.
     if (
         not votes.uses_votequorum
         or not nodes

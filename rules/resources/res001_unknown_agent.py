@@ -69,7 +69,6 @@ def unknown_agent(pacemaker: PacemakerResources, installed: InstalledAgents | Un
         if isinstance(installed, InstalledAgents) and resource.outermost.kind != "bundle":
             is_installed = installed.has(agent.class_, agent.provider or "", agent.type)
         metadata = agent_metadata(resource)
-        # A presumed copy has the name of a known agent, but another provider.
         is_copy = metadata is not None and metadata.is_presumed_copy
         is_standard = (metadata is not None and not is_copy) or agent.name in RETIRED_AGENTS
         if (is_installed and not is_copy) or (is_standard and is_installed is None):
@@ -80,7 +79,6 @@ def unknown_agent(pacemaker: PacemakerResources, installed: InstalledAgents | Un
         if is_standard:
             yield _not_installed_finding(resource.id, agent.name, at)
             continue
-        # `meant` is the known agent that the name is probably a misspelling of.
         meant = correct_agent_name(agent.class_, agent.provider or "", agent.type)
         meant = meant if meant is None or is_copy or _fits_agent(resource, meant) else None
         if meant is None and is_installed is False:

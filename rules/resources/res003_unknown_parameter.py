@@ -56,8 +56,8 @@ def unknown_parameter(pacemaker: PacemakerResources) -> Findings:
             or name.startswith(INTERNAL_PREFIXES)
         ):
             continue
-        # `has_complete_history` means that the parameters of all releases of the agent are known, so that any
-        # other name is certainly wrong. For other agents, only a near miss of a known name is reported.
+        # A name is certainly wrong only if the parameters of all releases of the agent are known. For other
+        # agents, only a near miss of a known name is reported.
         if as_meta_attribute(name, certain=agent_history.has_complete_history(agent)):
             continue  # RES012 says where it belongs.
         meant = suggest_parameter(agent, name)

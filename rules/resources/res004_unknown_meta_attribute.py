@@ -74,7 +74,6 @@ def unknown_meta_attribute(pacemaker: PacemakerResources) -> Findings:
         if id(setting.pair) in seen or name.startswith(IGNORED_PREFIXES) or name in HARMLESS_NAMES:
             continue
         seen.add(id(setting.pair))
-        # A `Place` is the kind of element that an option can be set on: a resource, group, clone or bundle.
         places = RSC_DEFAULTS_PLACES if resource is None else (PLACE_BY_KIND[resource.kind],)
         if any(_is_known(pacemaker, place, name) for place in places):
             continue
@@ -143,7 +142,6 @@ def _attribute_finding(name: str, meant: str | None, owners: list[OwnedSetting])
 def _only_valid_for(name: str) -> str:
     """Returns "clones" or "groups" if only that kind of resource has the meta attribute, otherwise an empty
     string."""
-    # `rows_of_all_releases` gives the definitions of the option in any release; none if it never existed.
     if options.rows_of_all_releases(Place.CLONE, name):
         return "clones"
     return "groups" if options.rows_of_all_releases(Place.GROUP, name) else ""

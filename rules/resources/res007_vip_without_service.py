@@ -62,7 +62,6 @@ def vip_without_service(pacemaker: Pacemaker) -> Findings:
         and service.clone is None
         and service.outermost.id not in tied
         and all(is_address(other) for other in sibling_primitives(service))
-        # A passive resource is disabled, unmanaged or in maintenance.
         and not is_passive(service)
         and not FloatingAddress(service).is_lvs_real_server
     ]

@@ -67,7 +67,6 @@ def service_also_in_systemd(pacemaker: Pacemaker, unit_files: UnitFiles) -> Find
         starters = [
             starter for unit in service_units(resource) for starter in unit_files.at_boot(unit)
         ]
-        # A passive resource is disabled, unmanaged or in maintenance.
         if not starters or is_passive(resource):
             continue
         name = starters[0]

@@ -49,7 +49,6 @@ from hadoctor.thing import resources
 def failure_timeout_short(pacemaker: PacemakerResources) -> Findings:
     slowest = longest_timeout(pacemaker)
     by_value: dict[str, list[Expiry]] = {}
-    # An expiry is one failure-timeout setting, with the resources that it applies to.
     for expiry in expiries(pacemaker):
         if _is_from_vendor(expiry):
             continue
@@ -58,7 +57,9 @@ def failure_timeout_short(pacemaker: PacemakerResources) -> Findings:
         ):
             by_value.setdefault(expiry.setting.value or "", []).append(expiry)
     for value, (expiry, *others) in by_value.items():
-        notes: tuple[Note, ...] = tuple(Occurrence(other.setting.at, "this one, too") for other in others)
+        notes: tuple[Note, ...] = tuple(
+            Occurrence(other.setting.at, "this one, too") for other in others
+        )
         message = f"failure-timeout '{value}' {_describe_owners(pacemaker, [expiry, *others])} is too short"
         if slowest is not None and expiry.milliseconds <= slowest.milliseconds:
             duration = format_milliseconds(slowest.milliseconds)
@@ -95,8 +96,8 @@ def _is_from_vendor(expiry: Expiry) -> bool:
     """Returns whether the vendor guides of all these resources' agents set this failure-timeout or a
     shorter one.
 
-    If a vendor's tool has written the whole configuration (`Traits.is_configured_by_vendor_tool`), it also set the value for
-    the other resources. Then only the agents of that vendor count."""
+    If a vendor's tool has written the whole configuration, it also set the value for the other resources.
+    Then only the agents of that vendor count."""
     traits = [resource.agent_traits for resource in expiry.resources]
     deciding = [trait for trait in traits if trait.is_configured_by_vendor_tool] or traits
     times = {trait.failure_timeout for trait in deciding}

@@ -81,7 +81,6 @@ def _find_conflicts(pacemaker: Pacemaker) -> Iterator[tuple[str, str, list[Holde
     by_value: dict[tuple[str, str, str], list[Holder]] = {}
     for resource in pacemaker.services:
         agent = agent_metadata(resource)
-        # A passive resource is disabled, unmanaged or in maintenance.
         if agent is None or is_passive(resource) or _is_isolated(resource):
             continue
         for parameter in agent.parameters.values():

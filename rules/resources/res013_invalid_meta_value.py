@@ -64,8 +64,6 @@ def invalid_meta_value(pacemaker: PacemakerResources) -> Findings:
         if option is None:
             continue
         if not option.can_parse(setting.value, pacemaker.target):
-            # `value_if_invalid` is the value that Pacemaker uses instead of an invalid one; empty if it uses
-            # the default.
             fallback = option.value_if_invalid or option.default.partition(";")[0]
             meant = _suggest_value(option, setting.value)
             message = must_be(setting.name, option.expected, setting.value)

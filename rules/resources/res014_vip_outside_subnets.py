@@ -100,7 +100,7 @@ def vip_outside_subnets(
     }
     if any(type_.startswith(("iface-", "VLAN", "ethmonitor-")) for type_ in agent_types):
         return  # The cluster creates interfaces itself.
-    # `unfit` has the failed first probes, which keep a resource off a node.
+    # A failed first probe also keeps a resource off a node.
     failures = () if isinstance(cluster, Unknown) else (*cluster.failures, *cluster.failed_probes)
     failed_here = {
         without_instance_number(failure.resource)

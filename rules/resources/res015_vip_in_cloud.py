@@ -80,7 +80,6 @@ def vip_in_cloud(
     for service in pacemaker.services:
         if (
             is_address(service)
-            # A passive resource is disabled, unmanaged or in maintenance.
             and not is_passive(service)
             and not service.clone
             and _is_in_cloud_network(service)

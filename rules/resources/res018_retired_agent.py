@@ -48,9 +48,10 @@ from hadoctor.thing import resources
 @rule("RES018", severity=Severity.WARNING, depends_only_on=Reach.WORD)
 def retired_agent(pacemaker: Pacemaker) -> Findings:
     reported = set()
-    for name, finding in _dropped_agents(pacemaker) if pacemaker.target.distribution else ():
-        reported.add(name)
-        yield finding
+    if pacemaker.target.distribution:
+        for name, finding in _dropped_agents(pacemaker):
+            reported.add(name)
+            yield finding
     for name in dict.fromkeys(
         primitive.agent.name for primitive in pacemaker.primitives if primitive.agent
     ):
@@ -74,8 +75,7 @@ def retired_agent(pacemaker: Pacemaker) -> Findings:
             # still have the agent.
             severity=Severity.ERROR if is_removed and retired.removed_in != "0" else None,
             fix=fix(f"use {retired.successor}") if retired.successor else None,
-            # The report merges the findings about settings that were right for an older release. `proof` says
-            # whether the setting alone shows that the file was written for one.
+            # The report merges the findings about settings that were right for an older release.
             data=ForOlderRelease("pacemaker", proof=is_written_before(pacemaker, "2")),
         )
 

@@ -114,15 +114,15 @@ def left_stopped_or_unmanaged(
             verb, possessive = ("are", "their") if affected[1:] else ("is", "its")
             message = f"{quoted([resource.id for resource in affected])} {verb} {state.text}, unlike {possessive} members"
             why = "the members depend on their group or clone: they cannot start, recover or fail over"
-        # `reasons` holds the answers of Pacemaker's scheduler on why resources are down. They may show that
-        # the resource would stay stopped even without its target-role.
-        other_reasons = (
-            f"; '{resource.id}' would not start without that either: {reason.description}"
-            for resource in (affected if state is STOPPED else ())
-            for reason in reasons.of(WhyDownQuestion(resource.id)).reasons
-            if "target-role" not in reason.element_ids
-        )
-        why += next(other_reasons, "")
+        if state is STOPPED:
+            # The scheduler may show that the resource would stay stopped even without its target-role.
+            other_reasons = (
+                f"; '{resource.id}' would not start without that either: {reason.description}"
+                for resource in affected
+                for reason in reasons.of(WhyDownQuestion(resource.id)).reasons
+                if "target-role" not in reason.element_ids
+            )
+            why += next(other_reasons, "")
         yield Finding(
             f"{message}: {first.setting.name} is '{first.setting.value}'{where}",
             first.setting.at,
@@ -220,11 +220,9 @@ def _is_drbd_standby(pacemaker: Pacemaker, resource: Resource) -> bool:
 def _promoted_primaries(pacemaker: Pacemaker) -> set[Resource]:
     """Returns the resources whose promoted instance another resource is colocated with."""
     return {
-        tie.leader.outermost
-        for tie in pacemaker.cached(colocation_pairs)
-        # The leader is the resource that the other one is placed with; `as_leader` is its entry in the
-        # constraint.
-        if is_promoted(tie.leader_member.role)
+        pair.leader.outermost
+        for pair in pacemaker.cached(colocation_pairs)
+        if is_promoted(pair.leader_member.role)
     }
 
 

@@ -50,7 +50,6 @@ def requires_weakened(pacemaker: Pacemaker) -> Findings:
         value = (setting.value or "").lower()
         repair = fix("remove requires", remove_pair(setting))
         if value in ("nothing", "quorum") and fencing is not False:
-            # `loses_data_if_run_twice` means that the resource loses data if it runs on two nodes at once.
             if value == "quorum" and not (fencing and loses_data_if_run_twice(resource)):
                 continue
             seen.add(id(setting.pair))

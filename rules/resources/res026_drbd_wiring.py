@@ -82,14 +82,15 @@ def drbd_wiring(pacemaker: Pacemaker) -> Findings:
 def _check_clone(pacemaker: Pacemaker, drbd: Resource, clone: Resource) -> Iterator[Finding]:
     """Yields findings for clone settings that the agent of drbd-utils 9.22 rejects, and for a needless dual
     primary."""
-    # Each `need` is a meta attribute that the agent requires of its clone, with the allowed `values`.
-    for need, setting, _ in unmet_requirements(pacemaker, drbd):
-        if setting is None or need.name == "notify":
+    for required, setting, _ in unmet_requirements(pacemaker, drbd):
+        if setting is None or required.name == "notify":
             message = f"'{clone.id}': DRBD requires notify=true"
             yield _drbd_finding(clone, clone.own_meta.get("notify"), message, missing="notify")
             continue
-        limit = f"{setting.name}={max(need.allowed_values)}"
-        requirement = f"allows {limit} at most" if need.allowed_values[1:] else f"requires {limit}"
+        limit = f"{setting.name}={max(required.allowed_values)}"
+        requirement = (
+            f"allows {limit} at most" if required.allowed_values[1:] else f"requires {limit}"
+        )
         yield _drbd_finding(
             clone, setting, f"'{clone.id}': DRBD {requirement}, not '{setting.value}'"
         )

@@ -140,7 +140,6 @@ def _start_reasons(
     """Yields why the service starts without the address, and the resource that starts it."""
     services = [service for service in pacemaker.services if _program_of(service) == bind.program]
     for service in services:
-        # A passive resource is disabled, unmanaged or in maintenance.
         if is_passive(service) or not _reads_config(service, bind.path):
             continue
         if service.clone is not None:

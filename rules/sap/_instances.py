@@ -66,11 +66,11 @@ def enqueue_pairs(pacemaker: Pacemaker) -> Iterator[tuple[Resource, Resource]]:
 
 
 def ties_between(
-    ties: tuple[ConstraintPair, ...], first: Resource, second: Resource
+    pairs: tuple[ConstraintPair, ...], first: Resource, second: Resource
 ) -> list[ConstraintPair]:
     """Returns the constraint pairs that tie two resources or their groups together, in either direction."""
     return [
-        tie
-        for tie in ties
-        if {tie.follower.outermost, tie.leader.outermost} == {first.outermost, second.outermost}
+        pair
+        for pair in pairs
+        if {pair.follower.outermost, pair.leader.outermost} == {first.outermost, second.outermost}
     ]

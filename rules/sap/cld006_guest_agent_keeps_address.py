@@ -69,14 +69,14 @@ alias addresses instead. Those need the routes of Google's guest agent, so the r
 def guest_agent_keeps_address(
     pacemaker: Pacemaker, guest_agent: GuestAgent | Unknown, identity: Identity | Unknown
 ) -> Findings:
-    # The ASCS and the ERS of the first SAP system.
-    pair = next(enqueue_pairs(pacemaker), None)
+    enqueue_pair = next(enqueue_pairs(pacemaker), None)
     types = (service.agent.type for service in pacemaker.services if service.agent)
-    if pair is None or not any(map(LISTENERS.match, types)):
+    if enqueue_pair is None or not any(map(LISTENERS.match, types)):
         return
+    ascs, ers = enqueue_pair
     if isinstance(guest_agent, Unknown):
         if isinstance(identity, Identity) and identity.cloud == "gcp":
-            yield Unchecked(guest_agent.why, pair[0].id_at)
+            yield Unchecked(guest_agent.why, ascs.id_at)
         return
     floating = {str(vip.literal) for vip in floating_addresses(pacemaker)}
     routes = [route for route in guest_agent.routes if route.network in floating]
@@ -97,7 +97,7 @@ def guest_agent_keeps_address(
             at=evidence(GUEST_AGENT_FILE, "ip_forwarding is not false")
             if guest_agent.forwards
             else evidence("ip route show table local", f"local {routes[0].network} proto 66"),
-            why=f"'{pair[0].id}' and '{pair[1].id}' cannot reach each other, so the locks have no copy",
+            why=f"'{ascs.id}' and '{ers.id}' cannot reach each other, so the locks have no copy",
             fix=guided("; then ".join(steps)),
-            about=resources(pair[0].id, pair[1].id),
+            about=resources(ascs.id, ers.id),
         )

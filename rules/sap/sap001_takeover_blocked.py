@@ -66,12 +66,10 @@ MARGIN = 95
 @rule("SAP001", severity=Severity.WARNING, depends_only_on=Reach.REPORTED_STATEMENTS)
 def takeover_blocked(pacemaker: Pacemaker) -> Findings:
     by_database: dict[Resource, list[tuple[int, ConstraintPair]]] = {}
-    for tie in pacemaker.cached(colocation_pairs):
-        # A tie is a pair of colocated resources: the `follower` is placed with the `leader`. `as_leader` is
-        # the entry of the leader in the constraint, with its role.
-        if tie.score > 0 and is_promoted(tie.leader_member.role) and _has_influence(tie):
-            by_database.setdefault(tie.leader.outermost, []).append(
-                (_promotion_bonus(pacemaker, tie), tie)
+    for pair in pacemaker.cached(colocation_pairs):
+        if pair.score > 0 and is_promoted(pair.leader_member.role) and _has_influence(pair):
+            by_database.setdefault(pair.leader.outermost, []).append(
+                (_promotion_bonus(pacemaker, pair), pair)
             )
     for database in pacemaker.services:
         prefers_takeover = setting_text(database.param("PREFER_SITE_TAKEOVER")).lower() not in (
@@ -87,50 +85,49 @@ def takeover_blocked(pacemaker: Pacemaker) -> Findings:
             yield _takeover_finding(max(bonuses, key=lambda entry: entry[0])[1])
 
 
-def _has_influence(tie: ConstraintPair) -> bool:
+def _has_influence(pair: ConstraintPair) -> bool:
     """Returns whether the colocated resource affects the placement of the database. Its meta attribute
     `critical` is the default for the constraint's `influence`."""
-    influence = tie.constraint.element.get("influence") or setting_text(
-        tie.follower.meta("critical")
+    influence = pair.constraint.element.get("influence") or setting_text(
+        pair.follower.meta("critical")
     )
-    return not tie.follower.clone and values.boolean(influence) is not False
+    return not pair.follower.clone and values.boolean(influence) is not False
 
 
-def _promotion_bonus(pacemaker: Pacemaker, tie: ConstraintPair) -> int:
+def _promotion_bonus(pacemaker: Pacemaker, pair: ConstraintPair) -> int:
     """Returns what the colocated resource adds to the promotion score of its node.
 
     Pacemaker 2.1.5 and 3.0.0, the tested releases, both count the resource's stickiness twice, but weigh
-    the members of a group differently (`older` and `newer`). For other releases before 3.0, the lower
-    result is used."""
+    the members of a group differently. For other releases before 3.0, the lower result is used."""
 
     def share(value: int) -> int:
         # The value times score/INFINITY, rounded, but at least 1.
-        return max(1, (value * tie.score + INFINITY // 2) // INFINITY) if value > 0 else 0
+        return max(1, (value * pair.score + INFINITY // 2) // INFINITY) if value > 0 else 0
 
     # The stickiness of each member of the group, or of the single resource.
-    scores = stickiness(tie.follower) or [0]
-    older = share(scores[0]) + sum(scores[1:])
-    newer = sum(map(share, accumulate(reversed(scores))))
+    scores = stickiness(pair.follower) or [0]
+    bonus_in_2_1 = share(scores[0]) + sum(scores[1:])
+    bonus_in_3_0 = sum(map(share, accumulate(reversed(scores))))
     if pacemaker.target.release == (2, 1, 5):
-        return 2 * older
-    return 2 * (newer if pacemaker.target.since("3.0") else min(older, newer))
+        return 2 * bonus_in_2_1
+    return 2 * (bonus_in_3_0 if pacemaker.target.since("3.0") else min(bonus_in_2_1, bonus_in_3_0))
 
 
-def _takeover_finding(tie: ConstraintPair) -> Finding:
-    element, scores = tie.constraint.element, stickiness(tie.follower)
+def _takeover_finding(pair: ConstraintPair) -> Finding:
+    element, scores = pair.constraint.element, stickiness(pair.follower)
     later = [
         member.id
-        for member, score in zip(tie.follower.children[1:], scores[1:], strict=True)
+        for member, score in zip(pair.follower.children[1:], scores[1:], strict=True)
         if score > 1
     ]
     # The advised score is 2000, or 4000 for a group. If it is that low already, the stickiness has to go.
-    if tie.score > 4000:
+    if pair.score > 4000:
         remedy = fix("use the score 2000", set_value(element, "score", "2000"))
     else:
-        remedy = fix(f"set resource-stickiness=0 for {quoted(later or [tie.follower.id])}")
+        remedy = fix(f"set resource-stickiness=0 for {quoted(later or [pair.follower.id])}")
     return Finding(
-        f"'{tie.follower.id}' delays a takeover of '{tie.leader.id}':"
-        f" stickiness {' + '.join(map(str, scores))} with colocation score {tie.constraint.score_text}",
+        f"'{pair.follower.id}' delays a takeover of '{pair.leader.id}':"
+        f" stickiness {' + '.join(map(str, scores))} with colocation score {pair.constraint.score_text}",
         element.place("score"),
         why="when the database fails, its node still scores higher than the secondary, so the cluster"
         " first tries to restart it there",

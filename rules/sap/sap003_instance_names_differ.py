@@ -55,7 +55,9 @@ def instance_names_differ(pacemaker: Pacemaker) -> Findings:
             for child in group.children
             if child in by_resource
         }
-        for service in group.children if in_group else ():
+        if not in_group:
+            continue
+        for service in group.children:
             name = service.param("InstanceName")
             if name and is_agent(service, "ocf:suse:SAPStartSrv") and name.value not in in_group:
                 yield _mismatch_finding(

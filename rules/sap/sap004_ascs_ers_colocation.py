@@ -63,7 +63,7 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
         colocation_fix = fix(
             f"colocate '{ers.outermost.id}' with '{ascs.outermost.id}' with the score -5000"
         )
-        ties = ties_between(pacemaker.cached(colocation_pairs), ascs, ers)
+        pairs = ties_between(pacemaker.cached(colocation_pairs), ascs, ers)
         if ascs.outermost is ers.outermost:
             yield Finding(
                 f"{pair_text} are in the same group",
@@ -71,11 +71,13 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
                 why=WHY_TOGETHER,
                 fix=fix("give each its own group"),
             )
-        elif not ties and pacemaker.cached(ColocatedResources).roles(ascs, ers):
+        elif not pairs and pacemaker.cached(ColocatedResources).roles(ascs, ers):
             message = f"{pair_text} never separate: a chain of colocations keeps them together"
             yield Finding(message, ers.id_at, why=WHY_TOGETHER, fix=colocation_fix)
         elif (
-            not ties and has_all_constraints(pacemaker) and not _in_other_colocation(pacemaker, ers)
+            not pairs
+            and has_all_constraints(pacemaker)
+            and not _in_other_colocation(pacemaker, ers)
         ):
             yield Finding(
                 f"no colocation keeps {pair_text} apart",
@@ -83,15 +85,13 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
                 why="after a failover, both stay on one node",
                 fix=colocation_fix,
             )
-        # In each tie, the `follower` is placed relative to the `leader`. `as_follower` is its entry in the
-        # constraint.
-        for tie in ties:
-            element, score = tie.constraint.element, tie.constraint.score_text
+        for pair in pairs:
+            element, score = pair.constraint.element, pair.constraint.score_text
             at, score_fix = (
                 element.place("score"),
                 fix("use the score -5000", set_value(element, "score", "-5000")),
             )
-            if tie.score == -INFINITY:
+            if pair.score == -INFINITY:
                 why = "if only the node of the ERS is left, the ASCS stays down or loses its locks"
                 yield Finding(
                     f"{pair_text} can never share a node: the score is {score}",
@@ -99,7 +99,7 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
                     why=why,
                     fix=score_fix,
                 )
-            elif tie.score >= 0:
+            elif pair.score >= 0:
                 yield Finding(
                     f"{pair_text} never separate: the score is {score}",
                     at,
@@ -107,13 +107,13 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
                     fix=score_fix,
                 )
             elif (
-                tie.follower.outermost is ascs.outermost
-                and len(ties) == 1
+                pair.follower.outermost is ascs.outermost
+                and len(pairs) == 1
                 and pacemaker.target.before("3.0")
             ):
                 message = f"ASCS '{ascs.id}' avoids ERS '{ers.id}', instead of the other way round"
                 why = "after a failed start, the ASCS does not move to the node of the ERS"
-                yield Finding(message, tie.follower_member.at, why=why, fix=colocation_fix)
+                yield Finding(message, pair.follower_member.at, why=why, fix=colocation_fix)
 
 
 def _in_other_colocation(pacemaker: Pacemaker, ers: Resource) -> bool:

@@ -49,13 +49,14 @@ from ._instances import enqueue_pairs, ties_between
 
 @rule("SAP005", severity=Severity.WARNING, depends_only_on=Reach.REPORTED_STATEMENTS)
 def ascs_ers_order(pacemaker: Pacemaker) -> Findings:
-    for ascs, ers in enqueue_pairs(pacemaker) if pacemaker.is_fully_parsed else ():
-        # A tie is a pair of ordered resources: the `follower` acts after the `leader`.
-        ties = ties_between(pacemaker.cached(order_pairs), ascs, ers)
+    if not pacemaker.is_fully_parsed:
+        return
+    for ascs, ers in enqueue_pairs(pacemaker):
+        pairs = ties_between(pacemaker.cached(order_pairs), ascs, ers)
         correct_orders = [
-            tie.constraint
-            for tie in ties
-            if tie.leader.outermost is ascs.outermost and tie.actions == ("start", "stop")
+            pair.constraint
+            for pair in pairs
+            if pair.leader.outermost is ascs.outermost and pair.actions == ("start", "stop")
         ]
         for order in correct_orders:
             if isinstance(order, Order) and order.symmetrical:
@@ -71,11 +72,11 @@ def ascs_ers_order(pacemaker: Pacemaker) -> Findings:
         if (
             not correct_orders
             and ascs.outermost is not ers.outermost
-            and (ties or has_all_constraints(pacemaker))
+            and (pairs or has_all_constraints(pacemaker))
         ):
             yield Finding(
                 f"no order starts ASCS '{ascs.id}' before ERS '{ers.id}' stops",
-                ties[0].follower_member.at if ties else ers.id_at,
+                pairs[0].follower_member.at if pairs else ers.id_at,
                 why="in a failover the ERS can stop first, and the locks are lost",
                 fix=fix(
                     f"use an optional order with symmetrical=false: start '{ascs.id}', then stop '{ers.id}'"

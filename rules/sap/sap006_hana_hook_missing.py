@@ -71,7 +71,6 @@ from ._hooks import (
 def hana_hook_missing(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Findings:
     for resource, database in local_databases(pacemaker, hana):
         if database.hooks is None:
-            # `unread` says why global.ini could not be read.
             yield Unchecked(database.why_hooks_unknown, resource.id_at)
             continue
         hooks = replication_hooks(database.hooks)
@@ -82,7 +81,6 @@ def hana_hook_missing(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Fi
             f"the replication hook of {database.sid} is {hooks[0].script}, which does not exist"
             if hooks
             else f"{database.sid} has no replication hook in global.ini",
-            # `settings` is the path of global.ini.
             at=evidence(
                 database.global_ini_path, f"provider = {hooks[0].provider}" if hooks else ""
             ),

@@ -66,7 +66,6 @@ def hana_hook_denied(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Fin
             hook.provider in (ANGI, RED_HAT) for hook in hooks
         )
         if database.refused_commands is None:
-            # `unasked` says why sudo could not be queried.
             yield Unchecked(database.why_sudo_unknown, resource.id_at)
         elif database.refused_commands and not command_known:
             why = (

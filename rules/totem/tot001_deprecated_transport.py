@@ -77,7 +77,6 @@ def deprecated_transport(corosync: Corosync) -> Findings:
         fix=Fix(TO_KNET, (set_value(entry.pair, "knet"),), Applicability.UNSAFE)
         if ready_for_knet
         else guided(f"{TO_KNET}, after adding a name and nodeid to every node"),
-        # The report merges the findings about settings that were right for an older release. `proof` says
-        # whether the setting alone shows that the file was written for one.
+        # The report merges the findings about settings that were right for an older release.
         data=ForOlderRelease("corosync", proof="ringnumber" in corosync.source.text),
     )

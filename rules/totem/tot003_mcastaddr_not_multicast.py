@@ -102,7 +102,6 @@ def _check_address(
     if literal.family not in corosync.families:
         message = f"mcastaddr is an IPv{literal.family} address, but ip_version does not allow it"
         return message, Blocks.LOAD if used or (link is not None and not is_v2) else None
-    # `link.local` is the address of the local node on this link.
     bind = link.local_address or link.keys.get("bindnetaddr") if link else None
     bind_address = address.parse(bind.text) if bind else None
     if (

@@ -67,8 +67,6 @@ from hadoctor.rule import Findings, rule
 @rule("TOT013", severity=Severity.ERROR)
 def uneven_links(corosync: Corosync) -> Findings:
     links = [link for link in corosync.links if link.members and 0 <= link.number < LINKS_MAX]
-    # `possible_local_nodes` are the nodes of the nodelist that this host may be; `local` is the one that it
-    # is assumed to be.
     if corosync.target.before("3.0") or not links or not corosync.possible_local_nodes:
         return
     lacking = [

@@ -65,13 +65,13 @@ def single_link(corosync: Corosync) -> Findings:
         return
     if len({number for node in nodes for number in node.addresses}) > 1 or len(corosync.links) > 1:
         return  # TOT013 and COR027 report links that only some nodes, or none, have an address on.
-    with_knet = corosync.transport != "knet" and corosync.target.since("3.0")
+    needs_knet = corosync.transport != "knet" and corosync.target.since("3.0")
     yield Finding(
         "only one corosync link between the nodes",
         at=corosync.place("nodelist"),
         why="if it fails, each node assumes that the others are dead",
         fix=guided(
             "add a ring1_addr in another network to every node"
-            + (", and switch to transport: knet" if with_knet else "")
+            + (", and switch to transport: knet" if needs_knet else "")
         ),
     )

@@ -69,12 +69,14 @@ TICK_MS = 200
 
 @rule("TOT020", severity=Severity.ERROR)
 def knet_ping_pair(corosync: Corosync) -> Findings:
+    if corosync.transport != "knet":
+        return
     used = [link for link in corosync.links if link.members]
     # With link_mode passive, only one link is used at a time: the highest priority first, then the lowest
     # number. The last link in that order has no other to fail over to, so its timeout may be long.
     passive = (corosync.text("totem.link_mode") or "passive") == "passive"
     last = min(used, key=lambda link: (link.priority, -link.number), default=None)
-    for link in used if corosync.transport == "knet" else ():
+    for link in used:
         entries = {key: link.keys[key] for key in reversed(KEYS) if key in link.keys}
         entries = {key: entry for key, entry in entries.items() if entry.number}
         if not entries:

@@ -50,7 +50,9 @@ from hadoctor.rule import Findings, rule
 
 @rule("TOT025", severity=Severity.WARNING)
 def pong_count_overflow(corosync: Corosync) -> Findings:
-    for link in corosync.links if corosync.transport == "knet" else ():
+    if corosync.transport != "knet":
+        return
+    for link in corosync.links:
         entry = link.keys.get("knet_pong_count")
         number = entry.number if entry else None
         if entry is None or number is None or number < 256:

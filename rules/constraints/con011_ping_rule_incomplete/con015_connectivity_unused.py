@@ -46,8 +46,10 @@ from hadoctor.rule import Findings, rule
 
 @rule("CON015", severity=Severity.INFO)
 def connectivity_unused(pacemaker: Pacemaker) -> Findings:
-    uses = attribute_readers(pacemaker) if pacemaker.is_complete else {}
-    for name, resource in ping_resources(pacemaker).items() if pacemaker.is_complete else ():
+    if not pacemaker.is_complete:
+        return
+    uses = attribute_readers(pacemaker)
+    for name, resource in ping_resources(pacemaker).items():
         if not uses.get(name):
             yield Finding(
                 f"'{resource.id}' sets the node attribute '{name}', but no rule uses it",

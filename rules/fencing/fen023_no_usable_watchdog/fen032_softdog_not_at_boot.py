@@ -75,7 +75,6 @@ def softdog_not_at_boot(
     if not softdog.loaded_at_boot_by:
         message = "softdog is loaded now, but no file in modules-load.d loads it at boot"
         at = evidence("/proc/modules", "softdog")
-    # `denied` is the file in modprobe.d that prevents loading the module.
     elif softdog.denied_by:
         message = f"{softdog.loaded_at_boot_by} loads softdog at boot, but {softdog.denied_by} prevents it"
         at = evidence(softdog.denied_by, "blacklist softdog")

@@ -93,7 +93,6 @@ def watchdog_time_too_long(
         name, wanted = "SBD_WATCHDOG_TIMEOUT", settings.sbd.watchdog_timeout // 1000
     else:
         return
-    # `longest` is the longest timeout that the watchdog supports, or 0 if no limit is known.
     if watchdog.max_timeout and wanted > watchdog.max_timeout:
         yield Finding(
             f"{name} is {wanted} s, but {watchdog.name} ({watchdog.identity}) supports {watchdog.max_timeout} s at most",

@@ -76,8 +76,6 @@ from hadoctor.rule import Findings, rule
 
 @rule("CLU015", severity=Severity.WARNING)
 def multicast_address_shared(fleet: Fleet) -> Findings:
-    # A claim is a multicast address that a cluster uses, with its ports. A clash has the claim of one
-    # cluster, and that of the earlier cluster `owner` for the same address.
     claims = (
         (cluster, claim)
         for cluster in fleet.clusters
@@ -85,15 +83,17 @@ def multicast_address_shared(fleet: Fleet) -> Findings:
         for claim in multicast_groups(file)
     )
     seen = set()
-    for claim, cluster, other, owner in find_clashes(claims, by_port=True):
-        if (cluster, owner) not in seen:
-            seen.add((cluster, owner))
+    for claim, cluster, earlier_claim, earlier_cluster in find_clashes(claims, by_port=True):
+        if (cluster, earlier_cluster) not in seen:
+            seen.add((cluster, earlier_cluster))
             derived = ", derived from the name" if claim.is_derived_from_name else ""
             yield Finding(
-                f"{cluster.label} and {owner.label} both send to '{claim.address}'{derived},"
-                f" ports {claim.port} and {other.port}",
+                f"{cluster.label} and {earlier_cluster.label} both send to '{claim.address}'{derived},"
+                f" ports {claim.port} and {earlier_claim.port}",
                 at=claim.at,
-                notes=(Note(other.at, f"{owner.label}, port {other.port}"),),
+                notes=(
+                    Note(earlier_claim.at, f"{earlier_cluster.label}, port {earlier_claim.port}"),
+                ),
                 why="in one network each receives the messages of the other; udp also uses the port below",
                 fix=guided("use different ports or addresses"),
             )

@@ -67,7 +67,6 @@ def failure_ignored(pacemaker: PacemakerResources) -> Findings:
         if name == "stop":
             if resource.agent is not None and resource.agent.type not in HARMLESS_AGENTS:
                 severity = Severity.ERROR
-        # `loses_data_if_run_twice` means that the resource loses data if it runs on two nodes at once.
         elif name in ("start", "monitor") and loses_data_if_run_twice(resource):
             why = "the cluster continues as if it had worked"
         else:

@@ -39,7 +39,7 @@ from hadoctor.rule import Findings, rule
 
 @rule("RES039", severity=Severity.ERROR, depends_only_on=Reach.REPORTED_STATEMENTS)
 def remote_node_inside(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
-    # `refusals` are the errors with which the real tool rejects the input. Those lines get no second finding.
+    # A line that the real tool already rejects gets no second finding.
     rejected_lines = {refusal.at.line for refusal in file.refusals}
     for resource in pacemaker.primitives:
         parent = resource.parent

@@ -40,7 +40,9 @@ from hadoctor.rule import Findings, rule
 @rule("RES040", severity=Severity.ERROR, depends_only_on=Reach.REPORTED_STATEMENTS)
 def second_resource_in_clone(pacemaker: Pacemaker) -> Findings:
     for clone in pacemaker.top_level_resources:
-        for setting in clone.own_params.all if clone.kind in ("clone", "master") else ():
+        if clone.kind not in ("clone", "master"):
+            continue
+        for setting in clone.own_params.all:
             if setting.value is None and setting.name in pacemaker.resources:
                 yield Finding(
                     f"'{setting.name}' is read as a parameter of '{clone.id}', not as a resource in it",

@@ -50,7 +50,6 @@ def device_mounted_twice(pacemaker: Pacemaker) -> Findings:
             not name.startswith("/dev/")
             or fstype_of(resource) not in LOCAL_FILE_SYSTEMS
             or resource.clone
-            # A passive resource is disabled, unmanaged or in maintenance.
             or is_passive(resource)
         ):
             continue

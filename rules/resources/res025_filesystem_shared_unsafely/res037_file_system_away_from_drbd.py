@@ -53,7 +53,7 @@ def file_system_away_from_drbd(pacemaker: Pacemaker) -> Findings:
     replicas = [service for service in pacemaker.services if is_agent(service, "ocf:linbit:drbd")]
     if not replicas or not has_all_constraints(pacemaker):
         return
-    named = {
+    storage_by_user = {
         need.user: [need.storage]
         for need in pacemaker.cached(storage_needs)
         if need.path.startswith("/dev/drbd")
@@ -64,13 +64,12 @@ def file_system_away_from_drbd(pacemaker: Pacemaker) -> Findings:
             device is None
             or not setting_text(device).startswith("/dev/drbd")
             or resource.clone
-            # A passive resource is disabled, unmanaged or in maintenance.
             or is_passive(resource)
         ):
             continue
         # A device such as /dev/drbd0 may belong to any of the DRBD resources. CON160 reports a colocation
         # without a role.
-        disks = named.get(resource, replicas)
+        disks = storage_by_user.get(resource, replicas)
         roles = (pacemaker.cached(ColocatedResources).roles(resource, disk) for disk in disks)
         is_shared = fstype_of(resource) not in LOCAL_FILE_SYSTEMS and not all(
             map(has_one_primary, disks)

@@ -74,8 +74,7 @@ def excluded_ip_version(corosync: Corosync) -> Findings:
     )
     if not unusable or not valid_setting:
         return  # COR018 reports an invalid ip_version.
-    # `use.blocks` is the stage at which corosync fails if it cannot use the address, or None. The fatal
-    # addresses come first.
+    # The addresses that make corosync fail come first.
     unusable.sort(key=lambda use: use.blocks is None)
     first = unusable[0]
     blocks = first.blocks or _blocks_without_votes(corosync, unusable)

@@ -61,7 +61,9 @@ from hadoctor.rule import Findings, rule
 
 @rule("TOT028", severity=Severity.ERROR)
 def mixed_ip_versions(corosync: Corosync) -> Findings:
-    for link in corosync.links if corosync.target.since("3.0") else ():
+    if not corosync.target.since("3.0"):
+        return
+    for link in corosync.links:
         addresses = [(member, member.address) for member in link.members]
         literals = [
             (member, address)
