@@ -115,7 +115,6 @@ def _names_port(rule: FirewallRule, packet: Packet) -> bool:
             or test.fields != (PacketField.DPORT,)
         ):
             continue
-        # `pool` has the values that the condition lists; for ports these are ranges.
         if isinstance(test.listed_values, NumberSet):
             spans = zip(test.listed_values.lows, test.listed_values.highs, strict=True)
             return any(low <= wanted <= high < low + MAX_PORT_RANGE for low, high in spans)

@@ -107,9 +107,10 @@ def cluster_port_blocked(
         )
         return
     rules = firewall.rules
-    for name in unresolved_names(corosync, host) if rules.tables or rules.why_incomplete else ():
-        why = f"whether the firewall blocks '{name}': its address is unknown"
-        yield Unchecked(why, corosync.place("nodelist"))
+    if rules.tables or rules.why_incomplete:
+        for name in unresolved_names(corosync, host):
+            why = f"whether the firewall blocks '{name}': its address is unknown"
+            yield Unchecked(why, corosync.place("nodelist"))
     for obstacle in obstacles(rules, corosync, host):
         at = obstacle_evidence(obstacle, rules)
         if obstacle.passage is Passage.UNKNOWN:
@@ -121,19 +122,21 @@ def cluster_port_blocked(
                 else _describe_outage(obstacle, running, knet, log)
             )
             if obstacle.text and outage:
-                dropped = _filtered_path(obstacle, packet_paths)
-                confirmed = dropped or _is_lost_one_way(obstacle, running, knet)
-                seen = "this may be the cause"
-                if dropped:
-                    seen = (
-                        WHY_SOME_DROPPED.format(dropped) if dropped.passed_firewall else WHY_DROPPED
+                filtered_path = _filtered_path(obstacle, packet_paths)
+                confirmed = filtered_path or _is_lost_one_way(obstacle, running, knet)
+                observation = "this may be the cause"
+                if filtered_path:
+                    observation = (
+                        WHY_SOME_DROPPED.format(filtered_path)
+                        if filtered_path.passed_firewall
+                        else WHY_DROPPED
                     )
                 verb = "probably blocks" if confirmed else "may block"
                 yield Finding(
                     f"a rule {verb} {obstacle.description}: {obstacle.why}",
                     at,
-                    why=f"{outage}: {seen}",
-                    fix=guided("exempt these packets from the rule") if dropped else None,
+                    why=f"{outage}: {observation}",
+                    fix=guided("exempt these packets from the rule") if filtered_path else None,
                     severity=Severity.ERROR if confirmed else Severity.WARNING,
                     about=affected_things(obstacle),
                     data=obstacle,
@@ -193,7 +196,6 @@ def _is_lost_one_way(
 def _filtered_path(obstacle: FirewallObstacle, packet_paths: PacketPaths | Unknown) -> Trail | None:
     """Returns a path on which exactly these packets arrive at the interface, but the firewall drops all or
     many of them."""
-    # Each trail counts the packets from one peer: how many the firewall `dropped`, and how many `passed`.
     paths = () if isinstance(packet_paths, Unknown) else packet_paths.trails
     incoming = {
         (packet.peer, packet.destination_port.low)

@@ -61,17 +61,15 @@ from hadoctor.rule import Findings, rule
     "FW002",
     severity=Severity.WARNING,
     advice="accept this port only from the other nodes",
-    # `deliberate`: clusters are often set up like this on purpose, so `diagnose` lists it after likely
-    # oversights.
     is_often_intentional=True,
 )
 def cluster_port_open_to_world(corosync: Corosync, firewall: FirewallContext) -> Findings:
     host = firewall.host
     if isinstance(host, Unknown):
         return  # This node's addresses in the cluster are unknown, which FW001 reports.
-    for opening in (
-        () if corosync.crypto.is_enabled else exposed_ports(firewall.rules, corosync, host)
-    ):
+    if corosync.crypto.is_enabled:
+        return
+    for opening in exposed_ports(firewall.rules, corosync, host):
         blocks_nodes = any(obstacles(firewall.rules, corosync, host))
         senders = "addresses outside the cluster" if blocks_nodes else "any address"
         yield Finding(

@@ -29,7 +29,6 @@ def dead_routes(
     stuck = not states and not isinstance(ring, Unknown) and ring.stuck(running)
     down = {(state.nodeid, state.link) for state in states if not state.connected}
     for route in routes.routes:
-        # This is the node of the running nodelist that has the address.
         node = running.owner(route.peer_in_nodelist)
         if node and (
             stuck

@@ -108,7 +108,6 @@ def find_small_interfaces(
     longest = parse_unsigned(running.keys.get("totem.netmtu")) or DEFAULT_NETMTU
     for interface in own_interfaces(running, interfaces).values():
         carrier = carriers.get(interface.name)
-        # `new` has the increase of each error counter during the measurement.
         increases = carrier.recent_errors if carrier is not None else {}
         # Drivers use different counters for oversized packets.
         count = sum(
@@ -134,11 +133,12 @@ def _overhead(running: RunningMap, family: int) -> int:
 def _logged_loss(log: Log | None, nodeid: int, link: int) -> tuple[Symptom | None, int]:
     """Returns a recent log line of knet about a packet that was not acknowledged, and the size of that
     packet."""
-    for symptom in log.symptoms if log is not None else ():
+    if log is None:
+        return None, 0
+    for symptom in log.symptoms:
         values = symptom.values if symptom.kind == "mtu" else {}
         if (
             (values.get("id"), values.get("link")) == (str(nodeid), str(link))
-            and log is not None
             and symptom.last is not None
             and log.now - symptom.last <= MAX_LOG_AGE
         ):

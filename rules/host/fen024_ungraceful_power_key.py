@@ -53,10 +53,9 @@ IGNORE = "ignore"
     advice="set HandlePowerKey=ignore in logind.conf, then reload systemd-logind",
 )
 def ungraceful_power_key(key: PowerKey, identity: Identity, pacemaker: Pacemaker) -> Findings:
-    # `action` is the setting in the files, and `running` the one that systemd-logind has loaded.
     stale = key.action == IGNORE and key.running_action not in ("", IGNORE)
     harmless = key.action == IGNORE and not stale
-    # `active` says whether systemd-logind runs. A virtual machine has no management board.
+    # A virtual machine has no management board.
     if not key.logind_active or harmless or identity.virtualization not in ("", "none"):
         return
     hostname = identity.hostname.lower()

@@ -48,7 +48,7 @@ def resolver_slow(names: Names) -> Findings:
     if slow:
         worst = max(slow, key=lambda answer: answer.seconds)
         slow_names = listed(f"'{answer.name}'" for answer in slow)
-        independence = (
+        hosts_advice = (
             "add the names to /etc/hosts"
             if names.asks_files_first
             else "put 'files' first in the line 'hosts' of /etc/nsswitch.conf"
@@ -61,5 +61,5 @@ def resolver_slow(names: Names) -> Findings:
                 sh("getent ahosts -- {}", worst.name), f"{worst.seconds:.1f} s {worst.why}".strip()
             ),
             why="logins, commands and agents that resolve a name have to wait",
-            fix=guided(f"{names.server_advice}, and {independence}"),
+            fix=guided(f"{names.server_advice}, and {hosts_advice}"),
         )

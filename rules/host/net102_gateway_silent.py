@@ -76,7 +76,6 @@ def gateway_silent(
                 if isinstance(interfaces, Unknown)
                 else interfaces.find_address(parse(route.source))
             )
-            # `route.expected` is set if the peer is in the network of this node's own interface.
             yield Finding(
                 f"the route to {peer} uses the gateway {route.gateway}, which does not answer",
                 at=evidence(

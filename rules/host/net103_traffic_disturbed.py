@@ -69,7 +69,6 @@ def traffic_disturbed(
     if not isinstance(measured, Unknown):
         broken = {ping.peer for ping in measured.pings.pings if measured.broken(ping)}
         dead |= {route.interface for route in routes.routes if route.peer in broken}
-    # `disturbing` has the queueing disciplines that can delay or drop packets.
     for qdisc in qdiscs.disturbing:
         if link_numbers := sorted(
             {route.link for route in routes.routes if route.interface == qdisc.interface}

@@ -58,7 +58,6 @@ from ._measured import BAD_PATH_EFFECTS, describe_path, describe_suspects, path_
     may_cause=BAD_PATH_EFFECTS,
 )
 def path_slow(measured: MeasuredPaths) -> Findings:
-    # For each link, `bad` are the pings that show the fault, and `good` are the other answered pings.
     for bad, good in measured.faulty_and_good_by_link(measured.is_slow):
         worst = max(bad, key=lambda ping: ping.round_trip)
         limit, why = _describe_limit(measured, worst)
@@ -67,7 +66,6 @@ def path_slow(measured: MeasuredPaths) -> Findings:
             f"the round trip {describe_path(measured, bad)} takes {worst.round_trip:.0f} ms, {limit}",
             evidence(sh("ping -- {}", worst.peer), f"time={worst.round_trip:.0f} ms"),
             why=why,
-            # `without_spare` means that no other link to that node is known to work.
             severity=Severity.ERROR if fatal and measured.lacks_spare_link(worst) else None,
             fix=guided(
                 f"look for congestion or a detour at {describe_suspects(measured, bad, good)};"

@@ -62,11 +62,9 @@ from ._measured import BAD_PATH_EFFECTS, describe_path, describe_suspects, path_
 )
 def path_loses_packets(measured: MeasuredPaths) -> Findings:
     for ping in measured.pings.pings:
-        # `limited` means that a rate limit for ICMP may explain the lost pings.
         if ping.maybe_rate_limited or not ping.answered:
             reason = "may be rate-limited" if ping.answered else "get no answer"
             yield Unchecked(f"pings to {ping.name} on link {ping.link} {reason}", evidence("ping"))
-    # For each link, `bad` are the pings that show the fault, and `good` are the other answered pings.
     for bad, good in measured.faulty_and_good_by_link(lambda ping: ping.lossy):
         sent, received = sum(ping.sent for ping in bad), sum(ping.received for ping in bad)
         fatal = [ping for ping in bad if measured.too_lossy(ping)]
@@ -79,7 +77,6 @@ def path_loses_packets(measured: MeasuredPaths) -> Findings:
             why="with this much loss, links go down and members drop out"
             if fatal
             else "corosync has to repeat messages; with more loss, members drop out",
-            # `without_spare` means that no other link to that node is known to work.
             severity=Severity.ERROR if any(map(measured.lacks_spare_link, fatal)) else None,
             fix=guided(
                 f"check the cable, switch port and load of {describe_suspects(measured, bad, good)}"

@@ -57,7 +57,6 @@ from ._measured import describe_path, describe_suspects, path_things
     causes=Condition.LARGE_PACKETS_LOST,
 )
 def path_drops_large_packets(measured: MeasuredPaths) -> Findings:
-    # For each link, `bad` are the pings that show the fault, and `good` are the other answered pings.
     for bad, good in measured.faulty_and_good_by_link(lambda ping: ping.large_lost):
         worst = min(bad, key=lambda ping: ping.largest)
         yield Finding(
@@ -71,7 +70,7 @@ def path_drops_large_packets(measured: MeasuredPaths) -> Findings:
             about=path_things(bad),
             # This data tells the diagnosis that the fault is on the way to these nodes.
             data=OnPath(),
-            # `stalls` says whether corosync needs packets of the lost size; only knet can do without them.
+            # Only knet can do without packets of the lost size.
             causes=Condition.CUT_OFF
             if worst.stalls_corosync(measured.corosync.transport)
             else Condition.NONE,

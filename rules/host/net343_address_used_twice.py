@@ -71,7 +71,6 @@ WHY = "packets for {} go to whichever host answered last"
     severity=Severity.ERROR,
     finds=Condition.ADDRESS_USED_TWICE,
     when=When.NOW,
-    # `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
     always_in_overview=True,
     causes=BAD_PATH_EFFECTS,
     explains=Condition.PATH_IMPAIRED,
@@ -94,7 +93,6 @@ def address_used_twice(
 
 
 def _check_own_addresses(pings: Pings, failing: Collection[str]) -> Iterator[Finding]:
-    # `rivals` are other hosts that answer ARP requests for this node's addresses.
     for ip, interface, mac in pings.address_rivals:
         paths = [ping for ping in pings.pings if ping.source == ip]
         # A host that also answers for the addresses of all other nodes is a router (proxy ARP), and is not
@@ -133,6 +131,6 @@ def _check_peer_addresses(pings: Pings, failing: Collection[str]) -> Iterator[Fi
                     f" and if one belongs to another host, remove {ping.peer} there"
                 ),
                 about=(*links(ping.link), node(ping.name), address(ping.peer)),
-                # `owner` tells the diagnosis that the named node's own check of its address is more reliable.
+                # The diagnosis prefers the named node's own check of its address, which is more reliable.
                 data=OnPath(is_about_address_owner=True),
             )

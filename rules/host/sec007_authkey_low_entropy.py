@@ -48,7 +48,6 @@ MIN_DISTINCT_CHARACTERS = 40
 
 @rule("SEC007", severity=Severity.WARNING, finds=Condition.BAD_AUTHKEY)
 def authkey_low_entropy(key: Authkey) -> Findings:
-    # `distinct` is the number of different bytes in the key, and `text` says that all are printable.
     if key.file.size < MIN_KEY_BYTES or key.distinct_bytes >= (
         MIN_DISTINCT_CHARACTERS if key.is_printable else MIN_DISTINCT_BYTES
     ):

@@ -68,7 +68,6 @@ def end_of_life_stack(identity: Identity) -> Findings:
                 why=f"bugs are no longer fixed; upgrade to {program} {series} or later",
             )
     end = identity.support_end or END_OF_SUPPORT.get((identity.os_id, version))
-    # `taken` is the time at which the facts were collected.
     if end and identity.probed_at and _has_passed(end, identity.probed_at):
         yield Finding(
             f"{identity.os_name or identity.os_id} has had no support since {end}",

@@ -44,14 +44,14 @@ class PathFailure(NamedTuple):
             return f"between {list_names(self.ends)}"
         return f"between {self.common_node.name} and each of {list_names(self.ends[1:])}"
 
-    def paths(self, apart: Iterable[Pair] = (), *, exact: bool = True) -> BrokenPaths:
-        """Returns the failing paths as data for a finding. `apart` lists all pairs that are in different
-        rings. `exact` is False if the paths were only inferred from the membership."""
+    def paths(self, separated: Iterable[Pair] = (), *, exact: bool = True) -> BrokenPaths:
+        """Returns the failing paths as data for a finding. `separated` lists all pairs that are in
+        different rings. `exact` is False if the paths were only inferred from the membership."""
         ends = set(self.ends)
         return BrokenPaths(
             _file_pairs(self.pairs),
             exact,
-            _file_pairs(pair for pair in apart if ends.intersection(pair)),
+            _file_pairs(pair for pair in separated if ends.intersection(pair)),
         )
 
 

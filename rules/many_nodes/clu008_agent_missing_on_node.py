@@ -55,7 +55,6 @@ from ._sides import node_things
 def agent_missing_on_node(peers: Peers) -> Findings:
     if peers.newest_cib is None:
         return
-    # This is the newest CIB of all nodes, and the node that has it.
     cib_peer, configuration = peers.newest_cib
     services = [
         service

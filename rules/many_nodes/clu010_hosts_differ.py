@@ -133,7 +133,9 @@ def hosts_differ(peers: Peers) -> Findings:
 def _resolved_addresses(answer: Answer | None) -> Iterator[IpLiteral]:
     """Yields the addresses that a node's resolver returns, except loopback addresses, which only mean that
     the name is the node's own."""
-    for text in answer.addresses if answer is not None and not answer.timeout else ():
+    if answer is None or answer.timeout:
+        return
+    for text in answer.addresses:
         literal = parse(text)
         if isinstance(literal, IpLiteral) and not literal.loopback:
             yield literal

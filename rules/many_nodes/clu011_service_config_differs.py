@@ -89,11 +89,10 @@ class _Line(NamedTuple):
 def service_config_differs(peers: Peers) -> Findings:
     if peers.newest_cib is None:
         return
-    # This is the newest CIB of all nodes, and the node that has it.
     cib_peer, configuration = peers.newest_cib
-    # `digest` is a hash of a file without the host's own names and addresses, and `plain` is one with them.
-    # A file that lists all nodes thus has a different `digest` on each node, even if the copies are equal. So
-    # files with the same `plain` hash all get the `digest` of the first node that has them.
+    # The neutral digest leaves out the host's own names and addresses. For a file that lists all nodes it
+    # thus differs on each node, even if the copies are equal. So files with the same exact digest all get
+    # the neutral digest of the first node that has them.
     first_digest: dict[tuple[str, str], str] = {}
     for file in (file for _, configs in peers.with_fact(ServiceConfigs) for file in configs.files):
         first_digest.setdefault(
@@ -178,7 +177,9 @@ def _settings_by_resource(
         (peer, readiness.settings, make_exclusion_test(configuration, peer.names))
         for peer, readiness in peers.with_fact(Readiness)
     ]
-    for resource in configuration.services if examined else ():
+    if not examined:
+        return
+    for resource in configuration.services:
         nodes = {
             peer: settings[resource.id]
             for peer, settings, is_banned in examined
@@ -193,12 +194,12 @@ def _differing_lines(nodes: dict[Peer, ServiceSettings]) -> list[_Line]:
     in the node that they name, by its name or its address."""
     own = {address for service in nodes.values() for address in service.own_addresses}
 
-    def plain(setting: ComparedSetting) -> tuple[str, ...]:
-        return _key(setting), setting.exact_digest
+    def exact_key(setting: ComparedSetting) -> tuple[str, ...]:
+        return _normal_name(setting), setting.exact_digest
 
-    def general(setting: ComparedSetting) -> tuple[str, ...]:
+    def neutral_key(setting: ComparedSetting) -> tuple[str, ...]:
         return (
-            _key(setting),
+            _normal_name(setting),
             setting.neutral_digest,
             *("" if ip in own else ip for ip in setting.addresses),
         )
@@ -207,27 +208,27 @@ def _differing_lines(nodes: dict[Peer, ServiceSettings]) -> list[_Line]:
     (first, reference), *others = nodes.items()
     for peer, service in others:
         left, right = list(reference.settings), list(service.settings)
-        for identity in (plain, general):
-            left, right = _without(left, right, identity), _without(right, left, identity)
+        for key_of in (exact_key, neutral_key):
+            left, right = _without(left, right, key_of), _without(right, left, key_of)
         lines |= dict.fromkeys(_Line(first, setting) for setting in left)
         lines |= dict.fromkeys(_Line(peer, setting) for setting in right)
-    return sorted(lines, key=lambda line: _key(line.setting))
+    return sorted(lines, key=lambda line: _normal_name(line.setting))
 
 
-def _key(setting: ComparedSetting) -> str:
+def _normal_name(setting: ComparedSetting) -> str:
     return setting.name.lower().replace("-", "_")
 
 
 def _without(
     settings: list[ComparedSetting],
     others: list[ComparedSetting],
-    identity: Callable[[ComparedSetting], tuple[str, ...]],
+    key_of: Callable[[ComparedSetting], tuple[str, ...]],
 ) -> list[ComparedSetting]:
     """Returns the settings that are left when each of `others` has cancelled one that is equal to it."""
-    counts, left = Counter(map(identity, others)), []
+    counts, left = Counter(map(key_of, others)), []
     for setting in settings:
-        counts[identity(setting)] -= 1
-        if counts[identity(setting)] < 0:
+        counts[key_of(setting)] -= 1
+        if counts[key_of(setting)] < 0:
             left.append(setting)
     return left
 
@@ -255,7 +256,7 @@ def _settings_finding(
 ) -> Finding:
     first, names = (
         lines[0],
-        list({_key(line.setting): line.setting.name for line in lines}.values()),
+        list({_normal_name(line.setting): line.setting.name for line in lines}.values()),
     )
     if len(lines) == 1 and len(peers) == 2:
         (other,) = (peer for peer in peers if peer is not first.peer)

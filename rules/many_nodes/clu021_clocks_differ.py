@@ -81,7 +81,7 @@ def clocks_differ(peers: Peers) -> Findings:
             clock.error + clocks[reference_peer].error,
         )
         at = _clock_evidence(peer, clock)
-        # `reference` identifies the run of hadoctor that read the clock.
+        # Only readings by the same run of hadoctor can be compared.
         if clock.reference != clocks[reference_peer].reference:
             yield Unchecked(
                 f"the clocks of {list_names((reference_peer, peer))} were not read together", at

@@ -97,15 +97,15 @@ def path_broken(peers: Peers) -> Findings:
     if not peers.simultaneous:
         yield unchecked_not_simultaneous(peers)
         return
-    apart, rejected = separated_pairs(peers), set(rejecting_pairs(peers))
+    separated, rejected = separated_pairs(peers), set(rejecting_pairs(peers))
     links_by_failure: dict[tuple[PathFailure, CommandOutput, tuple[Pair, ...]], list[int]] = {}
     for link in peers.links:
-        pairs, output = _broken_pairs(peers, link, apart)
+        pairs, output = _broken_pairs(peers, link, separated)
         for failure in group_failures([pair for pair in pairs if pair not in rejected]):
             links_by_failure.setdefault(
                 (failure, output, _one_way_pairs(peers, link, failure)), []
             ).append(link)
-    split = {peer for pair in apart for peer in pair} | set(peers_without_ring(peers))
+    split = {peer for pair in separated for peer in pair} | set(peers_without_ring(peers))
     for (failure, output, lost), link_numbers in links_by_failure.items():
         # It is an error if one of these nodes is outside the common ring, and some pair has no working
         # link.
@@ -120,13 +120,15 @@ def path_broken(peers: Peers) -> Findings:
             severity=None if serious else Severity.WARNING,
             fix=guided(fix),
             about=(*node_things(failure.suspected_peers), *links(*link_numbers)),
-            data=failure.paths(apart, exact=output is not MEMBERS_DIFFER),
+            data=failure.paths(separated, exact=output is not MEMBERS_DIFFER),
             # The cause is only what remains after others were ruled out, so a measured defect ranks higher.
             by_exclusion=True,
         )
 
 
-def _broken_pairs(peers: Peers, link: int, apart: list[Pair]) -> tuple[list[Pair], CommandOutput]:
+def _broken_pairs(
+    peers: Peers, link: int, separated: list[Pair]
+) -> tuple[list[Pair], CommandOutput]:
     """Returns the pairs of nodes that cannot reach each other on a link, and the output that shows it."""
     pairs = list(combinations((peer for peer, _ in peers.with_fact(RunningMap)), 2))
     states = knet_states(peers, link)
@@ -136,9 +138,11 @@ def _broken_pairs(peers: Peers, link: int, apart: list[Pair]) -> tuple[list[Pair
             (first, second) for first, second in pairs if {(first, second), (second, first)} <= down
         ], KNET_DOWN
     unanswered = (
-        list(_pairs_without_ping(peers, link, pairs)) if apart or peers_without_ring(peers) else []
+        list(_pairs_without_ping(peers, link, pairs))
+        if separated or peers_without_ring(peers)
+        else []
     )
-    return (unanswered, PING_LOST) if unanswered else (apart, MEMBERS_DIFFER)
+    return (unanswered, PING_LOST) if unanswered else (separated, MEMBERS_DIFFER)
 
 
 def _pairs_without_ping(peers: Peers, link: int, pairs: list[Pair]) -> Iterator[Pair]:

@@ -86,8 +86,7 @@ def large_packets_lost(peers: Peers) -> Findings:
                 fix=guided(fix),
                 about=(*node_things(failure.suspected_peers), *links(link)),
                 data=failure.paths(),
-                # `stalls` says whether corosync needs packets of the lost size; only knet can do without
-                # them.
+                # Only knet can do without packets of the lost size.
                 causes=Condition.CUT_OFF
                 if ping.stalls_corosync(sender.corosync.transport)
                 else Condition.NONE,

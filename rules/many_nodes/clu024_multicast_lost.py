@@ -96,7 +96,6 @@ def multicast_lost(peers: Peers) -> Findings:
     if len({(cmap.multicast_address, cmap.port(0)) for cmap in running.values()}) > 1:
         return
     packet_paths = dict(peers.with_fact(PacketPaths))
-    # `strangers` are the packets from hosts outside the nodelist.
     if any(paths.foreign_flows for paths in packet_paths.values()):
         return
     if not peers.simultaneous:
@@ -111,8 +110,8 @@ def multicast_lost(peers: Peers) -> Findings:
         for peer, paths in packet_paths.items()
         if any(_is_outside_multicast(path) for path in paths.trails)
     }
-    apart = separated_pairs(peers) or list(combinations(peers_without_ring(peers), 2))
-    for failure in group_failures([pair for pair in apart if not hearing.issuperset(pair)]):
+    separated = separated_pairs(peers) or list(combinations(peers_without_ring(peers), 2))
+    for failure in group_failures([pair for pair in separated if not hearing.issuperset(pair)]):
         group = running[failure.ends[0]].keys.get("totem.interface.0.mcastaddr")
         yield Finding(
             f"multicast{f' to {group}' if group else ''} is probably filtered {failure.between_phrase}",

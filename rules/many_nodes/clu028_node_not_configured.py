@@ -54,7 +54,6 @@ from ._sides import node_things
 def node_not_configured(peers: Peers) -> Findings:
     for peer in peers.unconfigured:
         stack = peer.get(Stack)
-        # `stack.corosync` is the running process, if there is one.
         if isinstance(stack, Stack) and stack.corosync is not None:
             continue  # RUN027 reports this.
         fix = f"copy corosync.conf and the authkey to {peer.name}, or remove it from the nodelist"

@@ -57,12 +57,14 @@ from ._sides import node_things
 def floating_address_taken(peers: Peers) -> Findings:
     if peers.newest_cib is None or any(identity.cloud for _, identity in peers.with_fact(Identity)):
         return
-    # `peers.configuration` is a node and its CIB, the newest of the cluster.
+    _, configuration = peers.newest_cib
     floating = {
         str(vip.literal): vip.resource.id
-        for vip in floating_addresses(peers.newest_cib[1])
+        for vip in floating_addresses(configuration)
         if not (vip.is_lvs_real_server or vip.resource.clone)
     }
+    if not floating:
+        return
     # Answers from the cluster's own nodes are left out, because RUN007 reports an address that is on two
     # nodes.
     cluster_macs = {
@@ -70,7 +72,7 @@ def floating_address_taken(peers: Peers) -> Findings:
         for _, interfaces in peers.with_fact(Interfaces)
         for interface in interfaces.interfaces
     }
-    for peer in peers.members if floating else ():
+    for peer in peers.members:
         arp = peer.get(ArpAnswers)
         if isinstance(arp, Unknown):
             if arp.kind is not Missing.NOT_GIVEN:

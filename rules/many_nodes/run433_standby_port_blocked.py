@@ -82,9 +82,11 @@ def standby_port_blocked(peers: Peers) -> Findings:
     # Parsing is slow, and is only needed if a service runs.
     rules_of = cache(Firewall.rules)
     for active, running in peers.with_fact(RunningServices):
+        if not running.services:
+            continue
         # RUN432 reports a port that is closed where the service runs.
-        closed_there = _closed_ports(running, active, rules_of) if running.services else {}
-        for standby, _ in peers.with_fact(Firewall) if running.services else ():
+        closed_there = _closed_ports(running, active, rules_of)
+        for standby, _ in peers.with_fact(Firewall):
             if standby is active:
                 continue
             is_banned = make_exclusion_test(configuration, standby.names)
@@ -130,17 +132,19 @@ def _narrower_port(
         firewall, interfaces = peer.get(Firewall), peer.get(Interfaces)
         if isinstance(firewall, Unknown):
             return None
-        near = () if isinstance(interfaces, Unknown) else interfaces.in_network_of(address)
-        firewalls.append((rules_of(firewall), next((own.interface for own in near), "")))
+        same_network = () if isinstance(interfaces, Unknown) else interfaces.in_network_of(address)
+        firewalls.append((rules_of(firewall), next((own.interface for own in same_network), "")))
     # The rules for the nodes' own addresses are expected to differ.
-    of_nodes = {own.literal for _, host in peers.with_fact(Interfaces) for own in host.addresses}
-    of_nodes.update(nodelist_addresses(active.corosync))
+    node_addresses = {
+        own.literal for _, host in peers.with_fact(Interfaces) for own in host.addresses
+    }
+    node_addresses.update(nodelist_addresses(active.corosync))
     # Sources that only the standby names are not tried: it bans them on purpose, as fail2ban does.
     for source in client_sources(firewalls[0][0], address.family):
         on_active, on_standby = (
             verdict(rules, client_packet(source, address, port, name)) for rules, name in firewalls
         )
-        is_client = not (source in of_nodes or source.loopback or source.multicast)
+        is_client = not (source in node_addresses or source.loopback or source.multicast)
         if is_client and isinstance(on_active, Allowed) and isinstance(on_standby, Blocked):
             return ClosedPort(address, port, on_standby.rule, False, False)
     return None

@@ -61,7 +61,6 @@ from hadoctor.model.networks import Network, network
 from hadoctor.rule import Condition, Findings, rule
 
 
-# `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
 @rule("NET001", severity=Severity.WARNING, finds=Condition.BAD_BINDNETADDR, always_in_overview=True)
 def bindnetaddr_is_broadcast(corosync: Corosync, interfaces: Interfaces | Unknown) -> Findings:
     addresses = {parse(entry.text) for node in corosync.nodes for entry in node.addresses.values()}

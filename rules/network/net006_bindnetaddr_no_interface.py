@@ -66,12 +66,13 @@ from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, rule
 
 
-# `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
 @rule("NET006", severity=Severity.ERROR, finds=Condition.BAD_BINDNETADDR, always_in_overview=True)
 def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknown) -> Findings:
     has_interfaces = isinstance(interfaces, Interfaces)
     # The links whose bindnetaddr corosync really uses on this host, or None if that is unknown.
-    bound = interfaces.bindnetaddr_entries(corosync) if isinstance(interfaces, Interfaces) else None
+    used_entries = (
+        interfaces.bindnetaddr_entries(corosync) if isinstance(interfaces, Interfaces) else None
+    )
     for number, keys in sorted(corosync.interfaces.items()):
         entry = keys.get("bindnetaddr")
         bind = parse(entry.text) if entry else None
@@ -80,8 +81,8 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
         same_network = interfaces.in_network_of(bind) if isinstance(interfaces, Interfaces) else []
         if (
             has_interfaces
-            and bound
-            and number in bound
+            and used_entries
+            and number in used_entries
             and not same_network
             and bind.family in corosync.families
         ):

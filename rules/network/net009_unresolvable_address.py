@@ -90,7 +90,6 @@ def unresolvable_address(
                     ),
                     at=use.entry.span,
                     why="corosync does not start, or has no such link",
-                    # `use.blocks` is the stage at which corosync fails if it cannot use this address.
                     blocks=use.blocks,
                     notes=tuple(_resolver_notes(answer, resolver)),
                     fix=_resolver_advice(answer, resolver, text, in_hosts=in_hosts),

@@ -77,7 +77,8 @@ from hadoctor.rule import Findings, rule
 def hosts_missing_nodes(
     corosync: Corosync, hosts: Hosts | Unknown, resolver: Names | Unknown, proxmox: Proxmox
 ) -> Findings:
-    yield from _check_ring_addresses(corosync, hosts) if isinstance(hosts, Hosts) else ()
+    if isinstance(hosts, Hosts):
+        yield from _check_ring_addresses(corosync, hosts)
     # Proxmox VE learns the addresses of its other nodes from pmxcfs.
     if isinstance(resolver, Names) and not proxmox.present:
         names = [node.name for node in corosync.nodes if node.name is not None]

@@ -67,7 +67,6 @@ from hadoctor.model.nodelist import NodelistNode
 from hadoctor.rule import Condition, Findings, rule
 
 
-# `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
 @rule("NET013", severity=Severity.INFO, finds=Condition.NAMES_CONFLICT, always_in_overview=True)
 def node_name_vs_uname(
     corosync: Corosync, interfaces: Interfaces, identity: Identity, names: Names

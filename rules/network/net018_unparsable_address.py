@@ -56,8 +56,6 @@ def unparsable_address(corosync: Corosync) -> Findings:
         entry, text = use.entry, use.entry.span.text
         if parse(entry.text) is not None or comment_start(entry.text) is not None:
             continue  # COR004 reports a comment in the value.
-        # `use.blocks` is the stage at which corosync fails if it cannot use this address; None if it
-        # does not fail.
         why = "corosync silently ignores it and never contacts that node"
         if use.blocks is Blocks.LOAD:
             why = REJECTED

@@ -76,7 +76,9 @@ def address_of_another_node(
         # The node was matched by one address only, so this host may really be the other node.
         return
     for node in corosync.nodes:
-        for link, entry in node.addresses.items() if node is not own_node else ():
+        if node is own_node:
+            continue
+        for link, entry in node.addresses.items():
             literal = parse(entry.text)
             local = interfaces.find_address(literal)
             if local is None or literal in own_addresses:

@@ -72,7 +72,6 @@ def packets_dropped_here(paths: PacketPaths) -> Findings:
             continue
         interface = path.incoming.interface if path.incoming else path.route.interface
         why, step = _cause_and_remedy(path, paths, interface)
-        # `passed` is the number of packets that got through the firewall.
         prefix = "some of " if path.dropped and path.passed_firewall else ""
         yield Finding(
             f"{prefix}corosync's packets from {group.names} arrive on {interface}, but this node drops them",
@@ -89,10 +88,7 @@ def packets_dropped_here(paths: PacketPaths) -> Findings:
 
 
 def _drop_stage(path: Trail, paths: PacketPaths) -> str:
-    """Returns where this node drops the packets of a path, or an empty string if it drops none or too few.
-
-    A path (`Trail`) counts the packets from one other node on one link. `dropped` are those that the firewall
-    dropped; `rejected` means that packets got through the firewall, but knet accepted none."""
+    """Returns where this node drops the packets of a path, or an empty string if it drops none or too few."""
     if path.is_filtered:
         on_other_interface = path.incoming and path.route.interface not in (
             "",

@@ -56,7 +56,6 @@ from ._shared import group_paths
     causes=Condition.CUT_OFF,
 )
 def packets_never_leave(paths: PacketPaths) -> Findings:
-    # `left` is the number of packets that left this node through an interface.
     for group in group_paths(paths, lambda path: path.left_host == 0):
         route = group.first.route
         yield Finding(
@@ -72,8 +71,6 @@ def packets_never_leave(paths: PacketPaths) -> Findings:
             about=group.about,
             data=group.first,
         )
-    # `rewritten` is the source address that the packets leave with, if it is not corosync's.
-    # `member` means that the other node is in the ring of this node.
     for group in group_paths(paths, lambda path: not path.is_member and path.rewritten_source):
         path = group.first
         yield Finding(

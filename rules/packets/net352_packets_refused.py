@@ -93,7 +93,7 @@ def _icmp_error(path: Trail) -> tuple[str, ...]:
     sender = "" if refusal.sender == path.route.peer else refusal.sender
     # A corosync that is just starting or stopping also sends packets and has a closed port. So a closed
     # port on the peer only indicates a firewall if the peer's packets arrived both before and after the
-    # error (`meanwhile`).
+    # error.
     if (
         refusal.kind == CLOSED
         and not sender

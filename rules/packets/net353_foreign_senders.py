@@ -61,8 +61,6 @@ from hadoctor.rule import Condition, Findings, When, rule
     explains=Condition.FOREIGN_PACKETS,
 )
 def foreign_senders(running: RunningMap, paths: PacketPaths, ring: Ring | Unknown) -> Findings:
-    # `strangers` are the packets from hosts outside the nodelist. `running.multicast_address` is the
-    # multicast address of this cluster; it is empty with unicast.
     flows = [flow for flow in paths.foreign_flows if flow.target == running.multicast_address]
     ids = {node.nodeid for node in running.nodes}
     # The addresses, on link 0, of members that are not in the nodelist. They can only be recognised if

@@ -66,7 +66,6 @@ from ._shared import COMPARE_FIX, group_paths
 def peer_sends_elsewhere(
     paths: PacketPaths, running: RunningMap, conf: Corosync | Unknown
 ) -> Findings:
-    # `astray` has the packets that the peer sends to a port or address that this node does not use.
     for group in group_paths(
         paths, lambda path: path.misdirected and (path.misdirected.target, path.misdirected.port)
     ):
@@ -85,8 +84,6 @@ def peer_sends_elsewhere(
                 about=group.about,
                 data=group.first,
             )
-    # `alias` is the source address of the peer's packets, if it is not the one in the nodelist. `member`
-    # means that the peer is in the ring of this node.
     for group in group_paths(paths, lambda path: not path.is_member and path.unlisted_source):
         path = group.first
         yield Finding(
@@ -104,9 +101,7 @@ def peer_sends_elsewhere(
 def _describe_difference(
     flow: Flow, own_address: str, port: int, running: RunningMap, conf: Corosync | Unknown
 ) -> tuple[str, str]:
-    """Returns where the other node sends to, and which setting probably differs.
-
-    `running.multicast_address` is the multicast address of this node; it is empty with unicast."""
+    """Returns where the other node sends to, and which setting probably differs."""
     if flow.target in (own_address, running.multicast_address):
         return f"port {flow.port}, but this node uses {port}", "mcastport differs between the nodes"
     if not running.multicast_address:

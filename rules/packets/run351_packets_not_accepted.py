@@ -72,11 +72,8 @@ def packets_not_accepted(
         symptom.kind == "key-differs" and log.now - (symptom.last or 0) <= RECENT_SECONDS
         for symptom in log.symptoms
     )
-    # `path.transport` is the transport that the other node seems to use; empty if it is the same as here.
-    # `path.rejected` means that its packets pass the firewall, but knet accepts none.
     for group in group_paths(paths, _foreign_transport):
         path = group.first
-        # `passed` is the number of packets that got through the firewall.
         yield Finding(
             f"corosync on {group.names} seems to use the transport {path.peer_transport},"
             f" but this node uses {running.transport}",
@@ -121,8 +118,8 @@ def packets_not_accepted(
 def _foreign_transport(path: Trail) -> str:
     """Returns the transport that the other node seems to use, if corosync here does not accept its packets.
 
-    `path.rejected` relies on knet's counters, which this node lacks if it uses udp or udpu. Then it is
-    enough that knet packets pass the firewall, because those transports cannot read them."""
+    A node that uses udp or udpu has no knet counters that could show a rejection. Then it is enough that
+    knet packets pass the firewall, because those transports cannot read them."""
     not_accepted = path.is_rejected_by_knet or (
         path.peer_transport == "knet" and (path.passed_firewall or 0) >= MIN_PACKETS
     )

@@ -113,9 +113,10 @@ def _last_messages(resource: str | None, meaning: MessageExplanation, log: Log) 
             and logged.values.get("resource") == resource
         ):
             yield Note(quote_complaint(logged), f"its agent logged: {logged.values.get('text')}")
-    for symptom in log.symptoms if meaning.shows & Condition.FENCING_BROKEN else ():
-        if symptom.kind == "fence-agent":
-            yield Note(evidence("the log", symptom.line), "the message of the fence agent")
+    if meaning.shows & Condition.FENCING_BROKEN:
+        for symptom in log.symptoms:
+            if symptom.kind == "fence-agent":
+                yield Note(evidence("the log", symptom.line), "the message of the fence agent")
 
 
 def _describe_repeats(complaint: Complaint) -> str:

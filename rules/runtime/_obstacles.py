@@ -57,11 +57,10 @@ def _evidence(need: Need) -> Span:
 def _correction(obstacle: StartObstacle) -> str:
     """Returns what to do about an obstacle.
 
-    `obstacle.active` is the node on which the resource runs without this problem. `need.origin` is the
-    parameter or line that asks for the need. `need.value` is the address at which something else has bound
-    the port, or the ID of the user or group. `need.lines` is the evidence for the problem."""
+    The `value` of its need is the address at which something else has bound the port, or the ID of the user
+    or group."""
     need = obstacle.need
-    like = f", as on {obstacle.active_node}" if obstacle.active_node else ""
+    comparison = f", as on {obstacle.active_node}" if obstacle.active_node else ""
     if need.kind is NeedKind.TEST:
         return "correct what the test reports"
     if need.kind is NeedKind.PORT and not need.value:
@@ -73,5 +72,5 @@ def _correction(obstacle: StartObstacle) -> str:
     if need.kind in (NeedKind.USER, NeedKind.GROUP) and need.value:
         return f"give {need.subject} the same ID as on {obstacle.active_node}, and adapt the owner of its local files"
     if need.lines:
-        return f"correct the owner or the mode{like}"
-    return f"provide {need.subject}{like}"
+        return f"correct the owner or the mode{comparison}"
+    return f"provide {need.subject}{comparison}"

@@ -151,17 +151,17 @@ class ResourceTrouble(NamedTuple):
         explains_stop = not self.instances.nodes and (
             explanation or any(map(lacks_agent, failures))
         )
-        named = failures if self.pasted else failures[:1]
-        # `by_service` means that the service itself logged an error, which outranks the exit code.
-        if named and named[0].by_service and not explanation:
-            cause = _ENDINGS.get(named[0].ending, "")
-        clauses = "; ".join(map(describe, named))
+        shown_failures = failures if self.pasted else failures[:1]
+        # An error that the service itself logged outranks the exit code.
+        if shown_failures and shown_failures[0].by_service and not explanation:
+            cause = _ENDINGS.get(shown_failures[0].ending, "")
+        clauses = "; ".join(map(describe, shown_failures))
         finding = Finding(
-            f"{message}: {clauses}" if named else message,
+            f"{message}: {clauses}" if shown_failures else message,
             at=crm_mon_evidence(f'id="{self.instances.id}"'),
             notes=tuple(
                 Note(crm_mon_evidence("failures"), summarize_failure(failure))
-                for failure in failures[len(named) :]
+                for failure in failures[len(shown_failures) :]
             ),
             why=why or cause,
             severity=severity,
@@ -210,27 +210,33 @@ class ResourceTrouble(NamedTuple):
         """Returns what to do before the cleanup."""
         name = self.instances.first.agent or self.agent
         agent = name.split(":")
-        usual = explanation.next_step if (explanation := self._explanation) else ""
+        usual_advice = explanation.next_step if (explanation := self._explanation) else ""
         for failure in (failure for failure in self.failures if failure.by_service):
             advice = advice_for_service_error(
-                failure.logged[0], failure.ending, failure.node, usual
+                failure.logged[0], failure.ending, failure.node, usual_advice
             )
             # This node cannot read the logs of the others, so their cause may differ.
-            alike = dict.fromkeys(
+            nodes_failing_alike = dict.fromkeys(
                 other.node
                 for other in self.failures
                 if other.node != failure.node and other.task == failure.task != "monitor"
             )
-            return f"{advice}, and check the same on {listed(alike)}" if alike else advice
-        if usual:
-            return usual
-        if lacking := [failure.node for failure in self.failures if lacks_agent(failure)]:
+            return (
+                f"{advice}, and check the same on {listed(nodes_failing_alike)}"
+                if nodes_failing_alike
+                else advice
+            )
+        if usual_advice:
+            return usual_advice
+        if nodes_without_agent := [
+            failure.node for failure in self.failures if lacks_agent(failure)
+        ]:
             noun = "the unit" if agent[0] == "systemd" else "the agent"
             package = PACKAGES.get(name.rpartition(":")[0])
             return (
                 f"install {f'{noun} {name}' if name else 'its agent'}"
                 + (f" (package {package})" if package else "")
-                + f" on {listed([*dict.fromkeys(lacking)])}"
+                + f" on {listed([*dict.fromkeys(nodes_without_agent)])}"
             )
         if self.instances.is_fencing:
             test = sh("stonith_admin --query={} && echo works", self.instances.id)
@@ -264,8 +270,7 @@ def _all_troubles(cluster: ClusterState) -> tuple[ResourceTrouble, ...]:
     """Returns all resources in trouble, with a cache because each state has its own rule."""
     online = cluster.online_names
     return tuple(
-        # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-        ResourceTrouble(instances, state, pasted=bool(cluster.missing_parts))
+        ResourceTrouble(instances, state, pasted=cluster.is_pasted)
         for instances in by_resource(cluster)
         if (state := _classify(instances, cluster, online))
     )
@@ -277,7 +282,7 @@ def unfenceable_nodes(cluster: ClusterState) -> dict[str, str]:
     A status does not show which device fences which node. So a failed device is only blamed if it is named
     after the node, or if no device works."""
     lost = [node.name for node in cluster.nodes if node.unclean]
-    if not (cluster.missing_parts and cluster.quorate and lost):
+    if not (cluster.is_pasted and cluster.quorate and lost):
         return {}
     online = cluster.online_names
     devices = [device for device in by_resource(cluster) if device.is_fencing]
@@ -306,7 +311,7 @@ def stopped_unfencing_device(cluster: ClusterState) -> str:
     """Returns the device that must unfence a node before anything starts there, if a pasted status shows
     that neither it nor any other resource runs. Otherwise returns an empty string."""
     statuses = by_resource(cluster)
-    if not cluster.missing_parts or any(status.nodes for status in statuses):
+    if not cluster.is_pasted or any(status.nodes for status in statuses):
         return ""
     return next((status.id for status in statuses if status.first.agent in UNFENCING_AGENTS), "")
 
@@ -328,7 +333,6 @@ def with_agent_error(
                 note = Note(at, f"logged on {failure.node} before the monitor failed")
             if failure.ending == STOPPED:
                 message = f"{finding.message}; someone had stopped it outside the cluster"
-                # `common` is the part of the message that is the same on all nodes.
                 finding = finding._replace(message=message, common=finding.message)
             else:
                 program = "the service" if failure.by_service else "its agent"
@@ -342,7 +346,9 @@ def with_agent_error(
         for failure in failures
         if not failure.reason
     }
-    for error in () if isinstance(log, Unknown) else log.agent_errors:
+    if isinstance(log, Unknown):
+        return finding
+    for error in log.agent_errors:
         if (error.resource, error.action) in unexplained:
             note = Note(evidence(error.origin, error.line), "the message of its agent on this node")
             return finding._replace(notes=(note, *finding.notes))
@@ -382,7 +388,7 @@ def _classify(
     }
     # A pasted status may end before its failed actions. It is then unknown whether the agent could check
     # the resource, so failed instances do not count.
-    is_truncated = cluster.missing_parts and not resource.failures
+    is_truncated = cluster.is_pasted and not resource.failures
     active_twice = any(
         _is_active_twice(instance, known_nodes)
         for instance in resource.instances
@@ -411,7 +417,7 @@ def _classify(
     # A failed promote is not RECOVERED while no instance is promoted. For a pasted status, RUN280 reports
     # the resource and quotes that failure.
     awaits_promotion = (
-        cluster.missing_parts
+        cluster.is_pasted
         and resource.unpromoted
         and any(failure.task == "promote" for failure in resource.failures)
     )

@@ -88,7 +88,7 @@ def not_quorate(
         why=why,
         fix=FIX,
         about=links(*cmap.links),
-        data=WaitsForAll(_way_out(_missing_names(quorum, cmap)))
+        data=WaitsForAll(_wait_for_all_advice(_missing_names(quorum, cmap)))
         if _waits_for_all(quorum)
         else None,
     )
@@ -103,7 +103,7 @@ def _missing_names(quorum: QuorumState, running: RunningMap) -> list[str]:
     return [node.name for node in running.nodes if node.nodeid and node.nodeid not in present]
 
 
-def _way_out(missing: list[str]) -> str:
+def _wait_for_all_advice(missing: list[str]) -> str:
     names = listed(missing) if missing else "the missing nodes"
     return (
         f"start the cluster on {names}; or, only after making sure that nothing runs there (fencing may follow):"

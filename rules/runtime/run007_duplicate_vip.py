@@ -86,7 +86,6 @@ STEADY_ROLES = ("started", "stopped")
 def duplicate_vip(
     interfaces: Interfaces, cluster: ClusterState, running: RunningMap, pacemaker: Pacemaker
 ) -> Findings:
-    # `at_work` means that Pacemaker is still starting or stopping resources.
     if cluster.in_transition:
         return
     own_name = cluster.name_of(running.local_nodeid)

@@ -60,8 +60,7 @@ RECENT_SECONDS = 60.0
     causes=Condition.CUT_OFF,
 )
 def foreign_packets(running: RunningMap, log: Log) -> Findings:
-    # The nodes of the nodelist that are not members. None leaves out the state of knet's links.
-    missing = absent_nodes(running, None)
+    missing = absent_nodes(running, links=None)
     symptom = next((symptom for symptom in log.symptoms if symptom.kind == "key-differs"), None)
     if not missing or symptom is None:
         return
@@ -73,7 +72,6 @@ def foreign_packets(running: RunningMap, log: Log) -> Findings:
         return  # Another host sends them. That does not keep the node away.
     name = sender.name if sender is not None else missing[0].name
     # The second of margin allows for lines that were logged at nearly the same time.
-    # `downs` has an entry for each link that went down according to the log.
     if any(
         running.name(down.nodeid) == name and (down.last or 0) > symptom.last + 1
         for down in log.link_downs

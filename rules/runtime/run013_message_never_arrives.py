@@ -98,6 +98,5 @@ def message_never_arrives(
         fix=guided(
             f"lower netmtu to {mtu} on all nodes, and restart corosync" if netmtu > mtu else test
         ),
-        # `guess` is the likeliest cause. It is shown if no other finding explains this one.
         guess=fragments if netmtu > mtu else "large packets are lost on the way",
     )

@@ -79,7 +79,6 @@ def ring_unstable(log: Log) -> Findings:
 
 def _is_frequent(symptom: Symptom) -> bool:
     kind = kind_of_symptom(symptom.kind)
-    # `least` is the lowest count of this kind of message that matters.
     return kind is not None and symptom.times >= kind.min_count
 
 

@@ -51,7 +51,6 @@ def too_many_votes_expected(
     if isinstance(running, Unknown):
         # A pasted status may be cut off. Its list of nodes is only known to be complete if the resources,
         # which follow it, are there too.
-        # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
         if isinstance(cluster, ClusterState) and not {"nodes", "resources"} & {
             *cluster.missing_parts
         }:

@@ -48,8 +48,9 @@ LONG_SECONDS = 20
 
 @rule("RUN105", severity=Severity.WARNING, layer="resources", when=When.NOW)
 def operation_takes_long(cluster: ClusterState) -> Findings:
-    # `at_work` means that Pacemaker is still starting or stopping resources.
-    for operation in cluster.pending_operations if cluster.in_transition else ():
+    if not cluster.in_transition:
+        return
+    for operation in cluster.pending_operations:
         # The operations of a lost node stay pending until it is fenced.
         if operation.seconds > LONG_SECONDS and operation.node in cluster.online_names:
             name = without_instance_number(operation.resource)
@@ -71,6 +72,5 @@ def operation_takes_long(cluster: ClusterState) -> Findings:
                 fix=guided(step),
                 about=resources(name),
                 data=FailedOn((operation.node,)),
-                # `common` is the part of the message that is the same on all nodes.
                 common=unfinished,
             )

@@ -50,7 +50,6 @@ from hadoctor.thing import resources
 )
 def service_runs_twice(units: UnitFiles, cluster: ClusterState, running: RunningMap) -> Findings:
     own_name = cluster.name_of(running.local_node.nodeid) if running.local_node else None
-    # `at_work` means that Pacemaker is still starting or stopping resources.
     if own_name not in cluster.online_names or cluster.maintenance or cluster.in_transition:
         return
     expected = {_unit_of(resource) for resource in cluster.resources if own_name in resource.nodes}

@@ -53,8 +53,7 @@ def link_not_set_up(running: RunningMap, log: Log) -> Findings:
         key.endswith(".knet_transport") and value == "sctp" for key, value in running.keys.items()
     )
     for symptom in log.symptoms:
-        # `absent_nodes` gives the nodes of the nodelist that are not members; it needs no state of the links.
-        if symptom.kind == "link-not-set-up" and absent_nodes(running, None):
+        if symptom.kind == "link-not-set-up" and absent_nodes(running, links=None):
             yield Finding(
                 "corosync could not set up a link",
                 at=evidence(symptom.origin, symptom.line),

@@ -62,24 +62,23 @@ def unknown_error_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
     # The finding for a failed action already quotes its agent.
     failed = {complaint.values.get("resource") for complaint, _ in known} - {None}
     # Next to a known problem, mere warnings are most likely its consequences.
-    least = Trouble.FAILURE if known else Trouble.NONE
+    min_trouble = Trouble.FAILURE if known else Trouble.NONE
     # The finding for a failure in the status quotes the first error of the service, and the others follow
     # from that.
     is_explained = isinstance(cluster, ClusterState) and any(
         failure.by_service for failure in cluster.failures
     )
-    # "Unread" lines look like trouble, but hadoctor does not know their message.
-    unread = [
+    unrecognised = [
         complaint
         for complaint in log.complaints
         if is_unrecognised(complaint)
         and not (is_explained and not is_from_cluster(complaint.line))
         and complaint.values.get("resource") not in failed
-        and (complaint.kind == UNKNOWN_AGENT_ERROR or trouble_in(complaint.line) >= least)
+        and (complaint.kind == UNKNOWN_AGENT_ERROR or trouble_in(complaint.line) >= min_trouble)
     ]
-    if not unread:
+    if not unrecognised:
         return
-    lead, *others = unread[:MAX_UNRECOGNISED_LINES]
+    lead, *others = unrecognised[:MAX_UNRECOGNISED_LINES]
     text, resource = lead.values.get("text", ""), lead.values.get("resource", "")
     # If a daemon went down right after the message, the message counts as the cause of that, unless it
     # comes from systemd, which only reports the same exit.
@@ -89,7 +88,7 @@ def unknown_error_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
         if 0 <= complaint.first - lead.last <= EXIT_WINDOW_SECONDS
         and not lead.line.startswith("systemd")
     )
-    ended = next(filter(None, (shows & DAEMON_DOWN for shows in conditions)), Condition.NONE)
+    daemon_down = next(filter(None, (shows & DAEMON_DOWN for shows in conditions)), Condition.NONE)
     if resource:
         what = f"an error of the agent of '{resource}'"
         command = sh("crm_resource --resource={} --force-check -V", resource)
@@ -101,13 +100,13 @@ def unknown_error_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
         f"the best lead is {what}: {text}",
         at=quote_complaint(lead),
         notes=tuple(Note(quote_complaint(other), "also not understood") for other in others),
-        # `match_line` tells whether `hadoctor history` knows one of the lines, as an event without a reason.
+        # `hadoctor history` may know one of the lines, as an event without a reason.
         why="the text does not show whether this was intended, or what led to it"
         if not resource
         and any(any(match_line(quoted.line, "history")) for quoted in (lead, *others))
         else "hadoctor does not know this message, so it may be harmless",
         fix=guided(advice),
         layer="resources" if resource else "",
-        causes=ended,
-        shows=ended,
+        causes=daemon_down,
+        shows=daemon_down,
     )

@@ -46,6 +46,4 @@ from hadoctor.rule import Condition, Findings, When, rule
     advice="on that node: journalctl -u pacemaker -u pacemaker_remote -n 50",
 )
 def node_not_in_service(health: Health) -> Findings:
-    # An invariant is something that holds in every healthy cluster. `health` has what the nodes show about
-    # each, and yields a finding for each breach of this one. The text is its consequence (`why`).
     yield from health.findings(Invariant.MEMBERS, "no resource can fail over to such a node")

@@ -45,8 +45,6 @@ from hadoctor.rule import Findings, When, rule
     advice="make sure that any missing node is off, or reconnect it; compare: corosync-quorumtool -s",
 )
 def votes_differ_from_nodelist(health: Health) -> Findings:
-    # An invariant is something that holds in every healthy cluster. `health` has what the nodes show about
-    # each, and yields a finding for each breach of this one. The text is its consequence (`why`).
     yield from health.findings(
         Invariant.QUORUM,
         "quorum protects against a split brain only with the votes of the nodelist",

@@ -45,8 +45,6 @@ from hadoctor.rule import Condition, Findings, When, rule
     advice="look for errors about that link: journalctl -u corosync | grep -i link",
 )
 def link_not_up(health: Health) -> Findings:
-    # An invariant is something that holds in every healthy cluster. `health` has what the nodes show about
-    # each, and yields a finding for each breach of this one. The text is its consequence (`why`).
     yield from health.findings(
         Invariant.LINKS, "the cluster does not survive the loss of its other links"
     )

@@ -60,8 +60,6 @@ from hadoctor.rule import Condition, Findings, When, rule
     advice="give the node a fence device that another node can use, and test it",
 )
 def node_cannot_be_fenced(health: Health) -> Findings:
-    # An invariant is something that holds in every healthy cluster. `health` has what the nodes show about
-    # each, and yields a finding for each breach of this one. The text is its consequence (`why`).
     yield from health.findings(
         Invariant.FENCING, "if such a node is lost, its resources are not started elsewhere"
     )

@@ -63,8 +63,6 @@ from hadoctor.rule import Condition, Findings, When, rule
     advice="see what the scheduler makes of it: crm_simulate --live-check --show-scores",
 )
 def resource_not_in_its_role(health: Health) -> Findings:
-    # An invariant is something that holds in every healthy cluster. `health` has what the nodes show about
-    # each, and yields a finding for each breach of this one. The text is its consequence (`why`).
     yield from health.findings(
         Invariant.RESOURCES, "its service is down, or has less redundancy than configured"
     )

@@ -50,8 +50,6 @@ from hadoctor.rule import Findings, When, rule
     advice="see what happened each time: hadoctor history",
 )
 def repeated_failures(health: Health) -> Findings:
-    # An invariant is something that holds in every healthy cluster. `health` has what the nodes show about
-    # each, and yields a finding for each breach of this one. The text is its consequence (`why`).
     yield from health.findings(
         Invariant.STABILITY, "it works now, but each failure interrupts the service"
     )

@@ -59,9 +59,11 @@ def service_down(
     pacemaker: Pacemaker | Unknown,
     readiness: Readiness | Unknown,
 ) -> Findings:
-    # While Pacemaker is starting or stopping resources (`at_work`), the processes and the status may show
-    # different moments, so they are not compared.
-    for service in () if cluster.in_transition else running.services:
+    # While Pacemaker is starting or stopping resources, the processes and the status may show different
+    # moments, so they are not compared.
+    if cluster.in_transition:
+        return
+    for service in running.services:
         if not service.problem:
             continue
         name = service.resource

@@ -58,19 +58,18 @@ Hawk and Prometheus's node exporter."""
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,
-    # `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
     always_in_overview=True,
 )
 def service_not_listening(running: RunningServices, cluster: ClusterState) -> Findings:
-    # `at_work` means that Pacemaker is still starting or stopping resources.
-    services = () if cluster.in_transition else running.services
-    for service in services:
+    if cluster.in_transition:
+        return
+    for service in running.services:
         is_starting = service.processes and service.age < START_SECONDS and not service.listeners
-        is_seen = service.processes or service.in_kernel
+        is_running = service.processes or service.in_kernel
         if (
             service.is_down
             or is_starting
-            or not is_seen
+            or not is_running
             or service.unit_state not in ("", "active")
         ):
             continue
@@ -85,12 +84,12 @@ def service_not_listening(running: RunningServices, cluster: ClusterState) -> Fi
                 about=resources(service.resource),
             )
         elif service.addresses and not any(
-            _answers(other, service.addresses) for other in services
+            _listens_or_is_down(other, service.addresses) for other in running.services
         ):
             yield from _bound_elsewhere(service, running)
 
 
-def _answers(service: RunningService, addresses: tuple[str, ...]) -> bool:
+def _listens_or_is_down(service: RunningService, addresses: tuple[str, ...]) -> bool:
     """Returns whether a service listens at one of these addresses, or is down for another reason."""
     ports = (
         service.ports_at(address, protocol) for address in addresses for protocol in ("tcp", "udp")

@@ -52,8 +52,9 @@ from hadoctor.thing import resources
     shows=Condition.RESOURCE_FAULTY,
 )
 def service_refuses_clients(running: RunningServices, cluster: ClusterState) -> Findings:
-    # `at_work` means that Pacemaker is still starting or stopping resources.
-    for service in () if cluster.in_transition else running.services:
+    if cluster.in_transition:
+        return
+    for service in running.services:
         if service.why_refusing:
             yield Finding(
                 f"'{service.resource}' runs, but refuses clients: {service.why_refusing}",

@@ -83,7 +83,6 @@ a copy of the data."""
     since="0.3",
     layer="resources",
     when=When.NOW,
-    # `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
     always_in_overview=True,
     shows=Condition.DIVERGING,
 )
@@ -95,12 +94,11 @@ def replication_broken(
 ) -> Findings:
     for replication in replications.by_id.values():
         # Other rules report DRBD if its own state is known, and HANA in a pasted status.
-        # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-        has_own_rule = {"drbd": isinstance(drbd, Drbd), "hana": bool(cluster.missing_parts)}
+        has_own_rule = {"drbd": isinstance(drbd, Drbd), "hana": cluster.is_pasted}
         if replication.primaries and not has_own_rule.get(replication.kind):
             for copy in replication.replicas:
-                # If the replica's node was examined too (`others`), the finding is left to that node, as only
-                # it has the log.
+                # If the replica's node was examined too, the finding is left to that node, as only it has
+                # the log.
                 if isinstance(reports, Unknown) or copy.node not in reports.other_nodes:
                     yield from _judge_replica(replication, copy, reports)
 
@@ -111,13 +109,11 @@ def _judge_replica(
     report, name = copy.report, replication.resource
     at = evidence(report.source, report.line)
     about = (*resources(name), node(copy.node))
-    # Some agents forbid the promotion of single replicas by design.
-    # `objection` says why a replica must not be promoted. An empty `kind` means that only promotion scores
-    # are known; then it only counts if no replica may be promoted.
+    # Some agents forbid the promotion of single replicas by design. An empty `kind` means that only
+    # promotion scores are known; then a veto only counts if no replica may be promoted.
     all_vetoed = not replication.kind and all(
         other.why_not_promotable for other in replication.replicas
     )
-    # `settling` means that an instance has only just started or changed its role.
     if report.state is CopyState.CATCHING_UP and not replication.roles_just_changed:
         yield Finding(
             f"the replica of '{name}' on {copy.node} is catching up: {report.text}",

@@ -72,17 +72,17 @@ from hadoctor.thing import resources
 def only_current_copy_down(
     replications: Replications, cluster: ClusterState, pacemaker: Pacemaker | Unknown
 ) -> Findings:
+    if cluster.in_transition:
+        return
     # Without quorum, the primary may be running in another partition.
     wanted = (
         resource for resource in by_resource(cluster) if resource.should_run and cluster.quorate
     )
-    # `at_work` means that Pacemaker is still starting or stopping resources.
-    for instances in () if cluster.in_transition else wanted:
+    for instances in wanted:
         replication = replications.by_id.get(instances.id)
         if replication is None or not replication.replicas or replication.primaries:
             continue
         latest = [copy for copy in replication.copies if copy.report.state is CopyState.LATEST]
-        # `objection` says why a replica must not be promoted; it is empty if nothing is against that.
         stale = [
             copy for copy in replication.replicas if copy.why_not_promotable and not copy.is_current
         ]

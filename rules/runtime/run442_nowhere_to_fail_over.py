@@ -44,7 +44,6 @@ SEVERITIES = {OutageCause.OTHER: Severity.WARNING, OutageCause.INTENDED: Severit
 """The causes of an outage that this rule reports, with their severity. The others have rules of their own."""
 
 
-# `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
 @rule(
     "RUN442",
     severity=Severity.WARNING,

@@ -51,8 +51,8 @@ from ._obstacles import by_resource_on, obstacle_finding
 def service_cannot_start(
     takeovers: Takeovers, cluster: ClusterState, pacemaker: Pacemaker | Unknown
 ) -> Findings:
-    here, places = takeovers.node, {item.id: _working_nodes(item) for item in by_resource(cluster)}
-    # `restarts` has what would keep resources from starting again on this node.
+    here = takeovers.node
+    running_on = {resource.id: _working_nodes(resource) for resource in by_resource(cluster)}
     for unmet_needs in by_resource_on(here, takeovers.restart_obstacles, pacemaker):
         name = unmet_needs[0].resource
         # The first three fields of a running operation are its resource, task and node.
@@ -61,7 +61,7 @@ def service_cannot_start(
             finding = obstacle_finding(f"'{name}' cannot start on {here}", unmet_needs, why)
             yield finding._replace(severity=Severity.ERROR)
             continue
-        if here in places.get(name, ()):
+        if here in running_on.get(name, ()):
             why = "it keeps running, but its next start fails, as after a crash"
             yield obstacle_finding(f"'{name}' would not start again on {here}", unmet_needs, why)
             continue
@@ -70,7 +70,7 @@ def service_cannot_start(
         )
         cleanup = sh("crm_resource --cleanup --resource={} --node={}", name, here)
         yield finding._replace(
-            severity=None if places.get(name) else Severity.ERROR,
+            severity=None if running_on.get(name) else Severity.ERROR,
             fix=finding.fix and guided(f"{finding.fix.title}; then: {cleanup}"),
             causes=Condition.RESOURCE_DOWN,
         )

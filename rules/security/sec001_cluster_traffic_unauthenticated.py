@@ -58,8 +58,6 @@ KEYS = ("crypto_cipher", "crypto_hash", "secauth")
     severity=Severity.WARNING,
     finds=Condition.UNAUTHENTICATED,
     covers=Condition.CRYPTO_DEPRECATED,
-    # `deliberate` means that clusters are often set up like this on purpose. `diagnose` lists such findings
-    # after likely oversights.
     is_often_intentional=True,
 )
 def cluster_traffic_unauthenticated(corosync: Corosync) -> Findings:

@@ -52,8 +52,6 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
 
-# `deliberate` means that clusters are often set up like this on purpose. `diagnose` lists such findings after
-# likely oversights.
 @rule("SEC002", severity=Severity.WARNING, is_often_intentional=True)
 def authkey_not_used(corosync: Corosync, authkey: AuthkeyFile | Unknown) -> Findings:
     if (

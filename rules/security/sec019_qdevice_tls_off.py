@@ -57,8 +57,6 @@ from hadoctor.model.qdevice import is_qdevice_switch_off
 from hadoctor.rule import Findings, rule
 
 
-# `deliberate` means that clusters are often set up like this on purpose. `diagnose` lists such findings after
-# likely oversights.
 @rule("SEC019", severity=Severity.WARNING, is_often_intentional=True)
 def qdevice_tls_off(corosync: Corosync) -> Findings:
     tls = corosync.entry("quorum.device.net.tls")

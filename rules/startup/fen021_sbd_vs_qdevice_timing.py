@@ -78,8 +78,6 @@ DEFAULT_SYNC_TIMEOUT = 30_000
 """The default of sync_timeout in milliseconds."""
 MARGIN_SECONDS = 5
 """The advised watchdog timeout is this much longer than sync_timeout."""
-EFFECTS = ("refuses to start", "ignores quorum, and resets the node if it loses its disks")
-"""What a newer SBD does with a watchdog timeout that is too short: without disks, and with disks."""
 
 
 @rule("FEN021", severity=Severity.WARNING, may_cause=Condition.SBD_DOWN | Condition.PACEMAKER_DOWN)
@@ -109,7 +107,12 @@ def sbd_vs_qdevice_timing(
     sync_timeout = (corosync.number("quorum.device.sync_timeout") or DEFAULT_SYNC_TIMEOUT) // 1000
     why = "the watchdog can reset the surviving node just before the vote arrives"
     if timeout < sync_timeout:
-        why = f"SBD before 1.4.2 resets the surviving node; newer SBD {EFFECTS[bool(file.sbd.devices)]}"
+        effect = (
+            "ignores quorum, and resets the node if it loses its disks"
+            if file.sbd.devices
+            else "refuses to start"
+        )
+        why = f"SBD before 1.4.2 resets the surviving node; newer SBD {effect}"
     if timeout <= sync_timeout:
         yield Finding(
             f"{name} is {timeout} s, but corosync may wait {sync_timeout} s for its quorum device",

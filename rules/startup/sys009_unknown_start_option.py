@@ -63,8 +63,10 @@ def _unknown_options(words: list[str], with_value: str) -> Iterator[str]:
     """Yields the unknown options. One word can contain several, as for getopt(3)."""
     remaining = iter(words)
     for word in remaining:
+        if not word.startswith("-"):
+            continue
         # `end` is the length of the word up to and including this letter.
-        for end, letter in enumerate(word[1:] if word.startswith("-") else "", 2):
+        for end, letter in enumerate(word[1:], 2):
             if letter in with_value:
                 if end == len(word):
                     # The value is not attached, so it is the next word.

@@ -54,19 +54,13 @@ def firewalld_not_permanent(firewall: FirewallUnits, corosync: Corosync | Unknow
     # 5405 is corosync's default port.
     ports = {5405} if isinstance(corosync, Unknown) else link_ports(corosync)
     for entry in zone_differences(firewall.runtime, firewall.permanent, ports):
-        # `now` is true if the entry is only in the active rules, and false if it is only in the stored ones.
         state = (
             "active, but not permanent" if entry.is_only_at_runtime else "permanent, but not active"
         )
+        scope = [] if entry.is_only_at_runtime else ["--permanent"]
         yield Finding(
             f"firewalld, zone '{entry.zone}': {entry.entry} is {state}",
-            evidence(
-                sh(
-                    "firewall-cmd {}",
-                    ["--permanent"] * (not entry.is_only_at_runtime) + ["--list-all-zones"],
-                ),
-                entry.entry,
-            ),
+            evidence(sh("firewall-cmd {}", [*scope, "--list-all-zones"]), entry.entry),
             why=f"it {'is lost' if entry.is_only_at_runtime else 'takes effect'} when firewalld reloads or restarts",
             fix=guided(
                 "repeat the firewall-cmd with --permanent"

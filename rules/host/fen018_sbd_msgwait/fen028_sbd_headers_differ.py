@@ -56,8 +56,8 @@ def sbd_headers_differ(disks: SbdDisks) -> Findings:
     waits = sorted(disk.msgwait for disk in disks.usable)
     # A message counts as delivered when more than half of the disks have waited their msgwait. So the
     # median of the sorted times decides.
-    waited = waits[min(len(disks.disks) // 2, len(waits) - 1)]
-    may_run_twice = waited <= max(disk.watchdog for disk in disks.usable)
+    deciding_msgwait = waits[min(len(disks.disks) // 2, len(waits) - 1)]
+    may_run_twice = deciding_msgwait <= max(disk.watchdog for disk in disks.usable)
     for disk in disks.usable:
         names = differing_timeouts(disk, first)
         if names:

@@ -52,7 +52,6 @@ from hadoctor.thing import links
 )
 def peer_unreachable(routes: Routes, interfaces: Interfaces | Unknown) -> Findings:
     for route in routes.routes:
-        # `route.why` is the kernel's reason why there is no route; it is empty if there is one.
         if route.why_unreachable:
             local = (
                 None

@@ -55,8 +55,7 @@ def wrong_interface(
 ) -> Findings:
     cmap = RunningMap({}) if isinstance(running, Unknown) else running
     for route in routes.routes:
-        # `route.why` is set if there is no route at all, which NET027 reports. `route.expected` is the
-        # interface with this node's address, if the peer is in the same network.
+        # NET027 reports a peer to which there is no route at all.
         if (
             route.why_unreachable
             or not route.expected_interface

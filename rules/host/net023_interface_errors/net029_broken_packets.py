@@ -53,7 +53,6 @@ ERROR_COUNTERS = {"rx_errors": "received", "tx_errors": "sent"}
 def broken_packets(carriers: Carriers) -> Findings:
     for carrier in carriers.carriers:
         for counter, verb in ERROR_COUNTERS.items():
-            # `new` has the increase of each error counter during the measurement.
             if carrier.recent_errors.get(counter):
                 path = f"/sys/class/net/{carrier.name}/statistics/{counter}"
                 yield Finding(

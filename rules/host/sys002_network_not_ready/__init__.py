@@ -27,7 +27,7 @@ def corosync_at_boot(services: Services) -> Service | None:
 
 def waits_for_network(corosync: Service | None) -> bool:
     """Returns whether corosync starts at boot, but only after the network is up."""
-    # `after` has the units in systemd's After=. If it is empty, the order is unknown, and counts as waiting.
+    # If After= is empty, the order is unknown, and counts as waiting.
     return corosync is not None and (not corosync.after or ONLINE_TARGET in corosync.after)
 
 

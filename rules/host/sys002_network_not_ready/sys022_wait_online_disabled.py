@@ -63,12 +63,13 @@ WAIT_ONLINE_UNITS = {
 def wait_online_disabled(services: Services, network: NetworkSetup) -> Findings:
     if not waits_for_network(corosync_at_boot(services)) or not network.units_known:
         return
-    late = unawaited_links(network)  # SYS021 reports them.
+    unawaited = unawaited_links(network)  # SYS021 reports them.
     for manager, unit in WAIT_ONLINE_UNITS.items():
         names = [
-            link.interface for link in network.links if link.manager == manager and link not in late
+            link.interface
+            for link in network.links
+            if link.manager == manager and link not in unawaited
         ]
-        # `waits` has the enabled units that make network-online.target wait for interfaces.
         if names and unit not in network.wait_online_units:
             yield Finding(
                 f"the boot does not wait for {listed(names)}: {unit} is disabled",

@@ -44,7 +44,6 @@ from . import cluster_units
 @rule("SYS029", severity=Severity.WARNING, finds=Condition.CHANGES_AT_BOOT)
 def unit_not_reloaded(services: Services) -> Findings:
     for unit in cluster_units(services):
-        # `stale` means that the unit's files have changed since systemd read them.
         if unit.needs_daemon_reload:
             yield Finding(
                 f"systemd has not loaded the changed files of {unit.name}.service",

@@ -64,9 +64,8 @@ match counts."""
     advice="delete or move files there, but none of the cluster's in /var/lib and no /dev/shm/qb-*",
 )
 def file_system_full(storage: Storage) -> Findings:
-    # `rooms` has the capacity of each file system.
     for space in storage.file_systems:
-        # Less than 5% free is reported; for a tmpfs (`temporary`) only if that is also less than 100 MiB.
+        # Less than 5% free is reported; for a tmpfs only if that is also less than 100 MiB.
         minimum = min(space.total // 20, 100 * MIB)
         scarce = space.free < space.total // 20 and not space.in_memory
         if space.read_only or not (space.free < minimum or scarce):

@@ -55,7 +55,6 @@ from . import NEEDED_FOLDERS
     advice="find the folders with the most files (du --inodes -x), and delete those you don't need",
 )
 def inodes_used_up(storage: Storage) -> Findings:
-    # `rooms` has the capacity of each file system.
     for space in storage.file_systems:
         # At most 2% of free inodes is reported. The count is 0 if the file system has no fixed number of
         # them.

@@ -51,7 +51,6 @@ from . import NEEDED_FOLDERS
     advice="look for disk errors before you remount it: journalctl -k -p err",
 )
 def file_system_read_only(storage: Storage) -> Findings:
-    # `rooms` has the capacity of each file system.
     for space in storage.file_systems:
         if space.read_only and space.path.startswith(NEEDED_FOLDERS):
             yield Finding(

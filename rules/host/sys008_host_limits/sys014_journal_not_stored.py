@@ -35,7 +35,6 @@ from hadoctor.rule import Findings, rule
 
 @rule("SYS014", severity=Severity.WARNING)
 def journal_not_stored(journal: LogStorage) -> Findings:
-    # `journal.other` are the logs that survive a reboot anyway, such as those of rsyslog.
     if journal.is_lost_at_reboot and not journal.other_logs:
         yield Finding(
             "the logs are lost at every reboot: the journal is kept only in memory",

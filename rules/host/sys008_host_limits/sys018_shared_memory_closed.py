@@ -46,7 +46,6 @@ from . import access_denied_finding, hacluster_can_write
     causes=Condition.PACEMAKER_DOWN | Condition.PACEMAKER_FAILING,
 )
 def shared_memory_closed(files: ClusterFiles) -> Findings:
-    # `shared` is the state of /dev/shm.
     if files.shared_memory is not None and not hacluster_can_write(files.shared_memory):
         why = "Pacemaker's daemons run as hacluster, and no program can connect to those that start now"
         yield access_denied_finding(

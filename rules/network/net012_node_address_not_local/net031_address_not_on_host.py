@@ -92,21 +92,23 @@ def address_not_on_host(
         yield from _check_on_host(corosync, LocalNodeFinder(interfaces, identity, names), no_ipv6)
         return
     candidates = interfaces.nodes_here(corosync)
-    parts = [_split_addresses(node, interfaces) for node in candidates]
-    # `foreign` are a node's addresses that this host lacks. A candidate without any may be this host.
-    if not parts or not all(foreign for _, foreign in parts):
+    split_addresses = [_split_addresses(node, interfaces) for node in candidates]
+    # A candidate may be this host if the host has all its addresses.
+    if not split_addresses or not all(non_local for _, non_local in split_addresses):
         return
-    local, foreign = parts[0]
+    local, non_local = split_addresses[0]
     yield Finding(
-        f"{foreign[0].pair.key} '{foreign[0].text}' of node '{candidates[0].label}' is not an address of this host",
-        at=foreign[0].span,
+        f"{non_local[0].pair.key} '{non_local[0].text}' of node '{candidates[0].label}' is not an address of this host",
+        at=non_local[0].span,
         notes=(
             Note(local[0].span, "this one is"),
-            *repetition_notes([entry.span for entry in foreign], "here too"),
+            *repetition_notes([entry.span for entry in non_local], "here too"),
         ),
         why="the link never comes up",
         fix=guided("use the address of this node on that link"),
-        about=links(*(link for link, entry in candidates[0].addresses.items() if entry in foreign)),
+        about=links(
+            *(link for link, entry in candidates[0].addresses.items() if entry in non_local)
+        ),
     )
 
 
@@ -176,11 +178,11 @@ def _advise_host_or_file(listed_address: IpLiteral, same_network: list[HostAddre
 
 def _split_addresses(node: NodelistNode, interfaces: Interfaces) -> tuple[list[Entry], list[Entry]]:
     """Returns the addresses of a node that belong to this host, and those that do not."""
-    local, foreign = [], []
+    local, non_local = [], []
     for entry in node.addresses.values():
         literal = parse(entry.text)
         if interfaces.find_address(literal):
             local.append(entry)
         elif isinstance(literal, IpLiteral) and not literal.loopback:  # NET003 reports loopback.
-            foreign.append(entry)
-    return local, foreign
+            non_local.append(entry)
+    return local, non_local

@@ -67,7 +67,9 @@ def link_interface_down(
 ) -> Findings:
     host = LocalNodeFinder(interfaces, identity, names)
     node = this_node(corosync, host)
-    for link, entry in node.addresses.items() if node else ():
+    if not node:
+        return
+    for link, entry in node.addresses.items():
         literal = host.address(entry, corosync.families)
         if not isinstance(literal, IpLiteral) or literal.loopback:
             continue  # NET009, NET003 and NET004 report these.

@@ -47,7 +47,7 @@ def not_running_finding(
             unit.origin or sh("systemctl show -- {}", name),
             f"ActiveState={unit.active_state}{result}",
         )
-        # `blockers` is the chain of units that keep this one from starting. The last one is the root cause.
+        # The last blocker in the chain is the root cause.
         lines = unit.blockers[-1].last_lines if unit.blockers else unit.last_lines
         known_lines = tuple(line for line in lines if explain_message(line))
         # What corosync logged in an earlier run does not explain why systemd holds it back or a signal
@@ -71,15 +71,17 @@ def not_running_finding(
     )
 
 
-def reported_down_finding(name: str, daemons: Daemons, why: str, more: str = "") -> Finding:
+def reported_down_finding(
+    name: str, daemons: Daemons, why: str, message_suffix: str = ""
+) -> Finding:
     """Returns the finding for a daemon that only systemd or a tool reports as down, because the processes
     are unknown."""
-    finding = not_running_finding(name, daemons.services, why, message_suffix=more)
+    finding = not_running_finding(name, daemons.services, why, message_suffix=message_suffix)
     # The error of a command-line tool that could not connect to the daemon, if there is one.
     tool = daemons.tool_error(name)
     if tool is None or daemons.services.get(name):
         return finding
-    message = f"{name} is not running, or its tools cannot reach it{more}"
+    message = f"{name} is not running, or its tools cannot reach it{message_suffix}"
     return finding._replace(message=message, at=evidence(tool.command, tool.line))
 
 
@@ -101,12 +103,14 @@ def _drop_in_notes(unit: Service) -> Iterator[Note]:
         or unit.blocker_phrase
         or unit.unmet_condition
     )
-    for path in unit.drop_ins if tried else ():
+    if not tried:
+        return
+    for path in unit.drop_ins:
         if settings := [override.line for override in unit.overrides if override.path == path]:
             yield Note(evidence(path, "; ".join(settings)), "a drop-in changes its unit")
 
 
-def _unblocking(blocker: Blocker, start: str, *, queued: bool) -> str:
+def _blocker_advice(blocker: Blocker, start: str, *, queued: bool) -> str:
     """Returns the advice for a daemon that another unit keeps from starting."""
     unit = blocker.unit
     if queued:
@@ -131,7 +135,7 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
     if unit is not None and unit.loader_error:
         return sh("reinstall the package of that library; then: systemctl start -- {}", start)
     if unit is not None and unit.blockers:
-        return _unblocking(unit.blockers[-1], start, queued=unit.queued)
+        return _blocker_advice(unit.blockers[-1], start, queued=unit.queued)
     if unit is not None and unit.unmet_condition:
         return sh("meet the condition or remove it; then: systemctl start -- {}", start)
     if unit is not None and unit.result == "start-limit-hit":
@@ -149,7 +153,6 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
     if unit is not None and unit.out_of_memory:
         advice = "raise MemoryMax of its unit" if unit.memory_max else "find what used the memory"
         return f"{advice}; " + sh("then: systemctl start -- {}", start)
-    # `sub` is systemd's SubState.
     if unit is not None and unit.active_state == "activating" and unit.sub_state != "auto-restart":
         return sh("wait, or see what it is doing: systemctl status -- {}", name)
     if unit is not None and unit.failed_requirements:
@@ -170,10 +173,7 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
 
 def _describe_state(unit: Service, *, cause_logged: bool) -> str:
     """Returns the state of the unit as text to follow "is not running". `cause_logged` says whether the
-    daemon logged why it exited.
-
-    `unit.ending` is a phrase about how its last run ended, and `unit.blockage` one about the unit that keeps
-    it from starting, such as "requires X, which has failed"."""
+    daemon logged why it exited."""
     drop_ins = f", with {', '.join(unit.drop_ins)}" if unit.drop_ins else ""
     result = unit.ending or unit.result or "failed"
     # Exit codes from 200 on come from systemd itself, not from the daemon.

@@ -88,8 +88,8 @@ def corosync_down(
 ) -> Findings:
     stack, why = daemons.stack, "this node is in no cluster: nothing fails over to it"
     about = (daemon("corosync"), file(COROSYNC_CONF), file("/var/lib/corosync"))
-    # `stack`, the list of running daemons, is None if the processes are unknown, as in pasted text. Then only
-    # systemd or the error of a tool shows that a daemon is down.
+    # If the processes are unknown, as in pasted text, only systemd or the error of a tool shows that a
+    # daemon is down.
     if stack is None:
         if daemons.stopped("corosync"):
             unit = daemons.services.get("corosync")
@@ -145,7 +145,6 @@ def _start_failure_notes(log: Log | Unknown) -> Iterator[Note]:
     has_notes = False
     for symptom in log.symptoms:
         kind = kind_of_symptom(symptom.kind)
-        # `stopped` marks the messages that matter only while corosync does not run.
         if kind is not None and kind.only_while_stopped:
             has_notes = True
             when = f", {ago(log.now - symptom.last)}" if symptom.last is not None else ""

@@ -55,8 +55,8 @@ from . import (
 )
 def pacemaker_down(daemons: Daemons, services: Services | Unknown) -> Findings:
     stack = daemons.stack
-    # `stack`, the list of running daemons, is None if the processes are unknown, as in pasted text. Then only
-    # systemd or the error of a tool shows that a daemon is down.
+    # If the processes are unknown, as in pasted text, only systemd or the error of a tool shows that a
+    # daemon is down.
     if stack is None:
         if daemons.stopped("pacemaker") and not daemons.stopped("corosync"):
             yield reported_down_finding(

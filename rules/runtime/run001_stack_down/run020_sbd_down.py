@@ -61,8 +61,8 @@ AFTER_FAILURE = (
 @rule("RUN020", severity=Severity.ERROR, layer="fencing", when=When.NOW, shows=Condition.SBD_DOWN)
 def sbd_down(daemons: Daemons, disks: SbdDisks | Unknown) -> Findings:
     stack, services = daemons.stack, daemons.services
-    # `stack`, the list of running daemons, is None if the processes are unknown, as in pasted text. Then only
-    # systemd or the error of a tool shows that a daemon is down.
+    # If the processes are unknown, as in pasted text, only systemd or the error of a tool shows that a
+    # daemon is down.
     if stack is None:
         down = daemons.stopped("sbd") and not daemons.stopped("corosync")
     else:

@@ -92,8 +92,8 @@ def qdevice_down(
     daemons: Daemons, corosync: Corosync | Unknown, services: Services | Unknown
 ) -> Findings:
     stack, why = daemons.stack, "the quorum device gives this node no vote"
-    # `stack`, the list of running daemons, is None if the processes are unknown, as in pasted text. Then only
-    # systemd or the error of a tool shows that a daemon is down.
+    # If the processes are unknown, as in pasted text, only systemd or the error of a tool shows that a
+    # daemon is down.
     if stack is None or isinstance(corosync, Unknown):
         if daemons.failed("corosync-qdevice") and not daemons.stopped("corosync"):
             yield reported_down_finding("corosync-qdevice", daemons, why)

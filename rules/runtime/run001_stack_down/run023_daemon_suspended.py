@@ -50,13 +50,18 @@ EFFECTS = {
 
 @rule("RUN023", severity=Severity.ERROR, layer="corosync", when=When.NOW)
 def daemon_suspended(stack: Stack, services: Services | Unknown) -> Findings:
-    for unit in () if isinstance(services, Unknown) else services.services:
-        if unit.frozen:
-            at = evidence(unit.origin, "FreezerState=frozen")
-            advice = sh("find out who froze it; systemctl thaw -- {} lets it continue", unit.name)
-            yield _finding(unit.name, "is frozen by systemd", at, advice)
+    if not isinstance(services, Unknown):
+        for unit in services.services:
+            if unit.frozen:
+                at = evidence(unit.origin, "FreezerState=frozen")
+                advice = sh(
+                    "find out who froze it; systemctl thaw -- {} lets it continue", unit.name
+                )
+                yield _finding(unit.name, "is frozen by systemd", at, advice)
+    if not stack.has_corosync_conf:
+        return
     suspended: dict[str, list[int]] = {}  # a daemon may be several processes
-    for process in stack.processes if stack.has_corosync_conf else ():
+    for process in stack.processes:
         # Other cluster software, such as keepalived, is not reported.
         if process.stopped and process.name not in OTHER_CLUSTER_PROGRAMS:
             suspended.setdefault(process.full_name, []).append(process.pid)

@@ -46,8 +46,6 @@ def configuration_gone(
     stack: Stack, services: Services | Unknown, key: Authkey | Unknown
 ) -> Findings:
     corosync = stack.corosync
-    # `configured` means that corosync.conf exists. `configuration` is the file that the process was told to
-    # read instead, if any.
     if stack.has_corosync_conf or (
         corosync is not None and corosync.config_path not in ("", COROSYNC_CONF)
     ):

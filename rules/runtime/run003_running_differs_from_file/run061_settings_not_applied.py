@@ -84,7 +84,6 @@ def settings_not_applied(
     if process and process.config_path not in ("", COROSYNC_CONF):
         return
     # The changes that need a stop of the whole cluster come first.
-    # `change.needs` is what it takes to apply a change, from a reload up to a stop of the whole cluster.
     changes = sorted(
         differences(corosync, running, sockets),
         key=lambda change: change.required_action < Requires.FULL_STOP,
@@ -166,21 +165,21 @@ def _place_of(difference: Difference, running: RunningMap) -> Span:
     return evidence("ss -a -u -n -p", f"corosync: port {difference.running}")
 
 
-def _remedy(needs: Requires, proxmox: Proxmox) -> str:
+def _remedy(required_action: Requires, proxmox: Proxmox) -> str:
     distribute = (
         f"save it as {PROXMOX_CONF} with a higher config_version"
         if proxmox.present
         else "copy it to all nodes"
     )
     reload = f"if the file is right, {distribute}, then run corosync-cfgtool -R once, on one node"
-    if needs <= Requires.DEVICE_RESTART:
-        return reload + ", and restart corosync-qdevice on each" * (
-            needs is Requires.DEVICE_RESTART
-        )
+    if required_action is Requires.DEVICE_RESTART:
+        return f"{reload}, and restart corosync-qdevice on each"
+    if required_action < Requires.DEVICE_RESTART:
+        return reload
     precaution = f"; before that, {PAUSE_HA}" if proxmox.present else ""
     restart = (
         "restart the cluster software on one node after the other"
-        if needs is Requires.ROLLING_RESTART
+        if required_action is Requires.ROLLING_RESTART
         else "stop corosync on all and start it again"
     )
     return f"if the file is right, {distribute}, then {restart}{precaution}"

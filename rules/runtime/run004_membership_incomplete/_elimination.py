@@ -95,7 +95,6 @@ def fencing_reason(
     if last is None or not last.took_down or last.time is None or last.time < log.since:
         return None
     # A link that went down well after the fencing must have been up again, so the node was back.
-    # `downs` has an entry for each link that went down according to the log.
     if any((down.last or 0) > last.time + LINK_DOWN_SECONDS for down in log.link_downs):
         return None
     return AbsenceReason(

@@ -155,18 +155,15 @@ def _text_if(condition: object, text: str) -> str:
 
 
 def gather_evidence(
-    absent: Absent, all_paths: PacketPaths, pings: Pings | Unknown, group: str
+    absent: Absent, all_paths: PacketPaths, pings: Pings | Unknown, multicast_address: str
 ) -> PeerEvidence:
-    """Returns the evidence from the packet capture, the routes and the pings. `group` is our multicast
-    address."""
-    # A path (`Trail`) counts the packets to and from the peer on one link, at each stage of their way.
+    """Returns the evidence from the packet capture, the routes and the pings."""
     paths = all_paths.to(absent.name)
     peers = dict.fromkeys(route.peer for route in (*absent.routes, *(path.route for path in paths)))
     results = [] if isinstance(pings, Unknown) else [ping for ping in map(pings.to, peers) if ping]
     # Some clouds answer the kernel's ARP requests, but no ARP probes. So an unanswered probe does not count
     # if the kernel lists the peer as reachable.
     reachable = [route.peer for route in absent.routes if route.neighbour_state == "REACHABLE"]
-    # `ping.macs` are the hardware addresses that answered an ARP probe.
     no_arp_reply = {
         ping.peer for ping in results if ping.answering_macs == () and ping.peer not in reachable
     }
@@ -186,8 +183,6 @@ def gather_evidence(
         ),
         packets_arrive=_text_if(any(path.arrived for path in paths), "its packets arrive here"),
         rejected=any(path.is_rejected_by_knet for path in paths),
-        # `astray` has the packets that the peer sends to a port or address that this node does not use.
-        # `alias` is its source address, if that is not the one in the nodelist.
         misdirected=_text_if(
             any(path.misdirected or path.unlisted_source for path in paths), "its corosync sends"
         ),
@@ -218,7 +213,6 @@ def gather_evidence(
         not_dropped_here=_text_if(
             paths and all(map(_is_not_dropped, paths)), "this node drops none of the packets"
         ),
-        # `left` is the number of packets that left this node; None if that is unknown.
         dropped_here=_text_if(
             any(path.dropped > 1 or path.left_host == 0 for path in paths),
             "this node drops packets",
@@ -234,12 +228,11 @@ def gather_evidence(
         several_macs=_text_if(
             any(ping.has_several_macs for ping in results), "several hosts answer"
         ),
-        multicast_group=group,
+        multicast_group=multicast_address,
         multicast_arrives=_text_if(
             any(path.multicast for path in paths), "its multicast arrives here"
         ),
         router=_first(path.route.gateway for path in paths if path.route.gateway),
-        # `strangers` are the packets from hosts outside the nodelist.
         unlisted_sender=_first(flow.source for flow in all_paths.foreign_flows),
         answers_late=_text_if(
             not absent.connected and any(path.answered for path in paths),
@@ -298,15 +291,17 @@ def find_own_id_change(absent: Absent, running: RunningMap, log: Log | Unknown) 
     if isinstance(log, Unknown) or own is None or not own.nodeid:
         return ""
     joins = [event for event in log.events if event.kind == "joined"]
-    met = max((event.time for event in joins if event.values.get("peer") == absent.name), default=0)
+    joined_at = max(
+        (event.time for event in joins if event.values.get("peer") == absent.name), default=0
+    )
     starts = [event.time for event in log.events if event.kind == "pacemakerd"]
     # The ID is taken from the run of Pacemaker in which the peer joined.
-    began = max((time for time in starts if time <= met), default=0)
-    ended = min((time for time in starts if time > met), default=0)
+    run_start = max((time for time in starts if time <= joined_at), default=0)
+    run_end = min((time for time in starts if time > joined_at), default=0)
     ids = (
         re.search(r"\bnodeid=(\d{1,10})\b", event.line)
         for event in joins
-        if met and event.values.get("peer") == own.name and began <= event.time < ended
+        if joined_at and event.values.get("peer") == own.name and run_start <= event.time < run_end
     )
     return _first(
         f"from {old[1]} to {own.nodeid}" for old in ids if old and int(old[1]) != own.nodeid
@@ -314,8 +309,6 @@ def find_own_id_change(absent: Absent, running: RunningMap, log: Log | Unknown) 
 
 
 def _is_not_dropped(path: Trail) -> bool:
-    # `rewritten` is the source address that the packets leave with, if it is not corosync's.
-    # `passed` is the number of packets that got through the firewall.
     return (
         bool(path.left_host)
         and not path.rewritten_source
@@ -325,7 +318,6 @@ def _is_not_dropped(path: Trail) -> bool:
 
 
 def _is_clean(ping: Ping) -> bool:
-    # `limited` means that a rate limit for ICMP may explain the lost pings.
     return 0 < ping.sent == ping.received and not (ping.maybe_rate_limited or _is_degraded(ping))
 
 
@@ -339,7 +331,6 @@ def check_hosts_file(absent: Absent, hosts: Hosts | Unknown) -> tuple[str, tuple
     if isinstance(hosts, Unknown):
         return "", ()
     for route in absent.routes:
-        # `written` is the name or address in corosync.conf, and `peer` the IP address that corosync uses.
         for line in hosts.mappings(route.nodelist_text):
             if str(line.literal) == route.peer:
                 note = Note(line.address, f"the address of '{route.nodelist_text}' comes from here")

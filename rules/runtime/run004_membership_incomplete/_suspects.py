@@ -36,7 +36,6 @@ class MissingNodeCause(NamedTuple):
     """Whether the defect is in this node's configuration."""
 
 
-# The numbers in the functions below are weights on the scale of `MissingNodeCause.weight`.
 def _power_weight(signs: PeerEvidence) -> int:
     """Returns the weight of the cause that the peer is off or unplugged."""
     if signs.all_fail_alike or signs.connected_outsiders:

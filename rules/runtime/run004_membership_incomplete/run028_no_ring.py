@@ -100,8 +100,6 @@ def no_ring(
         at=evidence(STATS, line),
         notes=reason.notes,
         why=reason.why,
-        # `guess` is the likeliest cause, shown if no other finding explains this one. `by_exclusion` says
-        # that it is only what remains after others were ruled out.
         guess=reason.guess,
         by_exclusion=reason.by_exclusion,
         fix=guided(reason.step),

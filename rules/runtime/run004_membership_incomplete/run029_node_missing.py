@@ -98,7 +98,6 @@ def node_missing(
             else fencing_reason(absent[0], history, log)
         )
         reason = forming_reason or fenced_reason or facts.reason(absent)
-        # `repeated` are the nodes whose details would only repeat those of another node.
         detailed = [peer for peer in absent if peer.name not in reason.repeated]
         yield Finding(
             f"{len(absent)} of {membership.configured} nodes {are} missing from the cluster: {names}"
@@ -117,8 +116,6 @@ def node_missing(
                 ),
             ),
             why=reason.why,
-            # `guess` is the likeliest cause, shown if no other finding explains this one. `by_exclusion` says
-            # that it is only what remains after others were ruled out.
             guess=reason.guess,
             by_exclusion=reason.by_exclusion,
             fix=guided(reason.step, with_all_nodes=reason.step if reason.is_local else ""),

@@ -88,7 +88,7 @@ def qdevice_unreachable(
     device, voters = health
     running = RunningMap({}) if isinstance(cmap, Unknown) else cmap
     if device is not None and device.out_of_reach:
-        yield _unconnected(device, unit_of(services, "corosync-qdevice"), log, quorum)
+        yield _unconnected_finding(device, unit_of(services, "corosync-qdevice"), log, quorum)
     # The device is the voter with ID 0, here with 0 votes. Each member sees it as alive (A), but not voting
     # (NV).
     gives_no_vote = Voter(0, 0) in voters and all(
@@ -106,10 +106,11 @@ def qdevice_unreachable(
     own_id = running.local_nodeid or (
         quorum.nodeid if device and isinstance(quorum, QuorumState) else 0
     )
-    no_device = not any(voter.nodeid == 0 or "," in voter.device for voter in voters)
     # pcs marks all nodes as not registered (NR) in a cluster that has no device. With a device, the list
     # has the voter 0, or a member with several flags such as "A,V,NMW".
-    for voter in () if no_device else voters:
+    if not any(voter.nodeid == 0 or "," in voter.device for voter in voters):
+        return
+    for voter in voters:
         # The device may decide not to vote for a member, but a member that cannot reach it is a fault.
         if voter.nodeid != own_id and voter.lacks_device_daemon:
             name = running.name(voter.nodeid)
@@ -121,7 +122,7 @@ def qdevice_unreachable(
             )
 
 
-def _unconnected(
+def _unconnected_finding(
     device: QdeviceState, unit: Service | None, log: Log | Unknown, quorum: QuorumState | Unknown
 ) -> Finding:
     """Returns the finding for a daemon without a connection, with the reason that it logged."""

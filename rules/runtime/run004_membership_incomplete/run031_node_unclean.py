@@ -56,7 +56,9 @@ from .._trouble import crm_mon_evidence
 )
 def node_unclean(cluster: ClusterState) -> Findings:
     # Without quorum every other node counts as unclean, which says nothing about it.
-    for member in cluster.nodes if cluster.quorate and not cluster.starting else ():
+    if not cluster.quorate or cluster.starting:
+        return
+    for member in cluster.nodes:
         if member.unclean:
             yield Finding(
                 f"node '{member.name}' is unclean: it has to be fenced",

@@ -55,10 +55,10 @@ from .._trouble import crm_mon_evidence
 
 @rule("RUN032", severity=Severity.ERROR, when=When.NOW, shows=Condition.NOT_JOINED)
 def not_joined(running: RunningMap | Unknown, cluster: ClusterState) -> Findings:
-    ring_ids = {
-        str(nodeid) for nodeid in (() if isinstance(running, Unknown) else running.member_ids)
-    }
-    for member in cluster.nodes if not cluster.starting else ():
+    if cluster.starting:
+        return
+    ring_ids = set() if isinstance(running, Unknown) else set(map(str, running.member_ids))
+    for member in cluster.nodes:
         if member.type != "member" or (member.unclean and cluster.quorate):
             continue
         if member.pending:

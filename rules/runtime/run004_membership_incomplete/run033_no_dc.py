@@ -57,7 +57,6 @@ def no_dc(cluster: ClusterState, services: Services | Unknown) -> Findings:
             " online",
             severity=Severity.WARNING,
         )
-    # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
     elif not cluster.dc and "dc" not in cluster.missing_parts:
         finding = Finding(
             "Pacemaker has no designated controller (DC)",

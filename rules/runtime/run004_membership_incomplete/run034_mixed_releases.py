@@ -64,7 +64,6 @@ def mixed_releases(cluster: ClusterState) -> Findings:
         member.pending or (member.online and member.feature_set.startswith("<"))
         for member in members
     )
-    # `mixed` means that the DC reports different releases of Pacemaker on the nodes.
     if not cluster.starting and (
         len(feature_sets) > 1 or (cluster.has_mixed_releases and not some_unknown)
     ):

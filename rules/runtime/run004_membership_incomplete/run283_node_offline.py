@@ -50,7 +50,6 @@ from .._trouble import crm_mon_evidence, unfenceable_nodes
 def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Findings:
     # If corosync's membership is known, RUN029 reports missing nodes. Before there is a DC, all nodes count
     # as offline.
-    # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
     if isinstance(membership, Membership) or not (cluster.dc or "dc" in cluster.missing_parts):
         return
     offline = [member for member in cluster.nodes if member.type == "member" and not member.online]
@@ -59,7 +58,7 @@ def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Fin
     online = {
         member.name
         for member in cluster.nodes
-        if member.online and (is_real_name(member.name) or not cluster.missing_parts)
+        if member.online and (is_real_name(member.name) or not cluster.is_pasted)
     }
     for member in offline:
         if member.name in online:

@@ -90,7 +90,6 @@ def link_down(health: LinkHealth, pings: Pings | Unknown) -> Findings:
             loss_notes = (
                 Note(evidence(STATS), f"{running.name(peer.nodeid)}: {peer.one_way_loss}")
                 for peer in down
-                # `one_way` means that the peer's pings arrive, but no answers to ours.
                 if peer.one_way
             )
             yield Finding(
@@ -115,7 +114,6 @@ def link_down(health: LinkHealth, pings: Pings | Unknown) -> Findings:
         elif running.transport != "knet" and _arp_works(pings):
             # Only a peer that does not answer ARP either counts: a firewall may drop the pings on one
             # network, but hardly ARP.
-            # `ping.macs` are the hardware addresses that answered ARP.
             unreachable = [
                 ping
                 for ping in _unanswered_pings(ring.link, running, pings)

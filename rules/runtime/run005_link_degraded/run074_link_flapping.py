@@ -81,7 +81,6 @@ def link_flapping(
             at=evidence(flap.log.origin, flap.log.line),
             why=f"the interface lost its carrier {carrier_losses} times"
             if carrier_losses >= flap.times
-            # `lost` is a sentence about the pings that were lost, and may be empty.
             else flap.lost_pings_text or "the link loses packets",
             about=(*links(link), node(flap.name)),
         )

@@ -49,7 +49,6 @@ MIN_RETRANSMITS = 2
     advice="look for dropped packets on all nodes: ip -s link",
 )
 def messages_resent(ring: Ring) -> Findings:
-    # `again` is the number of messages that were retransmitted during the measurement.
     if ring.recently_retransmitted >= MIN_RETRANSMITS:
         yield Finding(
             f"corosync repeated {ring.recently_retransmitted} messages within {ring.seconds:.1f} s",

@@ -35,8 +35,7 @@ class StoppedResource(NamedTuple):
 
 def is_explainable(cluster: ClusterState, pacemaker: Pacemaker) -> bool:
     """Returns whether enough is known to say why a resource does not run. Pasted text may be an excerpt."""
-    # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-    if not cluster.missing_parts:
+    if not cluster.is_pasted:
         return True
     in_status = {instances.id for instances in by_resource(cluster) if instances.first.role}
     complete = pacemaker.is_complete and in_status == {
@@ -99,7 +98,7 @@ def rate_stopped(
         if _is_down_after_failure(instances) or not instances.should_run
     )
     # The sets in which a resource has failed, or is disabled or unmanaged.
-    partly_out = {
+    partly_out_of_service = {
         related_set_of.get(instances.id)
         for instances in out_of_service
         if not instances.first.orphaned
@@ -107,7 +106,7 @@ def rate_stopped(
     wanted = WantedState(pacemaker, cluster, reasons)
     by_capacity = bool(pacemaker.properties.get("placement-strategy"))
     # The constraints that somebody has limited to a period.
-    dated = {
+    time_limited = {
         location.id
         for location in pacemaker.locations
         if any(
@@ -124,7 +123,7 @@ def rate_stopped(
         )
         is_uncertain = (
             related_set in unsettled
-            or related_set in partly_out
+            or related_set in partly_out_of_service
             or resource.outermost.kind == "bundle"
         )
         # The resource may be about to start: the scheduler says so, or it names no obstacle while the set
@@ -133,14 +132,13 @@ def rate_stopped(
             continue
         if purpose := wanted.stop_purpose(WhyDownQuestion(instances.id, bool(instances.nodes))):
             yield StoppedResource(instances, Severity.INFO, purpose)
-        # `wanted.purposes` has the sets with tickets, rules or patterns, each with the reason why a stop may
-        # be intended, or an empty string. Without the scheduler's answer, those constraints or the
-        # capacities may still be meant to keep the resource down, so that is only a warning.
+        # Without the scheduler's answer, constraints with tickets, rules or patterns, or the capacities,
+        # may still be meant to keep the resource down, so that is only a warning.
         elif is_uncertain or (
             not wanted.stop_purposes.get(related_set)
             and not instances.nodes
             and (related_set in wanted.stop_purposes or by_capacity)
-            and all(reason.element_ids & dated for reason in answer.reasons)
+            and all(reason.element_ids & time_limited for reason in answer.reasons)
         ):
             yield StoppedResource(instances, Severity.WARNING)
         else:

@@ -43,7 +43,6 @@ class IdleResource(NamedTuple):
 def find_idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator[IdleResource]:
     """Yields the resources that are stopped or not promoted, although they have not failed and nobody has
     stopped them."""
-    # `at_work` means that Pacemaker is still starting or stopping resources.
     if (
         cluster.maintenance
         or cluster.stop_all_resources
@@ -56,7 +55,6 @@ def find_idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator
     ):
         return
     statuses = by_resource(cluster)
-    # `around` is the kind of container that the resource is in: group, clone or bundle.
     active_bundles = {
         resource.first.parents
         for resource in statuses
@@ -107,7 +105,6 @@ def obstacle_to_devices(cluster: ClusterState) -> str:
     running = any(
         cluster.online_names.intersection(resource.nodes) for resource in cluster.resources
     )
-    # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
     if not cluster.dc and "dc" not in cluster.missing_parts:
         return "there is no designated controller"
     if not cluster.quorate and not running:

@@ -56,9 +56,8 @@ from .._trouble import TroubleKind, find_troubles, with_agent_error
 def resource_blocked(cluster: ClusterState, log: Log | Unknown) -> Findings:
     for trouble in find_troubles(cluster, TroubleKind.BLOCKED):
         cause = explain_exit_code(trouble.failures[0]) if trouble.failures else ""
+        why = "the cluster does not touch it until its node is fenced or the failure is cleaned up"
         finding = trouble.finding(
-            f"resource '{trouble.instances.id}' is blocked",
-            f"{cause}{'; ' * bool(cause)}the cluster does not touch it until its node is fenced or the"
-            " failure is cleaned up",
+            f"resource '{trouble.instances.id}' is blocked", f"{cause}; {why}" if cause else why
         )
         yield with_agent_error(finding, trouble.failures, log)

@@ -126,7 +126,6 @@ def _notes_by_resource(
         return notes
     explanation = DownExplainer(pacemaker, cluster, reasons)
     for name in stopped:
-        # `element_ids` are the ids of the constraints, tickets and settings that keep the resource down.
         if any(reason.element_ids for reason in reasons.of(WhyDownQuestion(name)).reasons):
             text = f"it starts nowhere: {explanation.why(WhyDownQuestion(name))}"
             notes[name] = [Note(crm_mon_evidence(f'id="{name}" role="Stopped"'), text)]

@@ -58,15 +58,14 @@ HARD_CODES = (2, 3, 4, 5)
 def failure_not_cleaned_up(cluster: ClusterState) -> Findings:
     for trouble in find_troubles(cluster, TroubleKind.RECOVERED):
         resource = trouble.instances
-        # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-        severity = Severity.WARNING if cluster.missing_parts else None
-        barred = dict.fromkeys(
+        severity = Severity.WARNING if cluster.is_pasted else None
+        banned_nodes = dict.fromkeys(
             failure.node
             for failure in resource.failures
             if effective_exit_code(failure) in HARD_CODES and failure.node not in resource.nodes
         )
-        if cluster.missing_parts and barred:
-            message, why = f"cannot run on {listed(barred)}", ""
+        if cluster.is_pasted and banned_nodes:
+            message, why = f"cannot run on {listed(banned_nodes)}", ""
         else:
             message, why = (
                 "failed earlier",

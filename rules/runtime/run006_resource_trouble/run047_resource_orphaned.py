@@ -51,7 +51,6 @@ from .._trouble import TroubleKind, find_troubles
     advice="configure the resource again, or stop it by hand",
 )
 def resource_orphaned(cluster: ClusterState) -> Findings:
-    # `at_work` means that Pacemaker is still starting or stopping resources.
     if cluster.in_transition:
         return
     orphans = (

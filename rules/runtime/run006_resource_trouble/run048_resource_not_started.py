@@ -72,7 +72,6 @@ INTENDED = "this may be on purpose"
     severity=Severity.ERROR,
     layer="resources",
     when=When.NOW,
-    # `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
     always_in_overview=True,
     shows=Condition.RESOURCE_STOPPED,
     advice="see what keeps it from running: crm_simulate --live-check --show-scores",
@@ -103,7 +102,6 @@ def _stopped_finding(
     log: Log | Unknown,
 ) -> Finding:
     instances = stopped.instances
-    # `unfit` has the failed first probes, which keep a resource off a node.
     failed_probes = [
         failure
         for failure in cluster.failed_probes

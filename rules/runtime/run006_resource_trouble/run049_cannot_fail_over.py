@@ -74,7 +74,6 @@ from .._trouble import crm_mon_evidence, describe_failure, with_agent_error
     advice="fix the cause on that node, then: crm_resource --cleanup",
 )
 def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker, log: Log | Unknown) -> Findings:
-    # `unfit` has the failed first probes, which keep a resource off a node.
     by_id = (
         {instances.id: instances for instances in by_resource(cluster)}
         if cluster.failed_probes
@@ -97,13 +96,12 @@ def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker, log: Log | Unk
             finding = Finding(
                 f"resource '{name}' cannot run on {failure.node}: {describe_failure(failure, failure.node)}",
                 at=crm_mon_evidence(f'node name="{failure.node}" resource_history id="{name}"'),
-                # `by_service` means that the service itself logged an error, which outranks the exit code.
+                # An error that the service itself logged outranks the exit code.
                 why=("" if failure.by_service else explain_exit_code(failure))
                 or "a failover to that node does not work",
                 about=resources(name),
             )
             if failure.by_service:
-                # `ending` says whether the service was stopped or has crashed.
                 correction = advice_for_service_error(
                     failure.logged[0], failure.ending, failure.node
                 )

@@ -86,7 +86,6 @@ def floating_address_missing(
     cluster: ClusterState, interfaces: Interfaces, pacemaker: Pacemaker, running: RunningMap
 ) -> Findings:
     own_name = cluster.name_of(running.local_nodeid)
-    # `at_work` means that Pacemaker is still starting or stopping resources.
     if own_name is None or own_name not in cluster.online_names or cluster.in_transition:
         return
     by_id = {instances.id: instances for instances in by_resource(cluster)}

@@ -59,7 +59,9 @@ from .._trouble import crm_mon_evidence
 )
 def waits_for_fencing(cluster: ClusterState) -> Findings:
     # Without quorum every other node counts as unclean.
-    for lost in cluster.nodes if cluster.quorate else ():
+    if not cluster.quorate:
+        return
+    for lost in cluster.nodes:
         if lost.online or not lost.unclean:
             continue
         waiting = [

@@ -63,7 +63,6 @@ from ._standing_still import rate_stopped, why_command_fix
     finds=Condition.NOT_PROMOTABLE,
     layer="resources",
     when=When.NOW,
-    # `noted` makes `diagnose` name the finding in its overview, even if it is only an info.
     always_in_overview=True,
     shows=Condition.RESOURCE_FAULTY,
     causes=Condition.RESOURCE_STOPPED,
@@ -77,8 +76,7 @@ def nothing_promoted(cluster: ClusterState, pacemaker: Pacemaker, reasons: Reaso
         if instances.unpromoted and _should_be_promoted(instances, pacemaker)
     ]
     explanation = DownExplainer(pacemaker, cluster, reasons)
-    # `purpose` says why the state may be intended, as at a standby site; it is usually empty.
-    for instances, severity, purpose in rate_stopped(cluster, pacemaker, reasons, demoted):
+    for instances, severity, why_intended in rate_stopped(cluster, pacemaker, reasons, demoted):
         query = WhyDownQuestion(instances.id, promoted=True)
         explained = bool(reasons.of(query).reasons)
         roots = explanation.waiting.root_blockers(
@@ -88,7 +86,7 @@ def nothing_promoted(cluster: ClusterState, pacemaker: Pacemaker, reasons: Reaso
         yield Finding(
             f"no instance of '{instances.id}' is promoted",
             at=crm_mon_evidence(f'id="{instances.id}" role="{instances.first.role}"'),
-            why=purpose if purpose and not explained else explanation.why(query),
+            why=why_intended if why_intended and not explained else explanation.why(query),
             fix=why_command_fix(reasons, instances.id),
             severity=None if severity is Severity.ERROR else severity,
             about=resources(instances.id, *instances.first.parents, *waiting),

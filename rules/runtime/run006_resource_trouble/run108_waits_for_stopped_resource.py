@@ -69,13 +69,11 @@ def waits_for_stopped_resource(
     cluster: ClusterState, pacemaker: Pacemaker, reasons: Reasons
 ) -> Findings:
     down = {instances.id: instances for instances in by_resource(cluster) if not instances.nodes}
-    # `at_work` means that Pacemaker is still starting or stopping resources.
     if cluster.in_transition or not any(instances.stopped for instances in down.values()):
         return
     waiting: dict[str, list[str]] = {}
     explanation = DownExplainer(pacemaker, cluster, reasons)
-    # `root` is the first in the chain of resources that `name` waits for. `stopped` means that somebody has
-    # disabled it.
+    # A resource is `stopped` only if somebody has disabled it.
     for name, root in explanation.waiting.root_blockers(down).items():
         if down[name].should_run and down[root].stopped:
             waiting.setdefault(root, []).append(name)

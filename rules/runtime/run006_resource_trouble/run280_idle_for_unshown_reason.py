@@ -59,8 +59,6 @@ from ._status_only import cluster_obstacle, find_idle
 def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
     if cluster_obstacle(cluster):
         return
-    # `inactive` is how many instances should run, if a pasted status only says that none is active. `stopped`
-    # is the property stop-all-resources.
     if cluster.inactive_instances > 0 and not (
         cluster.failures or cluster.maintenance or cluster.stop_all_resources
     ):
@@ -69,14 +67,13 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
             at=evidence("crm_mon", "No active resources"),
             why="without -r, crm_mon does not list stopped resources",
         )
-    troubled = [
+    unavailable = [
         instances.id
         for instances in by_resource(cluster)
         if not instances.is_fencing and _is_unavailable(instances)
     ]
     pings = (attribute for attribute in cluster.attributes if attribute.name.startswith("ping"))
     zero_pings = [attribute for attribute in pings if attribute.value == "0"][:8]
-    # `unfit` has the failed first probes, which keep a resource off a node.
     failed_probes = {
         without_instance_number(probe.resource): probe for probe in reversed(cluster.failed_probes)
     }
@@ -84,7 +81,7 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
         failed_promotes = (
             failure for failure in resource.instances.failures if failure.task == "promote"
         )
-        down = [name for name in troubled[:5] if name != resource.instances.id]
+        down = [name for name in unavailable[:5] if name != resource.instances.id]
         if failure := next(failed_promotes, failed_probes.get(resource.instances.id)):
             cleanup = sh("crm_resource --refresh --resource={}", resource.instances.id)
             fix = guided(f"correct that; then: {cleanup}")
@@ -95,8 +92,7 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
                 why=explain_exit_code(failure),
                 fix=fix,
                 about=resource.about,
-                # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-                data=FailedOn((failure.node,), (failure,)) if cluster.missing_parts else None,
+                data=FailedOn((failure.node,), (failure,)) if cluster.is_pasted else None,
             )
             continue
         yield Finding(
@@ -116,7 +112,7 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
             about=resource.about,
         )
     # RUN415 judges the instances of a clone if both the status and the configuration are complete.
-    if cluster.missing_parts or isinstance(pacemaker, Unknown) or not pacemaker.is_complete:
+    if cluster.is_pasted or isinstance(pacemaker, Unknown) or not pacemaker.is_complete:
         for clone in _clones_without_replica(cluster):
             if clone.id not in failed_probes:
                 yield Finding(

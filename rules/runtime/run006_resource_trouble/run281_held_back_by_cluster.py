@@ -48,7 +48,9 @@ from ._status_only import cluster_obstacle, find_idle
 )
 def held_back_by_cluster(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
     why = cluster_obstacle(cluster)
-    for resource in find_idle(cluster, pacemaker) if why else ():
+    if not why:
+        return
+    for resource in find_idle(cluster, pacemaker):
         yield Finding(
             f"{resource.description}: {why}",
             at=crm_mon_evidence(resource.line),

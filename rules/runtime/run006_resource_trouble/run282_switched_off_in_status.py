@@ -49,8 +49,7 @@ from .._trouble import crm_mon_evidence
     shows=Condition.MAINTENANCE,
 )
 def switched_off_in_status(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
-    # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-    if not cluster.missing_parts or (isinstance(pacemaker, Pacemaker) and pacemaker.is_complete):
+    if not cluster.is_pasted or (isinstance(pacemaker, Pacemaker) and pacemaker.is_complete):
         return
     if cluster.maintenance or cluster.stop_all_resources:
         name = "maintenance-mode" if cluster.maintenance else "stop-all-resources"

@@ -49,20 +49,20 @@ from .._trouble import crm_mon_evidence
     causes=Condition.RESOURCE_DOWN,
 )
 def hana_without_replication(cluster: ClusterState) -> Findings:
-    # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-    for state in cluster.attributes if cluster.missing_parts else ():
-        if state.value == "SFAIL":
-            yield Finding(
-                "HANA's secondary is not in sync (SFAIL)"
-                + (f" on '{state.node}'" if state.node else ""),
-                at=crm_mon_evidence(f'name="{state.name}" value="SFAIL"'),
-                why="the cluster will not promote it if the primary fails",
-                severity=Severity.WARNING,
-                fix=guided(
-                    "on the primary, as <sid>adm: HDBSettings.sh systemReplicationStatus.py"
-                ),
-                about=resources(state.name),
-            )
+    if cluster.is_pasted:
+        for state in cluster.attributes:
+            if state.value == "SFAIL":
+                yield Finding(
+                    "HANA's secondary is not in sync (SFAIL)"
+                    + (f" on '{state.node}'" if state.node else ""),
+                    at=crm_mon_evidence(f'name="{state.name}" value="SFAIL"'),
+                    why="the cluster will not promote it if the primary fails",
+                    severity=Severity.WARNING,
+                    fix=guided(
+                        "on the primary, as <sid>adm: HDBSettings.sh systemReplicationStatus.py"
+                    ),
+                    about=resources(state.name),
+                )
     roles = [attribute for attribute in cluster.attributes if attribute.name.endswith("_roles")]
     # The second field of hana_<sid>_roles is P (primary), S (secondary) or N (neither).
     unreplicated = [role for role in roles if role.value.split(":")[1:2] == ["N"]]

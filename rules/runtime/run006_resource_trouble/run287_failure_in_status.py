@@ -53,14 +53,13 @@ from ._status_only import obstacle_to_devices
     advice="read Pacemaker's log from that time: journalctl -u pacemaker",
 )
 def failure_in_status(cluster: ClusterState, history: FenceHistory | Unknown) -> Findings:
-    # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
-    if not cluster.missing_parts:
+    if not cluster.is_pasted:
         return
     yield from _failed_actions(cluster)
     yield from _failed_resources(cluster)
     for member in cluster.nodes:
         if member.unclean:
-            yield _listed(f"node '{member.name}' is unclean")._replace(
+            yield _status_finding(f"node '{member.name}' is unclean")._replace(
                 why="" if cluster.quorate else "without quorum, the cluster does not fence it",
                 about=(node(member.name),),
                 shows=Condition.NODE_UNCLEAN,
@@ -69,15 +68,14 @@ def failure_in_status(cluster: ClusterState, history: FenceHistory | Unknown) ->
     newest = {event.target: event for event in reversed(events) if event.status == "failed"}
     for target, event in newest.items():
         details = ", ".join(filter(None, (event.action, event.completed, event.reason)))
-        yield _listed(f"fencing of '{target}' failed earlier ({details})")._replace(
+        yield _status_finding(f"fencing of '{target}' failed earlier ({details})")._replace(
             data=ListedInStatus(target=target)
         )
-    # `quoted` has the entries of a pasted status that mention a failure, but were not parsed.
     for entry in cluster.unparsed_failures:
-        yield _listed(f"the status also says: {entry}")
+        yield _status_finding(f"the status also says: {entry}")
 
 
-def _listed(message: str) -> Finding:
+def _status_finding(message: str) -> Finding:
     """Returns a finding that only repeats a failure from the status. By its `ListedInStatus`, the diagnosis
     drops it if another finding reports that failure."""
     return Finding(message, crm_mon_evidence("failures"), data=ListedInStatus())
@@ -86,7 +84,6 @@ def _listed(message: str) -> Finding:
 def _failed_actions(cluster: ClusterState) -> Iterator[Finding]:
     # crm_mon only mentions a failed probe next to a stopped instance.
     stopped = {without_instance_number(entry.id) for entry in cluster.resources if not entry.active}
-    # `unfit` has the failed first probes, which keep a resource off a node.
     probes = (
         probe
         for probe in cluster.failed_probes
@@ -94,7 +91,8 @@ def _failed_actions(cluster: ClusterState) -> Iterator[Finding]:
     )
     for failure in (*cluster.failures, *probes):
         name = without_instance_number(failure.resource)
-        yield _listed(f"an action of '{name}' failed: {summarize_failure(failure)}")._replace(
+        message = f"an action of '{name}' failed: {summarize_failure(failure)}"
+        yield _status_finding(message)._replace(
             why=explain_exit_code(failure), about=resources(name), data=ListedInStatus(failure)
         )
 
@@ -106,9 +104,9 @@ def _failed_resources(cluster: ClusterState) -> Iterator[Finding]:
         about = resources(resource.id)
         if any(instance.failed or instance.ignored for instance in resource.instances):
             if not resource.failures:
-                yield _listed(f"resource '{resource.id}' has failed")._replace(about=about)
+                yield _status_finding(f"resource '{resource.id}' has failed")._replace(about=about)
         elif resource.is_fencing and not resource.nodes:
-            finding = _listed(f"fence device '{resource.id}' is stopped")._replace(
+            finding = _status_finding(f"fence device '{resource.id}' is stopped")._replace(
                 why=obstacle or "the cluster may be unable to fence a node with it",
                 about=about,
                 shows=Condition.RESOURCE_STOPPED if obstacle else Condition.FENCE_DEVICE_FAILED,

@@ -135,7 +135,9 @@ def fencing_failed(
 def _host_map_advice(target: str, names: list[str], pacemaker: Pacemaker | Unknown) -> str:
     """Returns the advice to check the port that a device maps the node to, as the test of a device does not
     use it. Returns an empty string if no device has one."""
-    for device in () if isinstance(pacemaker, Unknown) else fence_devices(pacemaker):
+    if isinstance(pacemaker, Unknown):
+        return ""
+    for device in fence_devices(pacemaker):
         if device.id in names and (port := device.host_map.ports.get(target.lower())):
             return f"check that {target} is '{port}' on the device, as pcmk_host_map of '{device.id}' says"
     return ""

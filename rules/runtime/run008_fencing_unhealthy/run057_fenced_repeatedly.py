@@ -99,6 +99,8 @@ def fenced_repeatedly(
 def _reason_notes(log: Log | Unknown, target: str) -> Iterator[Note]:
     """Yields notes on why Pacemaker decided to fence the node. Only the log of the node that decided it has
     them."""
-    for symptom in () if isinstance(log, Unknown) else log.symptoms:
+    if isinstance(log, Unknown):
+        return
+    for symptom in log.symptoms:
         if symptom.kind in REASON_MESSAGES and symptom.values.get("target") == target:
             yield Note(evidence(symptom.origin, symptom.line), "the reason")

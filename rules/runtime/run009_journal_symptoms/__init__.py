@@ -45,7 +45,6 @@ def log_findings(
     )
     for symptom in (*log.symptoms, *past):
         kind = kind_of_symptom(symptom.kind)
-        # `least` is how often the message must occur to be reported.
         if symptom.kind not in kinds or kind is None or symptom.times < kind.min_count:
             continue
         recent = symptom.last is not None and log.now - symptom.last <= RECENT_SECONDS

@@ -111,7 +111,9 @@ def _sbd_targets(cluster: ClusterState | Unknown, pacemaker: Pacemaker | Unknown
         ),
         None,
     )
-    for node in cluster.nodes if device is not None else ():
+    if device is None:
+        return
+    for node in cluster.nodes:
         is_member = node.online and not node.pending and node.type == "member"
-        if is_member and device and (device.targets is None or node.name.lower() in device.targets):
+        if is_member and (device.targets is None or node.name.lower() in device.targets):
             yield node.name

@@ -64,7 +64,9 @@ from . import (
 def sbd_message_unread(
     disks: SbdDisks, stack: Stack, identity: Identity, settings: SbdFile | Unknown
 ) -> Findings:
-    for disk in disks.usable if is_sbd_watching(stack) else ():
+    if not is_sbd_watching(stack):
+        return
+    for disk in disks.usable:
         slot = disk.slot(own_slot_name(settings, identity))
         if slot is not None and slot.message in FENCING_MESSAGES:
             yield Finding(

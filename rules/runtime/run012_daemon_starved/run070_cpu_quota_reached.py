@@ -49,7 +49,6 @@ from hadoctor.rule import Condition, Findings, When, rule
 )
 def cpu_quota_reached(cpu: CpuTime) -> Findings:
     for quota in cpu.quotas:
-        # `held` counts the periods in which the group was throttled, and `new` the recent ones.
         if quota.throttled_periods:
             recently = (
                 f", {quota.recently_throttled} times in the last {cpu.seconds:.1f} s"

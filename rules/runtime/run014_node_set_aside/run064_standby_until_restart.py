@@ -61,15 +61,13 @@ from . import count_usable_nodes
 def standby_until_restart(
     cluster: ClusterState, pacemaker: Pacemaker | Unknown, identity: Identity | Unknown
 ) -> Findings:
-    # `changed` means that nodes or resources changed while the facts were collected.
     if cluster.changed_while_probing:
         return  # The standby may just have been removed from the configuration.
     usable, usable_text = count_usable_nodes(cluster, pacemaker)
     # The status does not show whether the state is permanent or ends with a restart. Only the configuration
     # does.
-    # `unshown` names the parts that a pasted status leaves out; it is empty for a live status.
     has_config = isinstance(pacemaker, Pacemaker) and (
-        pacemaker.is_complete or not cluster.missing_parts
+        pacemaker.is_complete or not cluster.is_pasted
     )
     until = " until its Pacemaker restarts" if has_config else ""
     for node in cluster.nodes:

@@ -93,9 +93,11 @@ def _health_attributes(file: PacemakerFile | Unknown, node: NodeState) -> list[s
     """Returns the names of the node's transient attributes that have the colour of its health."""
     cib = None if isinstance(file, Unknown) else file.cib
     status = None if cib is None else cib.first("status")
+    if status is None:
+        return []
     return [
         name
-        for state in (status.all("node_state") if status is not None else ())
+        for state in status.all("node_state")
         if state.get("uname") == node.name
         for attributes in state.all("transient_attributes")
         for pair in attributes.walk()

@@ -45,9 +45,11 @@ UNSTABLE_NAME = r"/dev/(?:[sv]d[a-z]+|xvd[a-z]+|dm-|nvme)\w*|/dev/mapper/mpath[a
 )
 def sbd_disk_name_unstable(file: SbdFile) -> Findings:
     setting = file.sbd.get("SBD_DEVICE")
+    if setting is None:
+        return
     # SBD supports at most three disks; FEN051 reports more.
-    for device in file.sbd.devices[:3] if setting is not None else ():
-        if setting is not None and re.fullmatch(UNSTABLE_NAME, device):
+    for device in file.sbd.devices[:3]:
+        if re.fullmatch(UNSTABLE_NAME, device):
             yield Finding(
                 f"'{device}' in SBD_DEVICE can be another disk after a reboot",
                 setting.at,

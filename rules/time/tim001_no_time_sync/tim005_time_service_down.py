@@ -52,10 +52,9 @@ WHY = (
 def time_service_down(clock: Clock) -> Findings:
     if clock.running:
         return
-    # `helpers` are other running programs that may set the clock, such as ptp4l or vmtoolsd.
     if clock.other_setters:
-        helpers = listed(clock.other_setters)
-        yield Unchecked(f"whether {helpers} sets the clock", evidence("/proc", helpers))
+        setters = listed(clock.other_setters)
+        yield Unchecked(f"whether {setters} sets the clock", evidence("/proc", setters))
     elif clock.container and all(daemon.kind == "timesyncd" for daemon in clock.daemons):
         # timesyncd comes with the image, and systemd never starts it in a container.
         yield Unchecked("whether the host of this container sets the clock", evidence("/proc"))
@@ -74,10 +73,11 @@ def _stopped_finding(daemons: tuple[TimeDaemon, ...]) -> Finding:
     first, names = daemons[0], [daemon.label for daemon in daemons]
     config_error = next((daemon.config_error for daemon in daemons if daemon.config_error), "")
     start: str = sh("systemctl enable --now -- {}", names[0])
-    states = ("has failed", "have failed") if first.failed else ("is stopped", "are stopped")
+    if first.failed:
+        state = "have failed" if len(names) > 1 else "has failed"
+    else:
+        state = "are stopped" if len(names) > 1 else "is stopped"
     unit, reason = None if config_error else first.service, ""
-    # `blockage` is a phrase about the unit that keeps it from starting, such as "requires X, which has
-    # failed". The last of the `blockers` is the root cause.
     if unit and unit.blocker_phrase:
         reason = f"; {unit.name} {unit.blocker_phrase}"
         start = sh("systemctl status -- {}", unit.blockers[-1].unit)
@@ -88,12 +88,13 @@ def _stopped_finding(daemons: tuple[TimeDaemon, ...]) -> Finding:
         reason = f" ({unit.ending})" if unit.ending else ""
         start = sh("correct the cause (journalctl -u {} -n 20), then ", unit.name) + start
     finding = Finding(
-        f"no time service is running: {listed(names)} {states[len(names) > 1]}{reason}",
+        f"no time service is running: {listed(names)} {state}{reason}",
         at=evidence(
             sh("systemctl is-active -- {}", names[0]), "failed" if first.failed else "inactive"
         ),
         notes=(Note(evidence("chronyd -p", config_error), "error in its configuration"),)
-        * bool(config_error),
+        if config_error
+        else (),
         why=WHY,
         fix=guided(f"correct what chronyd -p reports, then {start}" if config_error else start),
     )

@@ -82,9 +82,8 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
     daemon = clock.running[0]
     at, name = evidence(state.command, state.line), daemon.label
     no_source_answers = bool(state.sources) and state.reachable == 0
-    # chronyd keeps reporting its last source after it has rejected all of them.
-    # `unselected` has the sources if the daemon has selected none. The mark "x" means that a source disagrees
-    # with the others, and "~" that its time varies too much.
+    # chronyd keeps reporting its last source after it has rejected all of them. The mark "x" means that a
+    # source disagrees with the others, and "~" that its time varies too much.
     disagree = any(source.mark == "x" for source in state.unselected_sources)
     if state.follows_source and not (no_source_answers or disagree) and state.sources != 0:
         return
@@ -147,9 +146,9 @@ def _reason(name: str, state: Synchronization) -> tuple[str, str]:
             f"{name} only gets answers from servers that are not synchronised themselves: {lost}",
             "repair the time service on those servers, or use others",
         )
-    if vague := sources_where(lambda source: source.dispersion >= MAX_DISTANCE_SECONDS):
+    if imprecise := sources_where(lambda source: source.dispersion >= MAX_DISTANCE_SECONDS):
         return (
-            f"{name} rejects servers that report an error of {MAX_DISTANCE_SECONDS:g} s or more: {vague}",
+            f"{name} rejects servers that report an error of {MAX_DISTANCE_SECONDS:g} s or more: {imprecise}",
             "use better servers, or raise maxdistance in chrony.conf",
         )
     if state.reachable == 0:
@@ -173,10 +172,12 @@ def _interfaces_to(servers: tuple[str, ...], interfaces: Interfaces) -> tuple[Th
     """Returns the interfaces in the networks of the servers, or all working interfaces if the servers are
     behind a router."""
     literals = [address for address in map(parse, servers) if isinstance(address, IpLiteral)]
-    near = [local.interface for literal in literals for local in interfaces.in_network_of(literal)]
+    same_network = [
+        local.interface for literal in literals for local in interfaces.in_network_of(literal)
+    ]
     working = (
         nic.name
         for nic in interfaces.interfaces
         if nic.up and nic.addresses and not nic.flags & {"LOOPBACK", "NO-CARRIER"}
     )
-    return tuple(map(interface, dict.fromkeys(near or working)))
+    return tuple(map(interface, dict.fromkeys(same_network or working)))
