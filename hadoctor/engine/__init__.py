@@ -1,4 +1,5 @@
 """Runs the rules, and collects their findings in a `Report`. `pipeline.run` is the entry point.
+`results` and `diagnosis_results` define the report and its parts.
 
 `registry` selects and loads the rules. `site_rules` loads a team's own, `site_trust` decides if they may run,
 and `site_pages` tests them. `old_names` and `old_answers` keep those of earlier releases working.
@@ -10,14 +11,16 @@ The steps of `pipeline`, in their order:
 
 1. `corosync_2` recognises a file for that release. `scheduler_reasons` and `takeovers` add the scheduler's
    answers to the facts of nodes.
-2. `readings` passes each reading of a group of inputs to `run`, which runs the rules once. There are several
-   for `templates` and for corosync 2. `ignored` drops the findings that do not apply.
+2. `readings` passes each reading of a group of inputs to `run`, which runs the rules once, with
+   `apply_rule` and `answer_cache`. There are several readings for corosync 2 and for `templates`, whose
+   findings `template_agreement` merges. `ignored` drops the findings that do not apply.
 3. `uncertain_inputs` weighs the findings about fragments and examples, with `other_releases`.
 4. `invariants` says whether the cluster is healthy.
 5. `duplicates` merges findings, and `suppressions` applies the comments in the inputs.
 
-`diagnosis/check.py` continues with `uncounted`, `failed_actions`, `baseline_file` and `upgrade`. `outcome`
-says whether the result passes. `fingerprint` identifies a finding from one run to the next.
+`diagnosis/check.py` continues with `uncounted`, `failed_actions`, `baseline_file` (with `baseline`) and
+`upgrade`. `outcome` says whether the result passes. `fingerprint` identifies a finding from one run to the
+next.
 
 `fix` applies fixes to a text, `fix_files` to the inputs of a run, and `diff` shows them. `rule_page` and
 `examples` read the pages of rules."""

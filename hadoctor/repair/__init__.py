@@ -3,12 +3,16 @@
 * Planning: `planners` turns a node's findings into repairs (`step`, `cib_patch`) and procedures for a
   human (`procedure`). `node_plan` calls them, and `intents`, `urgency` and `failed_before` refine the
   result. `distribute` chooses among the `file_versions` and plans each `transfer`, `cluster_plan` plans
-  for the whole cluster, and `jobs` orders it all. `planning` does this anew for each diagnosis.
+  for the whole cluster, and `jobs` orders it all. `planning` does this anew for each diagnosis, and
+  `remote_plan` for another node. `cib_commands` shows a patch as commands.
 * Predicting: every change passes `gate`, which asks `prediction`, `quorum_model` and `objections`.
-  `status` polls the nodes, and `health` compares two states.
+  `cib_prediction` asks the scheduler, `status` polls the nodes, and `health` compares two states.
 * Applying: `sessions` connects to each node's `agent`, where `apply` runs a repair with `executor` and
   `disk`, and keeps its `records` in the `journal`. `rollback` and `rollback_timer` undo it. `rollout`
-  changes several nodes; `drill` tests failover.
+  changes several nodes, and `install` puts another node's file in place. `unmask` puts the secrets back,
+  and `signals` keeps a change from being interrupted.
+* Testing failover: `drill` puts a node on `standby`, with `drill_objections`, `drill_preview` and
+  `drill_wait`.
 * Deciding: `loop` runs the jobs that `consent` allows, and `job_run` keeps each one or rolls it back
   (`verification`, `job_result`). `undo` reverses one of the `undo_items`, and `drill_start` lets a drill
   begin. They talk to the user through `operator` and `events`. Loop and undo reach the nodes through

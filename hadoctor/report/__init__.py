@@ -2,7 +2,10 @@
 
 * Each choice of `--format` has a module of its name, such as `human`, `json_lines` or `sarif`.
 * `diagnosis` shows a diagnosis as a `board`, a `cluster_board` or for `pasted` text, with its `causes`,
-  `hints` and `next_step`. `screen` chooses the `detail` that fits.
+  `hints` and `next_step`. `screen` chooses the `detail` that fits. `layer_status` rates each layer, and
+  `grid` draws the table of nodes.
+* `bundles`, `comparison`, `planned_work`, `uncounted`, `upgrade` and `verdict` add the sections of these
+  names, and `summary` ends the report.
 * `repairs`, `rollout`, `distribution`, `jobs` and `job_result` show repairs.
 * `drill`, `explain`, `forecast`, `history` and `why` show the results of other commands.
 * `fold` combines findings, and `entry`, `short_entry`, `listing` and `frame` format them. `gaps` says

@@ -1,10 +1,14 @@
 """Parses text into syntax trees with positions.
 
-* `corosync` parses corosync.conf into the nodes of `tree`.
-* `crm` splits crm shell text into statements, and `pcs` parses the commands and the output of pcs.
-* `xml` parses and prints the elements of `element`, the common form of all Pacemaker configurations.
+* `corosync` parses corosync.conf into the nodes of `corosync_tree`, with `corosync_lines` and
+  `corosync_braces`.
+* `crm` splits crm shell text into statements, and `pcs` parses the commands of pcs. `pcs_config` parses
+  its output, and `pcs_rule` its rule expressions.
+* `xml` parses XML into the elements of `element`, the common form of all Pacemaker configurations.
+  `xml_errors` explains what is not well-formed, and `xml_output` prints elements.
 * `shell` parses a script or a pasted session, and `yaml` a playbook.
-* `derived` maps a generated text back to the user's file, and finds the comments for hadoctor.
+* `derived` maps a generated text back to the user's file.
+* `suppression_comments` has the comments for hadoctor, and `size_budget` limits what is read.
 
 This module is the interface to Lark and the grammars in `grammars/`. A grammar is built once per process, for
 the first text in its language. Lark's own cache is not used: it is a pickle with a guessable name in the

@@ -6,6 +6,6 @@
   it.
 * `log_facts` turns the log lines into facts.
 * `excerpts` makes the pasted configurations readable. `mixed_input` and `corosync_conf` find them for
-  `hadoctor check`.
+  `hadoctor check` and `hadoctor plan`.
 
 `diagnosis.pasted` diagnoses the nodes that the parts describe."""

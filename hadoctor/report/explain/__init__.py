@@ -1,5 +1,5 @@
-"""Builds the pages of `hadoctor explain`, for the options of `corosync` and `pacemaker` and for
-`agents`."""
+"""Builds the pages of `hadoctor explain`, for the options of `corosync` and `pacemaker` and for `agents`. The
+texts about agents come from `agent_descriptions`."""
 
 from __future__ import annotations
 
