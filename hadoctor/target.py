@@ -177,7 +177,7 @@ DISTRIBUTIONS = {
     "pve8": DistributionRelease("Proxmox VE 8", "corosync=3.1.7 pacemaker=2.1.5", "pve7"),
     "pve9": DistributionRelease("Proxmox VE 9", "corosync=3.1.9 pacemaker=3.0.0", "pve8"),
 }
-"""The known distribution releases. `model/pacemaker/agent_history.py` lists the agents that each has
+"""The known distribution releases. `model/pacemaker/dropped_features.py` lists the agents that each has
 dropped."""
 
 

@@ -86,7 +86,7 @@ class ClusterInput(NamedTuple):
 
     def situation(self, scheduler: Scheduler) -> Situation:
         """Returns the configuration with its status. If the input has no status, that of a healthy, idle
-        cluster is simulated; `quick` leaves the monitors and probes out of that simulation."""
+        cluster is simulated, without monitors and probes."""
         return build_situation(
             scheduler, self.pacemaker, self.file, self.facts, self.collected_at, skip_monitors=True
         )

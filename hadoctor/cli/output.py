@@ -109,7 +109,7 @@ def write_report(
         from hadoctor.report import terminal
         from hadoctor.report.upgrade import upgrade_lines
 
-        # `brief` is set if the upgrade check adds no finding to those of `check` that were just printed.
+        # The findings of `check` were just printed, so they are not repeated if the upgrade adds none.
         brief = len(report.with_changes().findings) == len(report.findings) and not diagnosis
         lines = upgrade_lines(report.upgrade, brief=brief, only_some_rules=bool(options.select))
         terminal.write_terminal(

@@ -42,8 +42,7 @@ def compare_pacemaker_findings(
     targets: Targets,
 ) -> FindingChanges:
     """Returns how the findings of two Pacemaker configurations differ. Both are checked as XML, so that their
-    notations make no difference. `remarks` are the `hadoctor:` comments of the new text, which can suppress
-    findings."""
+    notations make no difference. Only the comments of the new text can suppress findings."""
     if old is new:
         return [], []
     texts = [

@@ -111,7 +111,7 @@ def showing_progress(activity: str | Callable[[], str]) -> Iterator[None]:
     """Shows the activity and its duration if the block takes long. The block may print or ask only while
     the progress is paused. In nested blocks, only the outermost activity is shown.
 
-    A timer signal updates the line, not a thread. `util.files.deferred_signals` blocks signals only for the
+    A timer signal updates the line, not a thread. `util.signals.deferred_signals` blocks signals only for the
     thread that calls it, so a second thread would still receive them while a file is written."""
     _, outer_interval = signal.getitimer(signal.ITIMER_REAL)
     if outer_interval or not _can_show_progress():

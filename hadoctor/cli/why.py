@@ -148,7 +148,6 @@ def run_why(query: WhyArguments, format_: str, color: str) -> NoReturn:
         sys.exit(Exit.INPUT)
     if past and not (explanation or past.incident or past.history.complete):
         fail(f"cannot explain {query.name!r}: {_DAMAGED_LOGS}", Exit.INPUT)
-    # `well` means that the resource or node is as it should be.
     healthy = explanation.well if explanation else not (past and past.incident)
     sys.exit(Exit.CLEAN if healthy else Exit.FINDINGS)
 

@@ -1,7 +1,7 @@
 """Reads the facts of one node from its support bundle.
 
 Many probes treat a file that they cannot read as nonexistent, which would be wrong for a file that
-was not collected. So a probe runs only if it declares `in_bundle`, and the facts of all other probes
+was not collected. So a probe runs only if it declares `runs_on_bundles`, and the facts of all other probes
 are unknown."""
 
 from __future__ import annotations

@@ -106,7 +106,6 @@ def _is_rejected(facts: Facts) -> bool:
 
     All built-in rules run, so that selecting some of them does not change the target."""
     return any(
-        # `blocks` is set if the defect keeps corosync from loading the file or from starting.
         isinstance(answer, Finding) and answer.blocks
         for rule in select_rules((), ()).of(COROSYNC)
         if applies(rule, facts)

@@ -72,7 +72,8 @@ class Wait(NamedTuple):
 
 
 class Account(NamedTuple):
-    """What has happened in a cluster, and what it is doing now. See `diagnosis/account.py`."""
+    """What has happened in a cluster, and what it is doing now. See `diagnosis/incident_causes.py` and
+    `diagnosis/current_transition.py`."""
 
     incident: Incident | None = None
     """The incident behind the first cause that has one, or else the main one of `history`."""

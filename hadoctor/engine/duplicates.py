@@ -63,7 +63,6 @@ def merge_across_nodes(findings: Iterable[Reported], nodes: Iterable[str]) -> li
         if prefix is None:
             kept.append(reported)
             continue
-        # `common` is the message without its node-specific part, if it has such a part.
         message = reported.finding.common or reported.finding.message
         key = (reported.code, message, name.removeprefix(prefix), at.text)
         number = first_index.setdefault(key, len(kept))

@@ -48,8 +48,7 @@ def _failures_in_cib(subject: Subject, text: bytes) -> tuple[Failure, ...]:
         return ()
     # The argument is the time at which the CIB was collected, which is unknown for a file.
     state = CibStatus(cib, model).cluster(0)
-    # `unfit` has the errors from the first probe on a node, such as a missing agent. They are harmless if
-    # the resource runs on another node.
+    # Failed probes, as for a missing agent, are harmless if the resource runs on another node.
     running = {resource.id for resource in state.resources if resource.active}
     return (
         *state.failures,

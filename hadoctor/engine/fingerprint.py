@@ -38,7 +38,7 @@ _SECRET_VALUES = (
     + rb"[\"'])",
 )
 """The values that are left out of a fingerprint. This is part of the stored format, so it must not
-change when more secrets are added to `util.secret`."""
+change when more secrets are added to `util.secret_names`."""
 
 
 def fingerprint(reported: Reported) -> str:
@@ -94,9 +94,7 @@ def _masked_context(at: Span) -> tuple[bytes, int]:
     text = at.source.data[start : at.start + CONTEXT_BYTES]
     if re.search(rb"(?i)key|pass|secret|credential", text):
         for form in _SECRET_VALUES:
-            text = re.sub(
-                form, lambda match: match["before"] + b"*" * len(match["value"]), text
-            )
+            text = re.sub(form, lambda match: match["before"] + b"*" * len(match["value"]), text)
     return text, at.start - start
 
 

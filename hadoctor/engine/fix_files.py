@@ -96,7 +96,6 @@ class Fixer:
         if not any(split_uncounted([subject], [])):
             return subject
         path, kind = subject.source.name, subject.input.kind
-        # `original_bytes` is set only for a damaged file, whose `source` is the restored text.
         data = subject.original_bytes or subject.source.file.data
         if subject.allows_edit is allow_no_edit:
             self.log.append(

@@ -158,7 +158,6 @@ class RuleRunner:
         fix, allows = finding.fix, self._allows_edit_by_path.get(finding.at.source.name)
         if fix and allows and not all(map(allows, fix.edits)):
             finding = finding._replace(fix=guided(fix.title))
-        # `mirror` is the same finding as seen from the other of two files that differ.
         if finding.mirror:
             finding = finding._replace(mirror=redact_finding(finding.mirror))
         return redact_finding(finding)

@@ -99,7 +99,7 @@ class Settings(NamedTuple):
 
 def profile_severity(profile: str, reported: Reported) -> Severity:
     """Returns the severity that suits the purpose of a cluster. A profile never turns a rule off."""
-    # `blocks` is set if the defect keeps the real program from loading the file or from starting.
+    # Even in a lab, the real program has to load the file and start.
     if profile == "lab" and reported.code in USUAL_IN_A_LAB and not reported.finding.blocks:
         return Severity.INFO
     if profile == "strict" and reported.severity is Severity.INFO:

@@ -99,7 +99,6 @@ class Agreement:
 
     def _is_independent(self, reported: Reported, reading: Reading) -> bool:
         """Returns whether a finding is independent of the placeholders."""
-        # `reach` says how much of the text the rule has to see to be sure of its finding.
         reach = reported.finding.reach
         # Whether a program rejects a statement may depend on the spelling of names, and on other statements.
         is_about_relations = reach is Reach.REPORTED_STATEMENTS and not reported.finding.blocks
@@ -111,8 +110,7 @@ class Agreement:
         )
         if at is None:
             return True
-        # `upgrade` marks a finding that only applies to corosync 3. It does not count inside a condition on
-        # the version.
+        # A finding that only applies to corosync 3 does not count inside a condition on the version.
         if reported.upgrade and any(
             "version" in condition for condition in self._conditions_at(at)
         ):
@@ -155,7 +153,7 @@ def _restore_placeholders(finding: Finding, reading: Reading) -> Finding:
     """Returns the finding with the placeholders instead of their stand-in names."""
 
     def restore(text: str) -> str:
-        # `collect/inputs/templates/placeholders.py` makes up these names, such as `zqa1z`.
+        # `collect/inputs/templates/stand_ins.py` makes up these names, such as `zqa1z`.
         return re.sub(
             r"zq[a-z]\d+z", lambda word: reading.placeholder_by_name.get(word[0], word[0]), text
         )

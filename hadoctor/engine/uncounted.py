@@ -1,6 +1,6 @@
 """Adds the results for uncounted files, whose findings do not affect the exit code: see
-`collect/inputs/folders.py`. They get a run of their own, so that they cannot change the result for any other
-file."""
+`collect/inputs/folder_search.py`. They get a run of their own, so that they cannot change the result for any
+other file."""
 
 from __future__ import annotations
 
@@ -33,8 +33,8 @@ def with_uncounted(report: Report, uncounted: Report) -> Report:
         ),
         skipped=(
             *report.skipped,
-            # `cut_off` marks a rule that had too many findings to list them all. That can fail a run,
-            # so the mark is removed for files that do not affect the exit code.
+            # A rule with too many findings to list can fail a run, so that mark is removed for files that do
+            # not affect the exit code.
             *(skipped._replace(cut_off=None) for skipped in uncounted.skipped),
             *failed,
         ),

@@ -20,8 +20,7 @@ _MAC = r"[0-9a-f]{2}(?::[0-9a-f]{2}){5}"
 class HostAddress(NamedTuple):
     """An IP address of this host.
 
-    `dynamic` says that it was assigned by
-    DHCP or the like, not configured manually."""
+    `dynamic` says that it was assigned by DHCP or the like, not configured manually."""
 
     literal: IpLiteral
     prefix_length: int

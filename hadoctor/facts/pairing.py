@@ -179,7 +179,6 @@ def _may_be_same_cluster(cib: _PairCandidate, conf: _PairCandidate) -> bool:
 
     In one folder, or with text from a pipe, a single contradiction (cluster name or hosts) is a mistake for
     the rules to report. Elsewhere it indicates another cluster."""
-    # `companion_folder` is None for text that does not come from a folder, as from a pipe.
     if conf.folder == cib.folder or cib.subject.companion_folder is None:
         return not (cib.names_differ(conf) and cib.hosts_differ(conf))
     if cib.subject.may_lack_conf:

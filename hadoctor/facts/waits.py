@@ -77,11 +77,8 @@ class WaitFinder:
         )
         lineage = resource.self_and_ancestors if resource else ()
         for need in (need for ancestor in lineage for need in known.get(ancestor.id, ())):
-            # `any_of` has alternatives, of which one running resource is enough. `to_promote` marks a
-            # dependency of the promotion, rather than of the start.
             met = any(self._runs(name, need.other_promoted) for name in need.any_of)
-            # A dependency with the relation `apart` keeps resources on different nodes, so nothing waits
-            # for it.
+            # Nothing waits for a dependency that only keeps resources on different nodes.
             if need.is_only_for_promotion == promoted and need.relation != "apart" and not met:
                 for other in self._pacemaker.resources_named(need.other):
                     yield from ((need, primitive) for primitive in [*other.primitives()] or [other])

@@ -178,7 +178,8 @@ SUSE = Distribution(
     still_maintained=(("15", "corosync"),),
 )
 DISTRIBUTIONS = (DEBIAN, UBUNTU, RHEL, SUSE)
-"""The known distributions. Proxmox VE counts as Debian; `facts/node/files.py` handles its differences."""
+"""The known distributions. Proxmox VE counts as Debian; `facts/node/proxmox_ve.py` handles its
+differences."""
 
 
 def find_distribution(*ids: str) -> Distribution | None:

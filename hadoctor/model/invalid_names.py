@@ -19,8 +19,8 @@ from hadoctor.syntax.corosync_tree import Pair, Section
 class BadName(NamedTuple):
     """A path that corosync cannot store.
 
-    `invalid_part` is `key`, `section`, `value` (of subsys or name, which become a
-    part of the path), or `short` if the whole path has fewer than three characters."""
+    `invalid_part` is `key`, `section`, `value` (of subsys or name, which become a part of the path), or
+    `short` if the whole path has fewer than three characters."""
 
     fault: CmapFault
     invalid_part: str

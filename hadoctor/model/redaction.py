@@ -97,8 +97,8 @@ def _argument_places(
     """Yields the places of the arguments of unknown programs in a script.
 
     Three kinds of commands may build the configuration, so their arguments stay visible: the script's own
-    `functions`, a program whose name is in a variable, and `echo`, unless it pipes into an unknown program.
-    A step's `after` is the operator that comes before it."""
+    `functions`, a program whose name is in a variable, and `echo`, unless it pipes into an unknown
+    program."""
     from hadoctor.syntax.shell import Compound, SimpleCommand
 
     for number, (node, _) in enumerate(steps):

@@ -195,7 +195,6 @@ def encrypts(conf: CorosyncFile | None) -> bool:
 @lru_cache(maxsize=32)
 def why_rejected(text: bytes, release: Target) -> str:
     """Returns why corosync rejects a file on any host, if it does. Ignores settings and suppressions."""
-    # Without its `remarks`, no comment in the file can suppress a finding.
     file = corosync_subject(Source(CONF, text), release)._replace(suppression_comments=())
     report = run([file], select_rules(), DEFAULT_TARGETS._replace(corosync=release))
     return next((str(reported) for reported in report.findings if reported.finding.blocks), "")

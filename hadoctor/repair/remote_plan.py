@@ -59,7 +59,7 @@ def plan_remote_node(
 def _plan_remotely(
     result: NodeResult, report: Report, facts: Facts, targets: Targets, codes: Collection[str]
 ) -> Plan:
-    """Plans through a connection. Raises LostError if an answer was missing because it ended."""
+    """Plans through a connection. Raises ConnectionLostError if an answer was missing because it ended."""
     with connect(result.route, PROBE_AGENT) as connection:
         world = RemoteWorld(connection)
         planned = plan_node(report, facts, world, targets, lambda finding: finding.code in codes)

@@ -45,7 +45,8 @@ CALL_LIMIT = 60.0
 
 
 class NodeSession:
-    """Holds a node's journal lock. Raises RefusedError if another run has it, LostError if unreachable."""
+    """Holds a node's journal lock. Raises RefusedError if another run has it, ConnectionLostError if
+    unreachable."""
 
     def __init__(self, route: SshRoute) -> None:
         self.connection = connect(route, AGENT)
@@ -234,7 +235,7 @@ def read_history(results: Sequence[NodeResult]) -> RepairHistory:
 
 
 def read_journal(connection: Connection) -> tuple[EntryInfo | Unreadable, ...]:
-    """Returns the journal of a node that runs AGENT, oldest entry first. Raises LostError."""
+    """Returns the journal of a node that runs AGENT, oldest entry first. Raises ConnectionLostError."""
     return tuple(_call(connection, tuple[EntryInfo | Unreadable, ...], "listing", limit=STEP_LIMIT))
 
 

@@ -236,8 +236,8 @@ def _findings_of_layer(causes: Sequence[FoldedCause], name: str) -> list[Reporte
 
 
 def _notable_infos(report: Report, board_info: BoardInfo) -> Iterator[Reported]:
-    """Yields at most one info finding for each healthy layer: the first whose rule has `noted` set, which
-    marks a probable mistake."""
+    """Yields at most one info finding for each healthy layer: the first whose rule sets `always_in_overview`,
+    which marks a probable mistake."""
     done_layers = {
         layer_of(reported) for reported in report.findings if reported.severity > Severity.INFO
     }

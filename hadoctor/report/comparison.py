@@ -28,7 +28,6 @@ def _comparison_lines(comparisons: Sequence[Comparison], verbose: bool) -> Itera
     for comparison in comparisons:
         yield []
         yield [("path", printable(_comparison_heading(comparison)))]
-        # `difference.state` is true for a difference in the running state, and false for one in a setting.
         settings = [
             difference.text for difference in comparison.differences if not difference.state
         ]

@@ -47,8 +47,8 @@ def outcome_lines(outcome: DrillOutcome) -> Lines:
         yield from _phase_lines(f"{node} online again", outcome.back)
         for gap in outcome.gaps:
             if gap.back is not None:
-                # `seen_from` names the node that sent the requests. A remark may follow after a comma; it
-                # only applies to the first phase, so it is dropped here.
+                # A remark may follow the name of the node after a comma; it only applies to the first phase,
+                # so it is dropped here.
                 yield _outage_line(gap, gap.back, gap.seen_from.partition(",")[0])
         for move in outcome.elsewhere:
             previous = f" (was on {', '.join(move.origin)})" if move.origin else ""

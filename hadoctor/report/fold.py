@@ -78,15 +78,14 @@ def merge_across_files(shown: Iterable[ShownFinding]) -> tuple[ShownFinding, ...
     Such repeats come from the files of several nodes, or from the translations of a guide."""
 
     result: list[ShownFinding] = []
-    firsts: dict[object, int] = {}
+    first_index_by_key: dict[object, int] = {}
     repeats: dict[int, list[Span]] = {}
-    # `firsts` has the index in `result` of the first finding with each key. The findings about an upgrade
-    # count as the same if they are about the same releases.
+    # The findings about an upgrade count as the same if they are about the same releases.
     for entry in shown:
         code, _, severity, finding, *_ = entry.reported
         content = code, severity, finding.message, frozenset(other.code for other in entry.covered)
         key = release_names(entry.reported) if entry.reported.upgrade else content
-        first = firsts.setdefault(key, len(result))
+        first = first_index_by_key.setdefault(key, len(result))
         at = _main_location(entry.reported)
         if (
             first < len(result)
@@ -164,12 +163,12 @@ def _parents(findings: Sequence[Reported]) -> dict[int, int]:
                 parents[covered_index] = number
     # A guide repeats a command in several steps, or for both shells. Only the first finding is shown. The
     # message about a deliberate setting may vary with the resources, but the setting is the same.
-    firsts: dict[tuple[str, str, str], int] = {}
+    first_index_by_key: dict[tuple[str, str, str], int] = {}
     for number, reported in enumerate(findings):
         if number not in parents and (rule := rule_of(reported.code)):
             message = "" if rule.is_often_intentional else reported.finding.message
             key = reported.code, reported.finding.at.source.name, message
-            first = firsts.setdefault(key, number)
+            first = first_index_by_key.setdefault(key, number)
             if first != number and reported.guessed and _is_no_worse(reported, findings[first]):
                 parents[number] = first
     return parents

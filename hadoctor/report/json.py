@@ -48,7 +48,6 @@ def document(report: Report, diagnosis: Diagnosis | None = None) -> dict[str, An
             "releases": [
                 {
                     "program": program,
-                    # `words` is the release as it is shown to people.
                     "release": target.words,
                     # The schema allows only a fixed list of origins, and "file" is not among them.
                     "origin": "default" if target.origin == "file" else target.origin,

@@ -36,7 +36,7 @@ def group_by_defect(findings: Sequence[Reported]) -> list[list[int]]:
         defect = reported.code, reported.severity, subject
         # Two findings on one node that name no path are different defects, such as two lines of a file.
         if not any(thing.kind in PATH_KINDS for thing in about):
-            # They are numbered for each node (`on`), so that each gets a group of its own.
+            # They are numbered for each node, so that each gets a group of its own.
             repeats[defect, reported.on] += 1
         groups.setdefault((defect, repeats[defect, reported.on]), []).append(number)
     return list(groups.values())

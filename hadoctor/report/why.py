@@ -37,8 +37,6 @@ def _line(indent: int, text: str, style: str = "plain", at: Span | None = None) 
 def lines(answer: WhyAnswer) -> Iterator[Line]:
     """Yields the answer for the terminal: the state, each claim with its reasons and remedies, and the
     notes."""
-    # `well` means that the resource or node is as it should be. Each of the `topics` is a claim, such as
-    # "'web' is stopped", with its explanation.
     style = "good" if answer.well else "error"
     repeats_claim = answer.topics and answer.topics[0].claim == answer.text
     if answer.assumed:
@@ -96,7 +94,6 @@ def _claim_lines(explained_claim: ExplainedClaim, style: str, scheduler: str) ->
             f"{claim} because ", reasons[0].summary, reasons[0].factors, style, 2
         )
     yield from _remedy_lines(explanation, scheduler)
-    # `limit` says why the search for reasons ended early.
     if explanation.limit:
         yield from ([], _line(0, f"the search is incomplete: {explanation.limit}", "warning"))
 

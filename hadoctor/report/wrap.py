@@ -69,21 +69,19 @@ def _wrap_line(line: list[Piece], columns: int, hadoctor_command: str) -> Iterat
     used = sum(width(text) for _, text in row)
     # Continuation lines are aligned with the text if it begins in the first two fifths of the width.
     margin = used if 0 < used < columns * 2 // 5 else FALLBACK_INDENT
-    # `has_text` says whether the current row has a word yet, and `in_command` whether it ends inside a
-    # command.
-    has_text = in_command = False
+    row_has_word = ends_in_command = False
     for (start, end), continues in _unbreakable_parts(text, columns - margin, hadoctor_command):
         length = width(text[start:end])
         reserved = len(LINE_CONTINUATION) if continues else 0
-        if has_text and used + 1 + length + reserved > columns:
-            yield [*row, ("plain", LINE_CONTINUATION if in_command else "")]
-            row, used, has_text = [("plain", " " * margin)], margin, False
-        if has_text:
+        if row_has_word and used + 1 + length + reserved > columns:
+            yield [*row, ("plain", LINE_CONTINUATION if ends_in_command else "")]
+            row, used, row_has_word = [("plain", " " * margin)], margin, False
+        if row_has_word:
             row.append(("plain", " "))
             used += 1
         row += _slice_pieces(pieces, start, end)
         used += length
-        has_text, in_command = True, continues
+        row_has_word, ends_in_command = True, continues
     yield row
 
 

@@ -152,7 +152,7 @@ def _default_attributes(pacemaker: Pacemaker, recorded_names: set[str]) -> Attri
     """Returns the attributes that every node gets unless the status has them."""
     defaults: Attributes = {}
     for resource in pacemaker.primitives:
-        # `promotable` is None if that is unknown.
+        # A resource that may be promotable, depending on a rule, is included.
         if resource.promotable is not False:
             names = [f"master-{resource.id}", *_instance_score_names(resource)]
             defaults.update((name, PROMOTION_SCORE) for name in names if name not in recorded_names)

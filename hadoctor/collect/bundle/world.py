@@ -98,7 +98,7 @@ class BundleWorld(DirectWorld):
     def stat(self, path: str) -> FileStat | Unknown:
         """Returns the attributes of a file. If the bundle has lost its owner and mode, the file appears as
         readable by root only, so that no rule reports its permissions. For the authkey,
-        `diagnosis.bundles.undecided_rules` then lists SEC003 as not fully checked."""
+        `diagnosis.bundle_facts.undecided_rules` then lists SEC003 as not fully checked."""
         if file := self._node.files.get(path):
             return file.stat or FileStat("file", 0o400, "root", "root", len(file.data), self.now())
         installed = path in _PACKAGE_BY_PROGRAM and package_version_lines(
@@ -195,7 +195,7 @@ class BundleWorld(DirectWorld):
 
     def _last_run(self, *arguments: Any) -> LogExcerpt | Unknown:
         """Returns what a unit logged in one invocation. This replaces the task `read_journal`, which on a
-        bundle only `systemd._journal` calls.
+        bundle only `systemd.unit_failures` calls.
 
         A journal in text form has no invocation IDs, so the lines are selected by the ID of the main
         process."""

@@ -352,9 +352,9 @@ def _with_folder_facts(subject: Subject | Input, folder: str) -> Subject | Input
 
         path = os.path.join(folder, os.path.basename(subject.source.name))
         known[SecretsFile] = SecretsFile(not os.path.islink(path) and would_git_add(path))
-    # If the folder has a corosync.conf or a template for one, that file may be missing from the run
-    # (`may_lack_conf`). `facts/groups.py` then pairs this configuration with the corosync.conf of another
-    # folder only if their cluster names agree.
+    # If the folder has a corosync.conf or a template for one, that file may be missing from the run.
+    # `facts/pairing.py` then pairs this configuration with the corosync.conf of another folder only if their
+    # cluster names agree.
     folder_has_conf = any(
         os.path.lexists(os.path.join(folder, CONF + end)) for end in ("", *TEMPLATE_SUFFIXES)
     )

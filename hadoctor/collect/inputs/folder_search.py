@@ -238,7 +238,7 @@ def _is_notes(subject: Subject) -> bool:
     file = subject.facts.get(PacemakerFile)
     if not isinstance(file, PacemakerFile) or file.notation != CRM:
         return False
-    # There is a `suggestion` if the line resembles a statement, which suggests a typo rather than prose.
+    # A line that resembles a statement is a typo rather than prose.
     return (
         sum(
             refusal.stage is RefusalStage.SYNTAX and not refusal.suggestion

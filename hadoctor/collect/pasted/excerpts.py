@@ -58,8 +58,8 @@ class PastedConfig(NamedTuple):
         if self.is_complete:
             return subject._replace(allows_edit=allow_no_edit)
         if kind == CONF:
-            # An excerpt only gets the findings that are valid whatever the rest of the file has. `example`
-            # keeps it from being paired with other inputs.
+            # An excerpt only gets the findings that are valid whatever the rest of the file has. Its own
+            # example key keeps it from being paired with other inputs.
             return subject._replace(
                 allows_edit=allow_no_edit, excerpt=True, example_key=source.name
             )

@@ -117,7 +117,6 @@ def _with_service_errors(
     """Yields the complaints. If a service has logged why an action on it failed, that error is added to the
     `values` of the first complaint about the action, and the service's other lines of that time are left
     out."""
-    # `by_service` means that the first explaining line was logged by the service itself.
     explained = [(run, log) for run, log in _action_logs(text, now) if log.by_service]
     unused = {
         run.resource: (run, log) for run, log in reversed(_action_logs(text, now)) if log.lines

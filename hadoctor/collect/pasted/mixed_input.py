@@ -94,8 +94,7 @@ def _is_post(subject: Subject, lines: Sequence[str], parts: Sequence[LocatedPart
     sentences = [line for line in outside if PROSE.match(line)]
     if sentences and commands:
         return True
-    # `Subject.original_bytes` is set if the text was damaged and has been restored. Sentences alone do not
-    # count then.
+    # In a text that was damaged and has been restored, sentences alone do not count.
     return subject.original_bytes is None and (
         len(sentences) > 1 or any(sentence[-1] in ":?" for sentence in sentences)
     )

@@ -126,8 +126,7 @@ class _NodeInspector:
             :RESOURCES_MAX
         ]
         self.entries = {resource: _entry(resource) for resource in self.resources}
-        """What hadoctor's catalogue of services knows about each resource. `tester` is the program that tests
-        its configuration, and `from_cib` has the values that come from the resource's parameters."""
+        """What hadoctor's catalogue of services knows about each resource."""
         self.running = {
             instances.id
             for instances in by_resource(local.cluster)

@@ -43,7 +43,7 @@ MAX_OTHER_OUTPUT = 256 * 1024
 
 
 def connect(route: SshRoute, program: str) -> Connection:
-    """Starts an agent (see `agent.server`) by the name of its module. Raises LostError."""
+    """Starts an agent (see `agent.server`) by the name of its module. Raises ConnectionLostError."""
     connection = Connection(route, program)
     connection.wait_ready()
     return connection
@@ -99,7 +99,7 @@ class Connection:
             raise self.lost
 
     def ask(self, name: str, *arguments: Any, limit: float = 10.0) -> Any:
-        """Calls a function of the agent, and returns its unvalidated result. Raises LostError or
+        """Calls a function of the agent, and returns its unvalidated result. Raises ConnectionLostError or
         RemoteCallError.
 
         `limit` is the timeout in seconds."""

@@ -42,8 +42,8 @@ class Connections:
         self._all: list[Connection] = []
 
     def reach(self, routes: Sequence[SshRoute]) -> Connection:
-        """Returns a connection by the first route that works. Raises the LostError of the route that got
-        furthest."""
+        """Returns a connection by the first route that works. Raises the ConnectionLostError of the route
+        that got furthest."""
         route, outcome = self._race(routes)
         if (
             isinstance(outcome, ConnectionLostError)

@@ -65,7 +65,7 @@ class RemoteWorld:
     If it prefetches, the answers that many probes need are fetched once and kept. Otherwise each answer is
     current.
 
-    Raises LostError if the agent does not start. After that, a failure is returned as `Unknown`."""
+    Raises ConnectionLostError if the agent does not start. After that, a failure is returned as `Unknown`."""
 
     answers_instantly = False
     """See `World.answers_instantly`: each answer takes a round trip."""
@@ -203,7 +203,7 @@ class RemoteWorld:
         return (answers,) * len(paths) if isinstance(answers, Unknown) else answers
 
     def _require(self, answer: T | Unknown) -> T:
-        """Returns the answer. If it is unknown, ends the connection and raises LostError."""
+        """Returns the answer. If it is unknown, ends the connection and raises ConnectionLostError."""
         if isinstance(answer, Unknown):
             error = self.connection.lost or ConnectionLostError(
                 ConnectionFailure.LOST, printable_last_line(answer.why)

@@ -64,7 +64,7 @@ class Failover(NamedTuple):
 @stored_as(restart_obstacles="restarts")
 class Takeovers(NamedTuple):
     """Whether the other nodes could take over after the loss of each node. It is the result of
-    `scheduler.verdict.survive.check_takeovers`, as one node reports it."""
+    `scheduler.verdict.takeovers.check_takeovers`, as one node reports it."""
 
     node: str = ""
     """The node that reports it."""

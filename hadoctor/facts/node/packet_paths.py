@@ -269,9 +269,8 @@ def _packet_path(
 ) -> Trail:
     """Returns the packet path to one node on one link.
 
-    `bound_ports` are the UDP ports in use on this host, and `strangers` the flows from hosts that are not
-    in the nodelist. `detour` says that corosync sends to an address that is not known to belong to a
-    node."""
+    `bound_ports` are the UDP ports in use on this host, and `strangers` the flows from hosts that are not in
+    the nodelist. `detour` says that corosync sends to an address that is not known to belong to a node."""
     capture, port = traffic.capture, running.port(route.link)
     incoming = _flows_from_peer(capture, route)
     addressed = [

@@ -49,8 +49,7 @@ def correct_agent_name(cls: str, provider: str, type: str) -> str | None:
     known_type = suggestion.rpartition(":")[2]
     if known_type.lower() == type.lower():
         return suggestion
-    # `suffix` is what the longer name adds to the shorter one. It equals `longer` if the names begin
-    # differently.
+    # If the names begin differently, the whole longer name is left as the suffix.
     longer, shorter = sorted((known_type, type), key=len, reverse=True)
     suffix = longer.removeprefix(shorter)
     digits = {char for char in known_type if char.isdigit()}

@@ -63,7 +63,7 @@ _RUN_ERRORS = (RefusedError, StoppedError)
 
 
 def read_runs(sessions: Sessions) -> list[RolloutRun]:
-    """Returns all runs, oldest first. A run with unreadable records on a node is blocked (`doubt`)."""
+    """Returns all runs, oldest first. A run with unreadable records on a node is blocked."""
     stored = {}
     for name in sessions:
         with suppress(RefusedError, LoadError):

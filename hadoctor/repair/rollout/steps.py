@@ -111,7 +111,7 @@ def _fetch_key(
 
 def stop(monitor: RunMonitor, action: WhileStopped) -> None:
     """Stops each unit on all of the nodes before the next one."""
-    # The fallback service waits for `members` corosync members before it starts Pacemaker: for all nodes,
+    # The fallback service waits for corosync members before it starts Pacemaker: for all nodes,
     # or for one other node if Pacemaker keeps running on some.
     full_stop = set(monitor.latest.running(PACEMAKER)) <= set(action.nodes)
     members = len(monitor.nodes) if full_stop else 2

@@ -108,7 +108,7 @@ def _step_lines(incident: Incident, history: History, verbose: bool) -> Lines:
     names = [printable(step.node) for step in steps]
     column, hidden = max(map(width, names), default=0), 0
     for number, (step, name) in enumerate(zip(steps, names, strict=True)):
-        # A long chain is cut to its beginning, its last 4 steps and those that show the cause (`decisive`).
+        # A long chain is cut to its beginning, its last 4 steps and those that show the cause.
         if not verbose and not step.shows_cause and MAX_STEPS - 4 <= number < len(steps) - 4:
             hidden += 1
             continue

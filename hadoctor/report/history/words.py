@@ -127,8 +127,8 @@ def describe_outages(incident: Incident, history: History) -> Iterator[str]:
 
 
 def evidence(incident: Incident) -> list[Line]:
-    """Returns the log lines to quote for the cause. They come from the `decisive` steps, which show the
-    cause. The first line of each such step has priority over the other lines."""
+    """Returns the log lines to quote for the cause. They come from the steps that show the cause. The first
+    line of each such step has priority over the other lines."""
     lines = [
         (rank, order, line)
         for order, step in enumerate(incident.steps)

@@ -46,7 +46,7 @@ def sections(report: Report, *, live: bool) -> Sections:
     files."""
     if not live:
         causes = [FoldedCause(shown, ()) for shown in fold(report.findings)]
-        # Findings that make a program reject the file (`blocks`) come first, and then the most severe.
+        # Findings that make a program reject the file come first, and then the most severe.
         causes.sort(
             key=lambda cause: (not cause.findings[0].finding.blocks, -cause.findings[0].severity)
         )
@@ -162,7 +162,7 @@ def _card(cause: FoldedCause, number: int) -> Html:
 
 
 def _hints(cause: FoldedCause) -> Iterator[Html]:
-    """Yields the hints of a cause (`leads`), such as what changed before the problem. They are expanded if
+    """Yields the hints of a cause, such as what changed before the problem. They are expanded if
     they are the only explanation, otherwise collapsed."""
     for kind in dict.fromkeys(hint.kind for hint in cause.hints):
         items = bullets(_hint(redact_hint(hint)) for hint in cause.hints if hint.kind is kind)

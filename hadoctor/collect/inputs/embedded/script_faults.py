@@ -57,35 +57,42 @@ def faults(file: Source, flow: ShellFlow, steps: Sequence[Call | OtherLine]) -> 
     def line_of(offset: int) -> int:
         return bisect_right(starts, original_span(flow.source.span(offset, offset + 1)).start) - 1
 
-    # Both have the pcs and crm calls by the index of a logical line: `on_line` those that are on the line,
-    # and `after_input` those whose here-document should end at it.
-    on_line: dict[int, list[Call]] = {}
-    after_input: dict[int, list[Call]] = {}
+    # The pcs and crm calls, by the index of a logical line.
+    calls_on_line: dict[int, list[Call]] = {}
+    calls_with_heredoc_end: dict[int, list[Call]] = {}
     for call in steps:
         if isinstance(call, Call) and call.program.name in (PCS, CRM):
             # The arguments are on another line than the command if a function passes them on.
             words = (word.written[0].start for word in call.program.arguments)
             for number in set(map(line_of, (call.text_with_prompt.start, *words))):
-                on_line.setdefault(number, []).append(call)
+                calls_on_line.setdefault(number, []).append(call)
             if call.input and call.input.content.value:
                 last_line = line_of(call.input.content.value[-1].end - 1)
-                after_input.setdefault(last_line + 1, []).append(call)
-    found = [fault for n in on_line for fault in _look_alikes(file, lines[n], on_line[n])]
-    found += (fault for n in on_line for fault in _early_ends(file, flow, lines[n], on_line[n]))
-    if on_line and (unclosed := _unclosed_block(file)):
+                calls_with_heredoc_end.setdefault(last_line + 1, []).append(call)
+    found = [
+        fault for n in calls_on_line for fault in _look_alikes(file, lines[n], calls_on_line[n])
+    ]
+    found += (
+        fault
+        for n in calls_on_line
+        for fault in _early_ends(file, flow, lines[n], calls_on_line[n])
+    )
+    if calls_on_line and (unclosed := _unclosed_block(file)):
         found.append(unclosed)
     for error_kind, start, end in dict.fromkeys(flow.tolerated_errors):
         at = original_span(flow.source.span(start, end))
         calls = (
-            after_input if error_kind is ToleratedErrorKind.BLANKS_AT_HEREDOC_END else on_line
+            calls_with_heredoc_end
+            if error_kind is ToleratedErrorKind.BLANKS_AT_HEREDOC_END
+            else calls_on_line
         ).get(line_of(start))
         if calls and _breaks(error_kind, at, calls[-1]):
             found.append(Fault(error_kind.value, at, _correction(error_kind, at), calls))
     if fatal := b"\r" in file.data and re.search(_FAILS_WITH_CR, file.text):
         found.append(Fault(ToleratedErrorKind.CR.value, file.span(*fatal.span(1)), ""))
-    if file.text.startswith(BOM) and (0 in on_line or file.text.startswith(f"{BOM}#!")):
+    if file.text.startswith(BOM) and (0 in calls_on_line or file.text.startswith(f"{BOM}#!")):
         mark = file.span(0, len(BOM))
-        found.append(Fault(Alteration.BOM.value, mark, "", on_line.get(0, ())))
+        found.append(Fault(Alteration.BOM.value, mark, "", calls_on_line.get(0, ())))
     if is_template(file.name):
         # Jinja writes LF, whatever the line ends of the template are.
         found = [fault for fault in found if fault.cause != ToleratedErrorKind.CR.value]

@@ -97,8 +97,8 @@ def conditions_by_reading(tree: list[TemplateBlock], minimum: int) -> list[Condi
     """Returns which conditions hold in each reading. There are at least `minimum` readings.
 
     In the first readings all, none and alternating conditions hold. Further readings are added in pairs
-    that differ as much as possible, until each branch is in two of them: `engine/templates.py` reports only
-    what at least two readings agree on."""
+    that differ as much as possible, until each branch is in two of them: `engine/template_agreement.py`
+    reports only what at least two readings agree on."""
     branches = list(
         {tuple(block.conditions.items()): block.conditions for block in flatten(tree)}.values()
     )

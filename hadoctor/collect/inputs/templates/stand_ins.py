@@ -104,8 +104,8 @@ class StandIns:
     def word(self, text: str, iterations: tuple[int, ...], *, name: bool) -> str:
         """Returns a made-up word for a placeholder. With `name`, the word only names something, so a
         message may quote the placeholder instead."""
-        # A name begins with `zq`, and any other word with `zv`. `engine/templates.py` finds the names in
-        # messages, and puts the placeholders back.
+        # A name begins with `zq`, and any other word with `zv`. `engine/template_agreement.py` finds the
+        # names in messages, and puts the placeholders back.
         word = f"z{'q' if name else 'v'}{chr(ord('a') + self.reading)}{self._number(text, iterations)}z"
         if name:
             self.names[word] = text

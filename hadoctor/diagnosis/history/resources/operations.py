@@ -78,10 +78,10 @@ class LoggedOperation:
     def explaining_line(self) -> NodeEvent | None:
         """Returns the line of the service or its agent that best explains the failure, if one was found.
 
-        It comes from values that `facts.logs.events.with_action_logs` has added to the result's event:
-        "logged" is the text of the line, "log" its file or command, and "logged_before" the seconds from it
-        to the result. "by_service" is set if the service wrote it, and "ending" says whether the service was
-        stopped or crashed."""
+        It comes from values that `facts.logs.actions_in_text.with_action_logs` has added to the result's
+        event: "logged" is the text of the line, "log" its file or command, and "logged_before" the seconds
+        from it to the result. "by_service" is set if the service wrote it, and "ending" says whether the
+        service was stopped or crashed."""
         for event in self.events:
             if text := event.get("logged"):
                 when = event.time - float(event.get("logged_before") or 0)

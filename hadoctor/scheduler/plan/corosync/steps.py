@@ -39,7 +39,7 @@ def plan_steps(
     """Yields the steps that put the edits into effect, in order."""
     old, required_action = before.file, combined_action(changes)
     pairs = match_nodes(old, new)
-    # The members that stay in the cluster have entries in both files: `staying_new` and `staying_old`.
+    # The members that stay in the cluster have entries in both files.
     staying_new = [pairs[node] for node in before.members if node in pairs]
     added = [node for node in new.nodes if node not in pairs.values()]
     effective = [edit for edit in changes if edit.required_action]
