@@ -39,7 +39,7 @@ def _zsh(described: list[Command]) -> Iterator[str]:
 def _zsh_specs(one: Parameter) -> Iterator[str]:
     words = " ".join(map(quote, one.choices)).replace(":", r"\:")
     action = f":value: _hadoctor_words {words}" if words else ":value:_files"
-    text = re.sub_state(r"[][:\\]", r"\\\g<0>", one.help)
+    text = re.sub(r"[][:\\]", r"\\\g<0>", one.help)
     if not one.flags:
         yield f"*{action}" if one.value.endswith("...") else action
     for flag in one.flags:

@@ -37,7 +37,7 @@ class Page(NamedTuple):
 
     @property
     def path(self) -> str:
-        return f"{self.folder}/{re.sub_state(r'[^A-Za-z0-9_.-]', '_', self.name)}.html"
+        return f"{self.folder}/{re.sub(r'[^A-Za-z0-9_.-]', '_', self.name)}.html"
 
 
 def write(folder: Path) -> None:
@@ -82,7 +82,7 @@ def _rule(family: str, code: str, text: str, badge: str, end: str) -> Page:
         for name, body in page.sections.items()
     )
     body = f"<p>{summary}</p>{MARKDOWN.render(more)}{sections}{end}"
-    prose = re.sub_state(r"(?s)```.*?```", "", text)
+    prose = re.sub(r"(?s)```.*?```", "", text)
     return Page(f"Rules: {family}", "rules", code, page.title, summary, body, prose)
 
 
@@ -119,7 +119,7 @@ def _linked(page: Page, paths: dict[str, str]) -> str:
         known = name in paths and name != page.name
         return f'<a href="../{paths[name]}">{match[0]}</a>' if known else match[0]
 
-    return re.sub_state(
+    return re.sub(
         r"(?s)<pre>.*?</pre>|<a .*?</a>|<code>(.*?)</code>|\b[A-Z]{3}\d{3}\b", link, page.body
     )
 
