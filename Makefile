@@ -36,8 +36,9 @@ demo: $(BIN)/hadoctor
 	@PATH="$(abspath $(BIN)):$$PATH" fixtures/demo/demo.sh
 
 # The tests start hadoctor thousands of times. If Python is configured not to write bytecode, compiling would take half
-# the time of each start.
-COMPILE := $(BIN)/python -m compileall -q -x '/test_[^/]*$$' hadoctor rules tests
+# the time of each start, and building the tables of the parsers even more.
+COMPILE := $(BIN)/python -m compileall -q -x '/test_[^/]*$$' hadoctor rules tests \
+	&& $(BIN)/python -m hadoctor.syntax.tables grammars grammars/__pycache__
 
 # A file is never split, as its tests share clusters and oracles.
 PYTEST := $(BIN)/python -m pytest --dist loadfile --durations 20

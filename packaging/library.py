@@ -27,6 +27,9 @@ def collect(folder: Path, scratch: Path) -> None:
         if source.is_file() and not UNUSED.search(name):
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(source, folder / name)
+    # Python runs in the folder, so that the tables are built by the Lark that will load them.
+    command = [sys.executable, "-B", "-m", "hadoctor.syntax.tables"]
+    subprocess.run([*command, "hadoctor/grammars", "hadoctor/grammars"], cwd=folder, check=True)
 
 
 def _files(scratch: Path) -> Iterator[tuple[Path, str]]:

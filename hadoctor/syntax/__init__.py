@@ -1,18 +1,14 @@
 """Parses text into syntax trees with positions.
 
-* `corosync` parses corosync.conf into the nodes of `corosync_tree`, with `corosync_lines` and
-  `corosync_braces`.
-* `crm` splits crm shell text into statements, and `pcs` parses the commands of pcs. `pcs_config` parses
-  its output, and `pcs_rule` its rule expressions.
-* `xml` parses XML into the elements of `element`, the common form of all Pacemaker configurations.
-  `xml_errors` explains what is not well-formed, and `xml_output` prints elements.
+* `corosync` parses corosync.conf into the nodes of `tree`.
+* `crm` parses the language of the crm shell, and `pcs` the commands and the output of pcs.
+* `xml` parses and prints the elements of `element`, the common form of all Pacemaker configurations.
 * `shell` parses a script or a pasted session, and `yaml` a playbook.
-* `derived` maps a generated text back to the user's file.
-* `suppression_comments` has the comments for hadoctor, and `size_budget` limits what is read.
+* `derived` maps a generated text back to the user's file, and finds the comments for hadoctor.
+* `tables` saves and loads the tables of the parsers.
 
-This module is the interface to Lark and the grammars in `grammars/`. A grammar is built once per process, for
-the first text in its language. Lark's own cache is not used: it is a pickle with a guessable name in the
-shared temporary directory."""
+This module is the interface to Lark and the grammars in `grammars/`. A parser is loaded once per process, for
+the first text in its language."""
 
 from __future__ import annotations
 
@@ -21,8 +17,6 @@ from collections.abc import Iterable
 from contextlib import suppress
 from functools import cache
 from typing import TYPE_CHECKING, Any
-
-from hadoctor.util.package_files import read_text
 
 if TYPE_CHECKING:
     from lark import Lark, Token, Tree
@@ -35,19 +29,14 @@ GRAMMAR_FOLDERS = (
 )
 
 
-def read_grammar(language: str) -> str:
-    """Returns the text of the grammar for a language."""
-    for folder in GRAMMAR_FOLDERS:
-        with suppress(OSError):
-            return read_text(os.path.join(folder, f"{language}.lark"))
-    raise FileNotFoundError(f"no grammar {language}.lark in {' or '.join(GRAMMAR_FOLDERS)}")
-
-
 @cache
 def parser_for(language: str) -> Lark:
-    from lark import Lark
+    from hadoctor.syntax.tables import load_parser
 
-    return Lark(read_grammar(language), parser="lalr", lexer="basic")
+    for folder in GRAMMAR_FOLDERS:
+        with suppress(OSError):
+            return load_parser(folder, language)
+    raise FileNotFoundError(f"no grammar {language}.lark in {' or '.join(GRAMMAR_FOLDERS)}")
 
 
 def tokenize(language: str, text: str, offset: int = 0) -> list[Token]:

@@ -18,12 +18,17 @@ def is_zipped(path: str) -> bool:
     return hasattr(_LOADER, "archive") and path.startswith(f"{_LOADER.archive}/")
 
 
+def read_bytes(path: str) -> bytes:
+    """Returns the content of a file. Raises OSError if there is no such file."""
+    if is_zipped(path):
+        return bytes(_LOADER.get_data(path))
+    with open(path, "rb") as stream:
+        return stream.read()
+
+
 def read_text(path: str) -> str:
     """Returns the text of a file. Raises OSError if there is no such file."""
-    if is_zipped(path):
-        return str(_LOADER.get_data(path), "utf-8")
-    with open(path, "rb") as stream:
-        return stream.read().decode()
+    return read_bytes(path).decode()
 
 
 def list_folder(path: str) -> list[str]:

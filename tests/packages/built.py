@@ -10,7 +10,10 @@ import pytest
 
 from tests.stacks.stack import CHECKOUT
 
-INSTALLED = "hadoctor rules grammars pyproject.toml README.md LICENSE .pre-commit-hooks.yaml"
+INSTALLED = (
+    "hadoctor rules grammars packaging/wheel_hook.py pyproject.toml README.md LICENSE"
+    " .pre-commit-hooks.yaml"
+)
 """What pip and pre-commit need of the repository."""
 
 

@@ -12,7 +12,7 @@ from hadoctor.syntax import parser_for
 from hadoctor.syntax.crm import CrmScript, Statement, parse
 from tests.patience import ends
 
-GRAMMAR = parser_for("crm")
+GRAMMAR = parser_for("crm_lines")
 PARTS = [
     *(b"a", b"b=", b"xml ", b"# c", b" ", b"\t", b"\n", b"\r", b"\\", b'"', b"'", b"\\\n", b"\0"),
     *(b"\x0b", b"\xc3\xa9", b"\xc2\xa0", b"\xe3\x80\x80", b"\xe9", b"<a/>", b"$", b"&#233;"),
