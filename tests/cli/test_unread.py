@@ -133,3 +133,12 @@ RESULT = "pacemaker-controld[7]:  notice: Result of {} operation for db on a: {}
 def test_the_output_of_an_action_counts_unless_it_succeeded(cli, lines, code):
     text = "".join(f"Feb 11 08:00:01 a {line}\n" for line in lines)
     assert run(cli, "diagnose", START + text).code == code
+
+
+@pytest.mark.parametrize("is_ending", [True, False])
+def test_a_link_that_goes_down_while_corosync_ends_is_no_lead(cli, is_ending):
+    prefix = "Dec 29 15:44:30 n1 corosync[15537]:  "
+    lines = [f"{prefix} [KNET  ] host: host: 2 has no active links\n"]
+    if is_ending:
+        lines.insert(0, f"{prefix} [SERV  ] Unloading all Corosync service engines.\n")
+    assert ("has no active links" in run(cli, "diagnose", "".join(lines)).out) is not is_ending
