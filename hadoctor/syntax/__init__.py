@@ -4,7 +4,9 @@
 * `crm` parses the language of the crm shell, and `pcs` the commands and the output of pcs.
 * `xml` parses and prints the elements of `element`, the common form of all Pacemaker configurations.
 * `shell` parses a script or a pasted session, and `yaml` a playbook.
-* `derived` maps a generated text back to the user's file, and finds the comments for hadoctor.
+* `derived` maps a generated text back to the user's file, and `suppression_comments` finds the comments for
+  hadoctor.
+* `size_budget` limits how much a text may expand.
 * `tables` saves and loads the tables of the parsers.
 
 This module is the interface to Lark and the grammars in `grammars/`. A parser is loaded once per process, for

@@ -135,10 +135,26 @@ def test_the_output_of_an_action_counts_unless_it_succeeded(cli, lines, code):
     assert run(cli, "diagnose", START + text).code == code
 
 
-@pytest.mark.parametrize("is_ending", [True, False])
-def test_a_link_that_goes_down_while_corosync_ends_is_no_lead(cli, is_ending):
-    prefix = "Dec 29 15:44:30 n1 corosync[15537]:  "
-    lines = [f"{prefix} [KNET  ] host: host: 2 has no active links\n"]
-    if is_ending:
-        lines.insert(0, f"{prefix} [SERV  ] Unloading all Corosync service engines.\n")
-    assert ("has no active links" in run(cli, "diagnose", "".join(lines)).out) is not is_ending
+@pytest.mark.parametrize("is_stopping", [True, False])
+@pytest.mark.parametrize(
+    ("stop", "program", "message"),
+    [
+        (
+            "corosync[5]:   [SERV  ] Unloading all Corosync service engines.",
+            "corosync[5]:   [KNET  ] host:",
+            "host: 2 has no active links",
+        ),
+        (
+            "systemd[1]: Stopping corosync-qdevice.service - Corosync Qdevice daemon...",
+            "corosync-qdevice[6]:",
+            "Lost connection with heuristics worker",
+        ),
+    ],
+    ids=["corosync", "corosync-qdevice"],
+)
+def test_what_a_daemon_logs_while_it_stops_is_no_lead(cli, stop, program, message, is_stopping):
+    lines = [f"{program} {message}"]
+    if is_stopping:
+        lines.insert(0, stop)
+    ran = run(cli, "diagnose", "".join(f"Dec 29 15:44:30 n1 {line}\n" for line in lines))
+    assert (message in ran.out) is not is_stopping

@@ -40,6 +40,7 @@ _RELEVANT_PROGRAM = re.compile(
     "|emerg:|crit:|error:|warning:|notice:|Error:|ERROR:|Warning: Agent '"
     r"|\S+: (?:Failure|State change failed): \("
     rf"|\S+: (?:(?:{CLUSTER_PROGRAMS})[\w-]*\.service: |Failed to start|Dependency failed)"
+    "|systemd: Stopping (?:corosync-qdevice|Corosync Qdevice)"
 )
 """The start of a line from a program that matters to the cluster. Other programs use some of the same
 words."""
