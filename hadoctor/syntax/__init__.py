@@ -1,12 +1,14 @@
 """Parses text into syntax trees with positions.
 
-* `corosync` parses corosync.conf into the nodes of `tree`.
-* `crm` parses the language of the crm shell, and `pcs` the commands and the output of pcs.
-* `xml` parses and prints the elements of `element`, the common form of all Pacemaker configurations.
+* `corosync` parses corosync.conf into the nodes of `corosync_tree`, with `corosync_lines` and
+  `corosync_braces`.
+* `crm` parses the language of the crm shell, and `pcs` the commands of pcs. `pcs_config` parses
+  its output, and `pcs_rule` its rule expressions.
+* `xml` parses XML into the elements of `element`, the common form of all Pacemaker configurations.
+  `xml_errors` explains what is not well-formed, and `xml_output` prints elements.
 * `shell` parses a script or a pasted session, and `yaml` a playbook.
-* `derived` maps a generated text back to the user's file, and `suppression_comments` finds the comments for
-  hadoctor.
-* `size_budget` limits how much a text may expand.
+* `derived` maps a generated text back to the user's file.
+* `suppression_comments` has the comments for hadoctor, and `size_budget` limits what is read.
 * `tables` saves and loads the tables of the parsers.
 
 This module is the interface to Lark and the grammars in `grammars/`. A parser is loaded once per process, for

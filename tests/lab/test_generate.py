@@ -79,7 +79,9 @@ def put(node: Node, made: Mapping[str, bytes]) -> None:
 
 
 def install(node: Node, *options: str) -> Result:
-    return node.run("sh", f"{FOLDER}/install-{node.name}.sh", *options, timeout=90)
+    # With firewalld, the script starts firewall-cmd several times for each peer. Each start takes most of a
+    # second of CPU time.
+    return node.run("sh", f"{FOLDER}/install-{node.name}.sh", *options, timeout=600)
 
 
 def does_not_lock_out(node: Node) -> None:
