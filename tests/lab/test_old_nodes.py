@@ -39,7 +39,7 @@ from hadoctor.repair.rollout.run import run_rollout
 both, old = ("n1", "n2"), sys.stdin.buffer.read()
 install = Install(both, {CONF!r}, TextEdit(old, old.replace(b"token: 1000", b"token: 2000")))
 rollout = Rollout(both, (install, Reload("n1")), Disruption.RELOAD)
-with Sessions(survey(["n1"]).visits) as sessions:
+with Sessions(survey(["n1"]).node_results) as sessions:
     print(run_rollout("raise the token", rollout, sessions, Approval(), print, lambda: os._exit(9)))
 """
 """Ends just before the change is confirmed."""
