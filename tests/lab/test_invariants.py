@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import time
+from functools import partial
 from collections.abc import Callable
 from typing import Any
 
@@ -118,6 +119,10 @@ def test_resources(lab: Lab) -> None:
         for node in (two, three):
             node.run("crm_attribute", "-l", "reboot", "-n", "master-db", "-v", "-1", check=True)
         one.run("crm_attribute", "-l", "reboot", "-n", "master-db", "-v", "10", check=True)
+        # The scores reach the CIB later. With an old one, the scheduler would promote a second instance.
+        refusals = "//nvpair[@name='master-db'][@value='-1']"
+        query = partial(one.run, "cibadmin", "--query", "--xpath", refusals)
+        assert until(lambda: query().out.count("<nvpair"), lambda count: count == 2) == 2
         configure(one, "clone db-clone db meta promotable=true promoted-max=2")
         assert one.run("crm_resource", "--locate", "-r", "db-clone").out.count("Promoted") == 1
         diagnosed(one, lambda report: "RUN415" in causes(report))
