@@ -77,7 +77,9 @@ def promised_rows():
     ]
 
 
-@pytest.mark.parametrize(("module", "name", "listed"), promised_rows(), ids=str)
+@pytest.mark.parametrize(
+    ("module", "name", "listed"), promised_rows(), ids=[name for _, name, _ in promised_rows()]
+)
 def test_the_manual_lists_present_names(module, name, listed):
     value = vars(import_module(module))[name]
     if listed:

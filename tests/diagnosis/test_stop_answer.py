@@ -183,7 +183,7 @@ FIVE = cluster(5)
         "no controller": (UNKNOWN, FIVE._replace(dc="")),
         "it starts": (UNKNOWN, FIVE._replace(starting=True)),
         "it is at work": (UNKNOWN, FIVE._replace(in_transition=True)),
-        "it has changed": (UNKNOWN, FIVE._replace(changed=True)),
+        "it has changed": (UNKNOWN, FIVE._replace(changed_while_probing=True)),
         "an operation runs": (UNKNOWN, FIVE._replace(pending=("web",))),
         "no quorum": (UNKNOWN, FIVE._replace(quorate=False)),
     }

@@ -16,7 +16,7 @@ OPENED = Repair("open it", (), (), may_disconnect=True)
 
 
 @pytest.mark.parametrize(
-    ("status", "connected", "cuts_off", "waits"),
+    ("status", "connected", "may_disconnect", "waits"),
     [
         ("joined", True, True, False),
         ("joined", False, True, True),
@@ -24,9 +24,11 @@ OPENED = Repair("open it", (), (), may_disconnect=True)
         ("left", False, False, False),
     ],
 )
-def test_nodes_that_are_apart(status: str, connected: bool, cuts_off: bool, waits: bool) -> None:
+def test_nodes_that_are_apart(
+    status: str, connected: bool, may_disconnect: bool, waits: bool
+) -> None:
     members = {"runtime.members.1.status": "joined", "runtime.members.2.status": status}
     # Earlier outages of the link are no reason to wait.
     link = LinkState(2, 0, connected, ups=9, downs=9)
     facts = Facts({RunningMap: RunningMap(NODES | members), KnetLinks: KnetLinks((link,))})
-    assert is_reacting(OPENED._replace(may_disconnect=cuts_off), facts, Frozen({})) is waits
+    assert is_reacting(OPENED._replace(may_disconnect=may_disconnect), facts, Frozen({})) is waits

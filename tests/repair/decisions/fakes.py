@@ -93,9 +93,11 @@ def _cures(title, code=""):
     return (CuredSymptom(code or _CODES[title], "it is wrong"),)
 
 
-def repair(title="a", disruption=Disruption.NONE, *, node="n1", code="", cuts_off=False, **fields):
+def repair(
+    title="a", disruption=Disruption.NONE, *, node="n1", code="", may_disconnect=False, **fields
+):
     cures, steps = _cures(title, code), (Run(("do", title), ("undo", title)),)
-    work = Repair(title, cures, steps, disruption, may_disconnect=cuts_off)
+    work = Repair(title, cures, steps, disruption, may_disconnect=may_disconnect)
     return Job(title, work, node, cures, **fields)
 
 

@@ -259,7 +259,7 @@ RESUMED = ["resume old", "apply a", "keep a"]
             (),
             RESUMED,
         ),
-        "its records differ": (OLD._replace(doubt="they differ"), {}, ALLOW_ALL, (), []),
+        "its records differ": (OLD._replace(why_blocked="they differ"), {}, ALLOW_ALL, (), []),
         "it fails": (OLD, {"answer": RunState.STUCK}, ALLOW_ALL, (), ["resume old"]),
         "it does harm": (OLD, {"losses": (OUTAGE,)}, ALLOW_ALL, (), ["resume old"]),
     },
@@ -269,7 +269,7 @@ def test_nothing_is_repaired_before_an_interrupted_rollout(run, state, consent, 
     outcome = run_loop(cluster, Scope.CLUSTER, consent, operator)
     assert (cluster.orders, outcome.failed) == (expected, expected != RESUMED)
     assert outcome.shown[0].title.startswith("undo") == (run.state is RunState.UNDOING)
-    assert cluster.judged == ([] if run.doubt else [(run,)])
+    assert cluster.judged == ([] if run.why_blocked else [(run,)])
     refused = [event.run for event in operator.told(events.InterruptedRunRefused)]
     assert refused == ([] if expected else [run])
 

@@ -426,7 +426,10 @@ def test_the_list_shows_the_state_of_a_repair(record, words):
     {
         "done": (DONE_RUN, f"done {MIDDLE}"),
         "stuck": (stored_run(RunState.STUCK, MIDDLE, why="no"), f"stuck {MIDDLE} (no)"),
-        "doubtful": (stored_run(identity=MIDDLE, why="no", doubt="?"), f"unfinished {MIDDLE} (?)"),
+        "doubtful": (
+            stored_run(identity=MIDDLE, why="no", why_blocked="?"),
+            f"unfinished {MIDDLE} (?)",
+        ),
     },
 )
 def test_the_list_shows_the_state_of_a_rollout(run, words):
