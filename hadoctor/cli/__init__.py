@@ -48,6 +48,8 @@ DISK_ERRORS = frozenset((errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO))
 _STOP_AT_CLOSED_PIPE = frozenset(("--ask", "--fix", "--watch", "drill", "lsp", "undo"))
 """The commands and options that must stop when the pipe of their output is closed, as in `| head`. All
 others discard the rest of their output, finish, and keep their exit code."""
+_INTERRUPTED = 130
+"""The exit code after Ctrl-C. Shells report an end by a signal as 128 plus its number, and SIGINT is 2."""
 COMPLETE_VARIABLE = "_HADOCTOR_COMPLETE"
 """The variable by which a shell asks for completions."""
 
@@ -63,17 +65,19 @@ def main(argv: list[str] | None = None) -> None:
         reconfigure = getattr(stream, "reconfigure", None)
         if reconfigure is not None:
             reconfigure(errors="backslashreplace")
-    if not _STOP_AT_CLOSED_PIPE.intersection(arguments):
-        from hadoctor.cli.pipes import ignore_broken_pipes
-
-        ignore_broken_pipes()
     try:
+        if not _STOP_AT_CLOSED_PIPE.intersection(arguments):
+            from hadoctor.cli.pipes import ignore_broken_pipes
+
+            ignore_broken_pipes()
         if _is_plugin(arguments):
             from hadoctor.cli.plugin import run_as_plugin
 
             run_as_plugin(lambda: _run_guarded(arguments))
         else:
             _run_guarded(arguments)
+    except KeyboardInterrupt:
+        sys.exit(_INTERRUPTED)
     except SystemExit as end:
         # With `argv`, other Python code has called this function, and its process must go on.
         if argv is None and (end.code is None or isinstance(end.code, int)):
@@ -101,8 +105,7 @@ def _run_guarded(arguments: list[str]) -> None:
     except BrokenPipeError:
         sys.exit(Exit.CLEAN)  # the reader has seen enough
     except KeyboardInterrupt:
-        # Shells report an end by a signal as 128 plus its number, and SIGINT is 2.
-        sys.exit(130)
+        sys.exit(_INTERRUPTED)
     except Exception as error:
         if isinstance(error, OSError) and error.errno in DISK_ERRORS:
             _report_and_exit(f"the output cannot be written: {error.strerror}", Exit.USAGE)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import json
 import os
 import subprocess
@@ -11,6 +12,7 @@ from shutil import which
 
 import pytest
 
+from hadoctor.cli import main
 from tests.cli import here
 from tests.daemon.fixtures import CORPUS
 
@@ -189,3 +191,14 @@ def test_what_may_not_be_read_is_not_called_missing(
     assert "not checked: " in done.stdout
     assert "permission denied" in done.stdout
     assert "no corosync.conf" not in done.stdout
+
+
+def test_ctrl_c_during_the_first_imports_gives_no_traceback(monkeypatch):
+    def interrupted():
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr("hadoctor.cli.pipes.ignore_broken_pipes", interrupted)
+    with pytest.raises(SystemExit) as ended:
+        main(["--version"])
+    gc.enable()
+    assert ended.value.code == 130
