@@ -7,6 +7,7 @@ import pytest
 from hadoctor.model.refusal import RefusalStage
 from tests.model.crm.statements import FIVE, FOUR, made, refused
 
+PRIMITIVE = "primitive ID [CLASS:[PROVIDER:]]TYPE [params ...] [meta ...] [op ...]"
 REFUSED = [
     # text, the word at fault, the message
     ("prmitive a Dummy", "prmitive", "unknown statement 'prmitive'; did you mean 'primitive'?"),
@@ -53,8 +54,17 @@ REFUSED = [
         "'interval' must come before the parameter 'a' of the operation; expected op NAME "
         "interval=... a=...",
     ),
-    ("primitive a Dummy params x:y", "x:y", "unexpected 'x:y'"),
-    ('primitive a Dummy x=1 ""', '""', "unexpected empty word"),
+    ("primitive a Dummy params x:y", "x:y", f"unexpected 'x:y'; expected {PRIMITIVE}"),
+    ('primitive a Dummy x=1 ""', '""', f"unexpected empty word; expected {PRIMITIVE}"),
+    ("primitive a Dummy params x = 1", "=", "unexpected '='; expected NAME=VALUE, without spaces"),
+    ("bundle b dokcer image=x", "dokcer", "unexpected 'dokcer'; expected 'docker'"),
+    ("location l a rule 1: defined x an defined y", "an", "unexpected 'an'; expected 'and'"),
+    (
+        "colocation inf: a b",
+        "a",
+        "'a' is not a score with ':', and 'inf:' is read as the id;"
+        " expected colocation ID SCORE: RSC[:ROLE] RSC[:ROLE]",
+    ),
     ("group g a b a", "a", "duplicate member 'a' in group 'g'"),
     ("location l a 100 n1", "100", "no ':' after the score '100'; expected 100: ..."),
     ("location l a inf:n1", "inf:n1", "no space after the ':' in 'inf:n1'; expected inf: n1"),
@@ -76,7 +86,11 @@ REFUSED = [
     ),
     ("location l { a b", "{", "unclosed '{'; expected { RSC [RSC ...] }"),
     ("location l { } 1: n", "}", "empty set of resources; expected { RSC [RSC ...] }"),
-    ("location l a 1: n m", "m", "unexpected 'm'"),
+    (
+        "location l a 1: n m",
+        "m",
+        "unexpected 'm'; expected location ID RSC SCORE: NODE | ID RSC rule ...",
+    ),
     ("location l a rule x == 1", "==", "unknown operator '=='; did you mean 'eq'?"),
     ("location l a rule x eq", "eq", "a value is missing after 'eq'"),
     (

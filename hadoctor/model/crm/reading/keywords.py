@@ -50,7 +50,7 @@ _USAGES = {
 }
 KEYWORDS = tuple(_USAGES)
 
-_INNER_KEYWORDS = frozenset(
+INNER_KEYWORDS = frozenset(
     (
         *("params", "meta", "utilization", "operations", "op", "op_params", "op_meta", "rule"),
         *("attributes", "to", "select", "docker", "podman", "network", "storage"),
@@ -71,7 +71,7 @@ def check_keyword(transformer: Transformer) -> None:
         transformer.fail(message, words[0], "clone ID RSC meta promotable=true")
     usage = _USAGES.get(keyword) or _reject_keyword(transformer)
     if len(words) <= usage.min_arguments:
-        transformer.fail(f"incomplete {keyword} statement", words[-1], f"{keyword} {usage.form}")
+        transformer.fail(f"incomplete {keyword} statement", words[-1], statement_form(keyword))
 
 
 def _reject_keyword(transformer: Transformer) -> NoReturn:
@@ -85,7 +85,12 @@ def _reject_keyword(transformer: Transformer) -> NoReturn:
         transformer.fail("byte order mark before the first statement", word)
     if lower in _COMMANDS:
         transformer.fail(f"'{text}' is a command of the crm shell, not a statement", word)
-    if lower in _INNER_KEYWORDS or "=" in text or text.endswith(":"):
+    if lower in INNER_KEYWORDS or "=" in text or text.endswith(":"):
         message = f"'{text}' is not a statement: the line above probably needs a '\\' at its end"
         transformer.fail(message, word)
     transformer.fail(f"unknown statement '{text}'", word, suggestion=suggest(lower, KEYWORDS) or "")
+
+
+def statement_form(keyword: str) -> str:
+    """Returns the syntax of a statement, as error messages show it."""
+    return f"{keyword} {_USAGES[keyword].form}"

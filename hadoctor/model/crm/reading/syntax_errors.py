@@ -7,11 +7,13 @@ from typing import NamedTuple, NoReturn
 from hadoctor.model.crm.reading.acls import RIGHT_FORM
 from hadoctor.model.crm.reading.bundles import BUNDLE_PRIMITIVE_FORM
 from hadoctor.model.crm.reading.cluster import node_form
+from hadoctor.model.crm.reading.keywords import INNER_KEYWORDS, statement_form
 from hadoctor.model.crm.reading.resource_sets import simple_form_syntax
 from hadoctor.model.crm.reading.resources import AGENT_FORM
 from hadoctor.model.crm.reading.rules import RANGE_LIMITS, operator_form
 from hadoctor.model.crm.reading.scores import parse_score
 from hadoctor.model.crm.reading.transformer import Transformer
+from hadoctor.spelling import suggest
 from hadoctor.syntax.crm.parser import BRACKETS, END, Mismatch, Token
 from hadoctor.syntax.crm.words import CrmWord
 
@@ -105,7 +107,7 @@ def _reject_known_mistake(
     """Raises StatementError if there is more to say about a word than that it is not the terminal."""
     text, fail = word.text, transformer.fail
     if terminal == END:
-        transformer.fail_unexpected(text, word)
+        transformer.fail_unexpected(text, word, _form_instead_of(transformer, text, expected))
     elif terminal == "AGENT" and text:
         fault = "has more than three parts" if text.count(":") > 2 else "has no type"
         fail(f"the agent '{text}' {fault}", word, AGENT_FORM)
@@ -124,6 +126,17 @@ def _reject_known_mistake(
         _reject_unknown_date_field(transformer, word, expected)
     elif terminal in ("SCORE", "LOCATION_OPTION"):
         _reject_misplaced_colon(transformer, word)
+
+
+def _form_instead_of(transformer: Transformer, text: str, expected: frozenset[str]) -> str:
+    """Returns what was probably meant by a word that follows a complete statement."""
+    if text.startswith("="):
+        return "NAME=VALUE, without spaces"
+    # Lark calls the terminal of a keyword by that word, in upper case.
+    keywords = sorted(word for word in (*INNER_KEYWORDS, "and", "or") if word.upper() in expected)
+    if near := suggest(text, keywords):
+        return f"'{near}'"
+    return statement_form(transformer.keyword)
 
 
 def _reject_unknown_date_field(
@@ -152,6 +165,10 @@ def _reject_misplaced_colon(transformer: Transformer, word: CrmWord) -> None:
         transformer.fail(f"no space after the ':' in '{text}'", word, f"{score}: {after}")
     if parse_score(text):
         transformer.fail(f"no ':' after the score '{text}'", word, f"{text}: ...")
+    first = transformer.statement.words[1].text
+    if first.endswith(":") and parse_score(first[:-1]):
+        message = f"'{text}' is not a score with ':', and '{first}' is read as the id"
+        transformer.fail(message, word, statement_form(transformer.keyword))
 
 
 def _reject_resource_sets(transformer: Transformer, mismatch: Mismatch) -> NoReturn:

@@ -102,9 +102,9 @@ class Transformer:
             ConfigRefusal(RefusalStage.SYNTAX, message, span, form, suggestion=suggestion)
         )
 
-    def fail_unexpected(self, text: str, at: Located) -> NoReturn:
+    def fail_unexpected(self, text: str, at: Located, form: str = "") -> NoReturn:
         """Raises StatementError for a word after the complete statement."""
-        self.fail(f"unexpected '{text}'" if text else "unexpected empty word", at)
+        self.fail(f"unexpected '{text}'" if text else "unexpected empty word", at, form)
 
     def fail_instead_of(self, what: str, text: str, at: Located, form: str = "") -> NoReturn:
         """Raises StatementError for a word that is not the expected `what`."""
