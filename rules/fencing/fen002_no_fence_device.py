@@ -62,11 +62,12 @@ def no_fence_device(pacemaker: Pacemaker) -> Findings:
     name = pacemaker.property_names("fencing-enabled")[0]
     have_watchdog = pacemaker.property("have-watchdog")
     sbd_runs = have_watchdog is not None and values.boolean(have_watchdog.value or "") is True
-    state = (
-        f"{name} is '{fencing_setting.value}'"
-        if fencing_setting is not None
-        else f"{name} defaults to true"
-    )
+    if fencing_setting is None:
+        state = f"{name} defaults to true"
+    elif fencing_setting.value is None:
+        state = f"{name} has no value, which means true"
+    else:
+        state = f"{name} is '{fencing_setting.value}'"
     crm_config = next(iter(pacemaker.configuration.all("crm_config")), pacemaker.configuration)
     place = crm_config.children[0].span if crm_config.children else pacemaker.services[0].id_at
     timeout = pacemaker.property_names("fencing-watchdog-timeout")[0]
