@@ -88,9 +88,7 @@ def mutate(path, source, patterns):
         digest = sha256(repr((name, text(name))).encode()).hexdigest()
         description = "\n    ".join([place, *changes])
         mutants.append((get_mutant_name(Path(path), name), description, digest))
-    return re.sub(
-        r"#(@\w+\n *)(?=@_mutmut_mutated|def (?!x[_ǁ]))", r"\1", mutated.code
-    ), mutants
+    return re.sub(r"#(@\w+\n *)(?=@_mutmut_mutated|def (?!x[_ǁ]))", r"\1", mutated.code), mutants
 
 
 class MutatedModule(SourceFileLoader):

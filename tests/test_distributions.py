@@ -187,7 +187,8 @@ def test_there_is_no_second_list() -> None:
         "$ editor ",
     )
     texts = [("install.sh", (PACKAGE / "generate" / "install.sh").read_text())]
-    for path in set(FILES + RULE_FILES) - {PACKAGE / "model" / "distributions.py"}:
+    tables = {PACKAGE / "model" / name for name in ("distributions.py", "cloud_platforms.py")}
+    for path in set(FILES + RULE_FILES) - tables:
         nodes = nodes_of(tree_of(path))
         docs = {node.value for node in nodes if isinstance(node, ast.Expr)}
         texts += [

@@ -17,10 +17,12 @@ NOT_PRINTED = (
     "hadoctor/collect/remote/route.py",
     "hadoctor/repair/install.py",
     "hadoctor/collect/bundle/",
-    "hadoctor/collect/probe/tasks.py",
+    "hadoctor/collect/probe/tasks/recent_logs.py",
     # Files for /bin/sh, which may not know how sh() spells a character that cannot be printed.
-    *(f"hadoctor/generate/{name}.py" for name in ("files", "node_files", "scripts")),
-    "hadoctor/generate/convert.py",
+    *(
+        f"hadoctor/generate/{name}.py"
+        for name in ("conversion/pacemaker", "firewall", "install_script", "pcs_script", "readme")
+    ),
 )
 
 
