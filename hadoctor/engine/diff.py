@@ -30,8 +30,7 @@ def _lines_to_show(before: bytes, after: bytes, name: str) -> tuple[list[str], l
     A secret in one text is masked in the other too, where its name may be damaged or not yet restored."""
     # UTF-16 and colour codes would hide a secret from the mask, but not from the reader.
     old, new = (
-        Source(name, re.sub(rb"\0|\x1b\[[0-9;]*m|\x1b\(B", b"", data))
-        for data in (before, after)
+        Source(name, re.sub(rb"\0|\x1b\[[0-9;]*m|\x1b\(B", b"", data)) for data in (before, after)
     )
     secrets = [NearbySecrets((source.whole,)) for source in (old, new)]
     masked = [
