@@ -15,8 +15,8 @@ ROOT = Path(__file__).parent.parent
 PACKAGE = ROOT / "hadoctor"
 # Who may import whom: a package may only import from those before it.
 ORDER = (
-    "util host_name command phrase thing condition defect source spelling finding hint target syntax edit model facts"
-    " collect scheduler rule rules engine diagnosis repair generate"
+    "util host_name command phrase thing condition defect source spelling finding hint target"
+    " syntax edit model facts collect scheduler rule rules engine diagnosis repair generate"
 ).split()
 UPPER = ["report", "cli"]
 # Inside the model: modules outside packages, and options/, are about corosync and can be used by
