@@ -238,4 +238,4 @@ def _read_plain_configuration(path: str, target: Sequence[str]) -> Subject | Non
     if isinstance(subject, Input) or subject.scope != PACEMAKER:
         return None
     file = subject.facts.get(PacemakerFile)
-    return subject if isinstance(file, PacemakerFile) and file.first_session_sign is None else None
+    return subject if isinstance(file, PacemakerFile) and file.pasted_session_at is None else None

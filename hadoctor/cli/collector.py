@@ -115,9 +115,13 @@ class Collector:
         formats = (self.options.format, *(text.partition("=")[0] for text in self.options.output))
         if not (self.for_planned_work or "prometheus" in formats):
             return node
-        from hadoctor.collect.probe.settled_state import with_settled_state
+        from hadoctor.collect.probe.replica_and_controller_state import (
+            with_replica_and_controller_state,
+        )
 
-        return with_settled_state(world, node, for_planned_work=self.for_planned_work)
+        return with_replica_and_controller_state(
+            world, node, for_planned_work=self.for_planned_work
+        )
 
     def _snapshot_this_node(self, progress: bool, thorough: bool) -> Snapshots:
         from hadoctor.collect.probe.machine import Machine

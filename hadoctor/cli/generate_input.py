@@ -122,7 +122,7 @@ def _noting_unreadable(
 def _read_existing(origin: str) -> tuple[Iterator[Subject | Input], Targets]:
     """Returns the subjects of the existing configuration, and the installed releases."""
     if origin == THIS_NODE:
-        from hadoctor.collect.inputs.node_subjects import node_subjects as node_subjects
+        from hadoctor.collect.inputs.node_subjects import node_subjects
         from hadoctor.collect.inputs.snapshot import installed_targets
         from hadoctor.collect.probe.machine import Machine
         from hadoctor.collect.probe.node import probe_node

@@ -20,7 +20,7 @@ from hadoctor.cli.progress import showing_progress
 from hadoctor.cli.settings import load_config_and_rules
 from hadoctor.cli.stop_commands import THIS_NODE, read_stop_commands
 from hadoctor.cli.targets import targets_for_files
-from hadoctor.collect.inputs.file_content import read_bytes, read_stdin, too_many_bytes
+from hadoctor.collect.inputs.file_content import read_bytes, read_stdin, too_large_message
 from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
 from hadoctor.collect.inputs.notations import recognise
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
@@ -147,7 +147,7 @@ class Predictor:
         if isinstance(data, Input):
             return b"", [data]
         if len(data) > SIZE_MAX:
-            return b"", [Input(path, "unknown", too_many_bytes(data))]
+            return b"", [Input(path, "unknown", too_large_message(data))]
         name, read = (
             (self.options.stdin_name, subjects_in_text) if path == "-" else (path, subjects_at_path)
         )

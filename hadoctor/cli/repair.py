@@ -19,7 +19,7 @@ from hadoctor.cli.targets import parse_targets
 from hadoctor.repair.consent import Consent
 from hadoctor.repair.jobs import Scope
 from hadoctor.repair.loop import RepairLoop
-from hadoctor.repair.operations import LIVE
+from hadoctor.repair.operations import REAL_OPERATIONS
 from hadoctor.repair.operator import UsageError
 from hadoctor.repair.planning import PlanRequest, RepairPlanner
 from hadoctor.repair.refusal import RefusedError
@@ -33,7 +33,7 @@ def run_repairs(options: Options, scope: Scope, on: Sequence[str], consent: Cons
     dialogue = RepairDialogue(options, scope, on)
     planner = make_planner(options, scope, on, dialogue)
     try:
-        loop = RepairLoop(planner, consent, dialogue, LIVE)
+        loop = RepairLoop(planner, consent, dialogue, REAL_OPERATIONS)
     except UsageError as error:
         fail(str(error), Exit.USAGE)
     try:

@@ -17,10 +17,10 @@ from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.status import NodeAccess
 from hadoctor.repair.step import Repair
 from hadoctor.report import jobs
-from hadoctor.report import repairs as plan_report
 from hadoctor.report.distribution import distribution_object, remaining_steps
 from hadoctor.report.job_result import result_object
 from hadoctor.report.json import document
+from hadoctor.report.repairs import plan_object
 
 
 def print_conclusion(
@@ -81,7 +81,7 @@ def _conclude_node(
         if isinstance(result.state, Status)
     ]
     return {
-        "plan": plan_report.plan_object(remaining_plan._replace(repairs=repairs)),
+        "plan": plan_object(remaining_plan._replace(repairs=repairs)),
         "repaired": repaired,
     }
 
@@ -116,9 +116,7 @@ def _conclude_files(
                 result_object(result, dialogue.identity(result)) for result in outcome.results
             ],
             "afterwards": [step._asdict() for step in steps],
-            "other_repairs": {
-                name: plan_report.plan_object(plan) for name, plan in node_plans.items()
-            },
+            "other_repairs": {name: plan_object(plan) for name, plan in node_plans.items()},
         }
     }
 
@@ -147,8 +145,7 @@ def _conclude_cluster(
                 result_object(result, dialogue.identity(result)) for result in outcome.results
             ],
             "by_hand": {
-                name: plan_report.plan_object(plan)["protocols"]
-                for name, plan in manual_plans.items()
+                name: plan_object(plan)["protocols"] for name, plan in manual_plans.items()
             },
         }
     }

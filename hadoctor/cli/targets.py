@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from hadoctor.cli.exit import Exit, fail
-from hadoctor.collect.probe.local_releases import with_installed
+from hadoctor.collect.probe.local_releases import with_installed_releases
 from hadoctor.target import DEFAULT_TARGETS, DISTRIBUTIONS, PROGRAMS, Targets
 
 
@@ -36,4 +36,4 @@ def targets_for_node(texts: Iterable[str], installed: Targets) -> Targets:
 def targets_for_files(texts: Iterable[str], settings: Targets = DEFAULT_TARGETS) -> Targets:
     """Returns the releases to check files for: the chosen ones, and for the other programs those installed
     on this machine."""
-    return with_installed(parse_targets(texts, settings))
+    return with_installed_releases(parse_targets(texts, settings))

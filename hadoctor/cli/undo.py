@@ -17,7 +17,7 @@ from hadoctor.cli.pipes import ignore_broken_pipes
 from hadoctor.cli.progress import progress_paused, showing_progress
 from hadoctor.cli.prompts import ask_cluster_name, ask_yes_or_no
 from hadoctor.collect.inputs.node_subjects import node_subjects
-from hadoctor.collect.probe.local_releases import with_installed
+from hadoctor.collect.probe.local_releases import with_installed_releases
 from hadoctor.collect.probe.node import probe_configurations
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.command import sh
@@ -26,7 +26,7 @@ from hadoctor.facts.subject import Subject
 from hadoctor.phrase import PREDICTION_HEADING
 from hadoctor.repair.consent import StopConsent
 from hadoctor.repair.journal import Journal, JournalEntry
-from hadoctor.repair.operations import LIVE
+from hadoctor.repair.operations import REAL_OPERATIONS
 from hadoctor.repair.operator import UsageError
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.refusal import RefusedError
@@ -42,7 +42,7 @@ from hadoctor.target import DEFAULT_TARGETS
 
 
 def undo(
-    identity: Annotated[
+    repair_id: Annotated[
         str | None,
         typer.Argument(
             metavar="[ID]", help="ID of the repair (default: the latest that can be undone)."
@@ -67,7 +67,7 @@ def undo(
         fail("only root can read the journal of repairs", Exit.INPUT)
     warn_ineffective(
         {
-            "ID with --list": list_ and identity is not None,
+            "ID with --list": list_ and repair_id is not None,
             "--yes with --list": list_ and yes,
             "--stop-cluster with --list": list_ and stop_cluster is not None,
         }
@@ -80,7 +80,7 @@ def undo(
         if list_:
             list_repairs(nodes)
         else:
-            undo_repair(nodes, identity, stop_cluster, yes=yes)
+            undo_repair(nodes, repair_id, stop_cluster, yes=yes)
     except UsageError as error:
         fail(str(error), Exit.USAGE)
     except RefusedError as error:
@@ -108,27 +108,31 @@ def list_repairs(on: Sequence[str] | None) -> None:
 
 
 def undo_repair(
-    on: Sequence[str] | None, identity: str | None, stop: str | None, *, yes: bool
+    on: Sequence[str] | None, repair_id: str | None, cluster_to_stop: str | None, *, yes: bool
 ) -> None:
-    """Undoes a repair, or raises RefusedError or UsageError. `stop` is the name of the cluster, if it may be
-    stopped on all nodes at once."""
+    """Undoes a repair, or raises RefusedError or UsageError. `cluster_to_stop` is the name of the cluster, if
+    it may be stopped on all nodes at once."""
     dialogue = _UndoDialogue(on)
     ask = must_ask(dialogue, yes=yes, all_nodes=on is not None)
     if on is None:
         _warn_of_unfinished_runs()
-        sessions = LIVE.lock((), local_access(os.uname().nodename, with_installed(DEFAULT_TARGETS)))
+        sessions = REAL_OPERATIONS.lock(
+            (), local_access(os.uname().nodename, with_installed_releases(DEFAULT_TARGETS))
+        )
         consent, unreachable = None, []
     else:
         survey = poll_all_nodes(on, poll=probe_configurations)
         say_unreachable(survey.unreachable)
         unreachable = [node.name for node in survey.unreachable]
         consent = StopConsent(
-            {result.name: _node_facts(result) for result in survey.node_results}, stop
+            {result.name: _node_facts(result) for result in survey.node_results}, cluster_to_stop
         )
         with showing_progress("locking the nodes"):
-            sessions = LIVE.lock(survey.node_results, None)
+            sessions = REAL_OPERATIONS.lock(survey.node_results, None)
     with sessions:
-        outcome = UndoRun(sessions, consent, dialogue, LIVE, ask=ask).undo(identity, unreachable)
+        outcome = UndoRun(sessions, consent, dialogue, REAL_OPERATIONS, ask=ask).undo(
+            repair_id, unreachable
+        )
         _print_outcome(outcome)
     if not outcome.succeeded:
         sys.exit(Exit.FINDINGS if outcome.state is UndoState.DECLINED else Exit.CHANGE_FAILED)
@@ -177,8 +181,10 @@ class _UndoDialogue:
 
 def _print_outcome(outcome: UndoOutcome) -> None:
     description = outcome.item.description
-    if outcome.worse:
-        say(f"the cluster is not as before: {'; '.join(outcome.worse)}; run 'hadoctor diagnose'")
+    if outcome.regressions:
+        say(
+            f"the cluster is not as before: {'; '.join(outcome.regressions)}; run 'hadoctor diagnose'"
+        )
     match outcome.state:
         case UndoState.UNDONE:
             print_line(f"undone: {description}")

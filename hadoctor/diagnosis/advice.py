@@ -9,7 +9,7 @@ from hadoctor.diagnosis.graph import OBSERVED, causal_role
 from hadoctor.engine import Cause
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.absent_nodes import Alive, WaitsForAll
-from hadoctor.facts.node.packet_paths import Trail
+from hadoctor.facts.node.packet_paths import PacketPath
 from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.node.wording import evidence
 from hadoctor.facts.unreachable import ConnectionFailure
@@ -102,7 +102,7 @@ def _without_packet_paths(cause: Cause) -> Cause:
     kept = (
         consequence
         for consequence in cause.consequences
-        if not isinstance(consequence.finding.data, Trail)
+        if not isinstance(consequence.finding.data, PacketPath)
     )
     return cause._replace(consequences=tuple(kept))
 
@@ -119,7 +119,7 @@ def _with_probe_advice(cause: Cause, snapshots: Snapshots) -> Cause:
         and causal_role(root).shows & MEASURABLE_SYMPTOMS
     ):
         return cause
-    if isinstance(root.finding.data, Trail):
+    if isinstance(root.finding.data, PacketPath):
         return cause  # It already says where the packets stop.
     title = f"{fix.title}; to measure the path: hadoctor diagnose --probe"
     finding = root.finding._replace(fix=fix._replace(title=title))

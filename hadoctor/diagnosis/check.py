@@ -11,7 +11,7 @@ from hadoctor.engine.failed_actions import failed_actions
 from hadoctor.engine.inputs import Inputs
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
-from hadoctor.engine.uncounted import with_all_errors_counted, with_uncounted
+from hadoctor.engine.uncounted import with_all_errors_counted, with_uncounted_files
 from hadoctor.facts.subject import Subject
 from hadoctor.facts.subject_streams import split_uncounted, with_parts
 from hadoctor.target import Targets
@@ -47,7 +47,7 @@ def check_inputs(
 
     report = pipeline.run(counted, rules, targets, settings, on_final_findings=on_final_findings)
     if uncounted:
-        report = with_uncounted(report, pipeline.run(uncounted, rules, targets, settings))
+        report = with_uncounted_files(report, pipeline.run(uncounted, rules, targets, settings))
     if steps.count_all_errors:
         report = with_all_errors_counted(report)
     report = _with_inputs(report, inputs, subjects)

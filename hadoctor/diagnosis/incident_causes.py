@@ -25,7 +25,7 @@ from hadoctor.diagnosis.recent_incidents import (
     nodes_went_down,
     seconds_since,
 )
-from hadoctor.diagnosis.root_causes.measurements import is_measured
+from hadoctor.diagnosis.root_causes.measurements import is_path_measurement
 from hadoctor.diagnosis.urgency import is_current_problem, layer_of, when_of
 from hadoctor.engine import Account, Cause
 from hadoctor.facts import Unknown
@@ -35,7 +35,7 @@ from hadoctor.facts.logs.trouble import after_level
 from hadoctor.facts.node.absent_nodes import Alive
 from hadoctor.facts.node.gaps import timed_out
 from hadoctor.facts.node.log import Log, RecentLog
-from hadoctor.facts.node.packet_paths import PacketPaths, Trail
+from hadoctor.facts.node.packet_paths import PacketPath, PacketPaths
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Note, Reported, guided
@@ -219,9 +219,9 @@ class _IncidentLinker:
             is_silence = (
                 went_down
                 and (
-                    is_measured(root)
+                    is_path_measurement(root)
                     or root.finding.by_exclusion
-                    or isinstance(root.finding.data, Trail)
+                    or isinstance(root.finding.data, PacketPath)
                 )
                 and frozenset() < self._canonical_names(self.roster.nodes_about(root)) <= down
             )

@@ -9,16 +9,15 @@ from typing import NamedTuple
 
 from hadoctor.collect.inputs import unsupported
 from hadoctor.collect.inputs.compression import UnpackError
-from hadoctor.collect.inputs.file_content import os_error_text, read_bytes, too_many_bytes
-from hadoctor.collect.inputs.notations import CONF as LANGUAGE_CONF
-from hadoctor.collect.inputs.notations import CRM, PCS, PCS_CONFIG, notation_by_name
+from hadoctor.collect.inputs.file_content import os_error_text, read_bytes, too_large_message
+from hadoctor.collect.inputs.notations import CONF, CRM, PCS, PCS_CONFIG, notation_by_name
 from hadoctor.collect.inputs.restore import Alteration
 from hadoctor.collect.inputs.size_limits import SIZE_MAX, too_large
 from hadoctor.collect.inputs.snapshot_secrets import configuration_masks
 from hadoctor.collect.inputs.unpack import decompress
 from hadoctor.collect.pasted.large_log import condense_log
 from hadoctor.collect.pasted.lines import FENCE, plain_lines, restored_lines
-from hadoctor.collect.pasted.part import LocatedPart, Part
+from hadoctor.collect.pasted.part import LocatedPart, PastedPart
 from hadoctor.collect.pasted.prompts import Prompt, parse_prompt
 from hadoctor.collect.pasted.readers import READERS
 from hadoctor.collect.pasted.readers.log import STRAY_READER
@@ -134,7 +133,7 @@ def _with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> lis
                 if not any(known.match(line) or known.match(line.lstrip()) for known in patterns)
             )
         # The stray lines are assigned to the node of their part, so that they do not add an unnamed node.
-        leftover = Part("\n".join(stray), own[-1].node if own else part.node, line=part.line)
+        leftover = PastedPart("\n".join(stray), own[-1].node if own else part.node, line=part.line)
         parsed += (*own, *parse_parts([LocatedPart(located.path, STRAY_READER, leftover)]))
     return parsed
 
@@ -161,7 +160,7 @@ def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
         return [data]
     try:
         if len(data) > SIZE_MAX:
-            raise UnpackError(too_many_bytes(data))
+            raise UnpackError(too_large_message(data))
         data = decompress(data, SIZE_MAX) if unsupported.is_packed(data[:8]) else data
     except UnpackError as error:
         return [Input(path, "unknown", str(error))]
@@ -173,12 +172,15 @@ def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
         return [Input(path, "unknown", why)]
     notation = notation_by_name(os.path.basename(path))
     # A corosync.conf or crm file, recognised by its name, is read as a whole and not split into parts.
-    if notation in (LANGUAGE_CONF, CRM):
+    if notation in (CONF, CRM):
         reader = next(reader for reader in READERS if reader.config_notation == notation)
         return parse_parts(
             [
                 LocatedPart(
-                    path, reader, Part(data.decode(errors="surrogateescape")), is_whole_file=True
+                    path,
+                    reader,
+                    PastedPart(data.decode(errors="surrogateescape")),
+                    is_whole_file=True,
                 )
             ]
         )

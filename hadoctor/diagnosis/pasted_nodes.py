@@ -27,7 +27,7 @@ from hadoctor.collect.inputs.snapshot import (
 )
 from hadoctor.collect.pasted.excerpts import PastedConfig, blanked_readers, extract_configs
 from hadoctor.collect.pasted.log_facts import pasted_log, pasted_node_log, with_logged_lines
-from hadoctor.collect.pasted.part import PartData
+from hadoctor.collect.pasted.part import PastedNodeData
 from hadoctor.collect.probe.configuration import SBD_PATHS
 from hadoctor.collect.probe.log.daemon_events import node_names
 from hadoctor.collect.snapshots import Member
@@ -124,7 +124,7 @@ def _cluster_wide_content(part: ParsedPart) -> ParsedPart:
         if kind in part.extracted.facts
     }
     outputs = part.extracted.outputs if part.has_cib else {}
-    return part._replace(extracted=PartData(outputs=outputs, facts=facts))
+    return part._replace(extracted=PastedNodeData(outputs=outputs, facts=facts))
 
 
 def _as_bundle(

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from hadoctor.collect.bundle.collected_node import command_name
-from hadoctor.collect.pasted.part import LocatedPart, PartData
+from hadoctor.collect.pasted.part import LocatedPart, PastedNodeData
 from hadoctor.facts.logs.records import known_host
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.host_name import looks_like_address, short_name
@@ -21,7 +21,7 @@ class ParsedPart(NamedTuple):
 
     source: LocatedPart
     """The text of the part, with its file and its reader."""
-    extracted: PartData
+    extracted: PastedNodeData
     """The data that the reader has extracted from the text."""
     is_truncated: bool = False
     """Whether lines of its file were cut off or left out."""
@@ -56,7 +56,7 @@ def parse_parts(parts: Sequence[LocatedPart]) -> list[ParsedPart]:
         for part in parts
         # Only the readers of configuration files have a notation.
         for answers in (
-            [PartData()] if part.reader.config_notation else part.reader.read(part.part)
+            [PastedNodeData()] if part.reader.config_notation else part.reader.read(part.part)
         )
     ]
 

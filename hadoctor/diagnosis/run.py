@@ -18,7 +18,7 @@ from hadoctor.diagnosis.planned_states import planned_states
 from hadoctor.diagnosis.recent_incidents import find_history
 from hadoctor.diagnosis.root_causes.grouping import group_by_cause
 from hadoctor.diagnosis.root_causes.located import finding_key
-from hadoctor.diagnosis.ssh_failures import with_ssh_explained
+from hadoctor.diagnosis.ssh_failures import with_ssh_hints
 from hadoctor.diagnosis.urgency import is_current_problem, layer_of_code
 from hadoctor.engine import Report, Skipped
 from hadoctor.engine.pipeline import run
@@ -81,7 +81,7 @@ def diagnose(
     )
     report = report._replace(findings=_without_repeated_failures(report.findings))
     report = explain_report(without_outdated_cibs(report, members), snapshots, history)
-    snapshots = with_ssh_explained(snapshots, report.causes)
+    snapshots = with_ssh_hints(snapshots, report.causes)
     explained = {
         unexamined: unexamined._replace(error=host.why)
         for unexamined, host in zip(unreachable, snapshots.unreachable, strict=True)

@@ -24,38 +24,43 @@ def with_causes(report: Report) -> Report:
         for cluster in group_by_cluster(list(_saved_members(report)))
         if cluster
     ]
-    # The number of the cluster for each file of saved facts. Findings in other files get None.
-    numbers = {
+    cluster_number_by_file = {
         member.subject.saved_facts_path: n
         for n, cluster in enumerate(clusters)
         for member in cluster
     }
-    per_cluster: dict[int | None, list[Reported]] = {}
+    findings_by_cluster: dict[int | None, list[Reported]] = {}
     for reported in report.findings:
-        per_cluster.setdefault(numbers.get(saved_file_of(reported.finding.at, numbers)), []).append(
-            reported
-        )
-    parts, skipped = [], report.skipped
+        saved_file = saved_file_of(reported.finding.at, cluster_number_by_file)
+        # The findings in other files are listed under None.
+        findings_by_cluster.setdefault(cluster_number_by_file.get(saved_file), []).append(reported)
+    cluster_reports, skipped = [], report.skipped
     for number, members in enumerate(clusters):
-        unfiltered = report._replace(findings=tuple(per_cluster.get(number, ())), skipped=())
-        part = without_outdated_cibs(unfiltered, members)
+        unfiltered = report._replace(
+            findings=tuple(findings_by_cluster.get(number, ())), skipped=()
+        )
+        cluster_report = without_outdated_cibs(unfiltered, members)
         # The exit code of `check` must reflect every file that it was given, even an outdated CIB.
-        part = part if _worst_severity(part) == _worst_severity(unfiltered) else unfiltered
-        parts.append(explain_report(part, Snapshots(members)))
-        skipped += part.skipped
-    causes = tuple(cause for part in parts for cause in part.causes)
+        cluster_report = (
+            cluster_report
+            if _worst_severity(cluster_report) == _worst_severity(unfiltered)
+            else unfiltered
+        )
+        cluster_reports.append(explain_report(cluster_report, Snapshots(members)))
+        skipped += cluster_report.skipped
+    causes = tuple(cause for cluster_report in cluster_reports for cause in cluster_report.causes)
     infos = (
         reported
-        for part in parts
-        for reported in part.findings
+        for cluster_report in cluster_reports
+        for reported in cluster_report.findings
         if reported.severity is Severity.INFO
     )
     findings = (
         *(reported for cause in causes for reported in cause.findings),
         *infos,
-        *per_cluster.get(None, ()),
+        *findings_by_cluster.get(None, ()),
     )
-    account = parts[0].account if len(parts) == 1 else report.account
+    account = cluster_reports[0].account if len(cluster_reports) == 1 else report.account
     return report._replace(findings=findings, causes=causes, skipped=skipped, account=account)
 
 

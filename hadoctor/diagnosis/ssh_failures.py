@@ -9,11 +9,11 @@ from collections.abc import Sequence
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role
-from hadoctor.diagnosis.root_causes.measurements import is_measured
+from hadoctor.diagnosis.root_causes.measurements import is_path_measurement
 from hadoctor.diagnosis.urgency import layer_of
 from hadoctor.engine import Cause
 from hadoctor.facts.node.absent_nodes import Alive
-from hadoctor.facts.node.packet_paths import Trail
+from hadoctor.facts.node.packet_paths import PacketPath
 from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 from hadoctor.finding import Reported, Severity
 from hadoctor.thing import ThingKind, node
@@ -34,7 +34,7 @@ _SSH_WRONG_HOST_FAILURES = (
 """How ssh fails if another host answers at the node's address."""
 
 
-def with_ssh_explained(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapshots:
+def with_ssh_hints(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapshots:
     """Returns the snapshots with a hint on each unreachable node whose ssh failure one of `causes`
     explains."""
 
@@ -68,11 +68,11 @@ def _explains_ssh_failure(reported: Reported, target: Unreachable, local_node: s
         # The host is known to be up, so the user should not be told to check its power.
         return target.kind is ConnectionFailure.OFF and target.name in reported.finding.data.names
     # The finding traced corosync's packets to that node, and found that they get lost.
-    if isinstance(reported.finding.data, Trail):
+    if isinstance(reported.finding.data, PacketPath):
         return target.kind is ConnectionFailure.OFF and node(target.name) in about
     # The finding measured a bad path to the node. If it is about an address, another host may be using that
     # address.
-    if is_measured(reported):
+    if is_path_measurement(reported):
         failures = _SSH_NETWORK_FAILURES + (
             _SSH_WRONG_HOST_FAILURES if ThingKind.ADDRESS in kinds else ()
         )

@@ -80,8 +80,10 @@ def _unmet_invariants(diagnosis: Diagnosis) -> Iterator[Unmet]:
 def _unusable_services(diagnosis: Diagnosis) -> Iterator[Unmet]:
     for reported in diagnosis.report.findings:
         rule = rule_of(reported.code)
-        is_measured = rule and rule.when is When.NOW and RunningServices in rule.needs.values()
-        if is_measured and reported.severity > Severity.INFO:
+        is_path_measurement = (
+            rule and rule.when is When.NOW and RunningServices in rule.needs.values()
+        )
+        if is_path_measurement and reported.severity > Severity.INFO:
             yield Unmet("resources", f"{reported.finding.message} ({reported.code})")
 
 

@@ -8,10 +8,10 @@ from __future__ import annotations
 from functools import cache
 from typing import NamedTuple
 
-from hadoctor.collect.inputs.file_content import too_many_bytes
+from hadoctor.collect.inputs.file_content import too_large_message
 from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
-from hadoctor.collect.probe.local_releases import with_installed
+from hadoctor.collect.probe.local_releases import with_installed_releases
 from hadoctor.engine.config import Config, discover
 from hadoctor.engine.inputs import Inputs
 from hadoctor.engine.registry import RuleSelection, select_rules
@@ -51,12 +51,12 @@ def setup_for(path: str | None, *, defaults: bool = False) -> Setup:
 def _with_installed(targets: Targets) -> Targets:
     """Returns the targets with the releases installed on this machine. The result is cached, as asking the
     package manager takes too long to repeat it for every keystroke."""
-    return with_installed(targets)
+    return with_installed_releases(targets)
 
 
 def read(name: str, data: bytes, setup: Setup) -> Inputs:
     """Reads a text. If it has a path, the related files in its folder are read too."""
     if len(data) > SIZE_MAX:
-        return Inputs((Input(name, "unknown", too_many_bytes(data)),), (name,))
+        return Inputs((Input(name, "unknown", too_large_message(data)),), (name,))
     read_subjects = subjects_at_path if setup.has_path else subjects_in_text
     return Inputs(tuple(read_subjects(name, data, setup.targets)), (name,))

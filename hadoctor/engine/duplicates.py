@@ -23,16 +23,18 @@ def duplicate_key(reported: Reported) -> tuple[str, Span, str]:
     return reported.code, reported.finding.at, reported.finding.message
 
 
-def deduplicate(findings: Iterable[Reported], clusters: Iterable[Iterable[str]]) -> list[Reported]:
+def deduplicate(
+    findings: Iterable[Reported], prefixes_by_cluster: Iterable[Iterable[str]]
+) -> list[Reported]:
     """Returns all findings of a run, file by file, without duplicates.
 
-    `clusters` has the prefixes of the nodes of each cluster."""
+    `prefixes_by_cluster` has, for each cluster, the prefix of each node's sources."""
     unique: dict[tuple[str, Span, str], Reported] = {}
     for reported in findings:
         unique.setdefault(duplicate_key(reported), reported)
     kept = list(unique.values())
-    for nodes in clusters:
-        kept = merge_across_nodes(kept, nodes)
+    for node_prefixes in prefixes_by_cluster:
+        kept = merge_across_nodes(kept, node_prefixes)
     files: dict[str, int] = {}
     for reported in kept:
         files.setdefault(reported.finding.at.source.name, len(files))
@@ -42,12 +44,14 @@ def deduplicate(findings: Iterable[Reported], clusters: Iterable[Iterable[str]])
     )
 
 
-def merge_across_nodes(findings: Iterable[Reported], nodes: Iterable[str]) -> list[Reported]:
+def merge_across_nodes(
+    findings: Iterable[Reported], node_prefixes: Iterable[str]
+) -> list[Reported]:
     """Returns the findings, with those that several nodes of a cluster share merged into one.
 
-    `nodes` has the prefix of each node's sources. A finding that differs from node to node has a different
-    message."""
-    prefixes = tuple(nodes)
+    `node_prefixes` has the prefix of each node's sources. A finding that differs from node to node has a
+    different message."""
+    prefixes = tuple(node_prefixes)
     prefix_by_source: dict[str, str | None] = {}
     first_index: dict[_KeyAcrossNodes, int] = {}
     duplicates: dict[int, list[Reported]] = {}

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.collect.inputs.local_files import is_local_conf
 from hadoctor.collect.inputs.notations import is_template
-from hadoctor.collect.probe.local_releases import with_installed
+from hadoctor.collect.probe.local_releases import with_installed_releases
 from hadoctor.engine.fix import (
     Confirm,
     Fixed,
@@ -192,5 +192,5 @@ def _precedes_upgrade(path: str, targets: Targets) -> bool:
     corosync is not known to be installed yet. The running release may then reject the fixed file."""
     if not targets.distribution or not is_local_conf(path):
         return False
-    installed = with_installed(DEFAULT_TARGETS).corosync
+    installed = with_installed_releases(DEFAULT_TARGETS).corosync
     return installed.origin != "installed" or installed.name != targets.corosync.name

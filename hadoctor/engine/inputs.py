@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.inputs.classify import Unread
-from hadoctor.collect.inputs.file_content import read_stdin, too_many_bytes
+from hadoctor.collect.inputs.file_content import read_stdin, too_large_message
 from hadoctor.collect.inputs.files import (
     is_companion,
     maybe_pasted,
@@ -77,7 +77,7 @@ def read_arguments(
 
     def in_stdin(data: bytes) -> Iterator[Subject | Input]:
         if len(data) > SIZE_MAX:
-            yield Input(stdin_name, "unknown", too_many_bytes(data))
+            yield Input(stdin_name, "unknown", too_large_message(data))
         else:
             for item in subjects_in_text(stdin_name, data, targets):
                 yield without_prose(item, data)

@@ -11,7 +11,7 @@ from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts
 from hadoctor.facts.groups import Group
 from hadoctor.facts.invariants import Breach, Health
-from hadoctor.facts.invariants_across_nodes import with_comparison
+from hadoctor.facts.invariants_across_nodes import with_cross_node_observations
 from hadoctor.facts.peers import Peers
 from hadoctor.facts.subject import NODE, PEERS
 from hadoctor.finding import Finding, Reported, Severity
@@ -32,7 +32,7 @@ def health_of(groups: Sequence[Group]) -> Health:
     )
     for group in groups:
         if isinstance(group.facts, Facts) and isinstance(peers := group.facts.get(Peers), Peers):
-            health = with_comparison(health, peers)
+            health = with_cross_node_observations(health, peers)
     return health
 
 

@@ -8,7 +8,7 @@ from hadoctor.engine.results import Report, Skipped
 from hadoctor.finding import Reported, Severity
 
 
-def with_uncounted(report: Report, uncounted: Report) -> Report:
+def with_uncounted_files(report: Report, uncounted: Report) -> Report:
     """Returns the report on the counted files, together with that on the uncounted ones."""
     failed = (
         Skipped(broken.code, broken.name, f"the rule failed: {broken.error}", broken.input)

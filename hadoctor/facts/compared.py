@@ -100,5 +100,5 @@ def compared(
     return declare
 
 
-never_compared = compared(other_fields=NOT_COMPARED)
+ignored_when_comparing_snapshots = compared(other_fields=NOT_COMPARED)
 """The decorator for a record whose differences between nodes or days mean nothing, and are not reported."""

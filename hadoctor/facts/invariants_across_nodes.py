@@ -57,7 +57,7 @@ def conflicting_controllers(peers: Peers) -> str:
     return f"the nodes are in one ring, but the designated controller (DC) is {sides}"
 
 
-def with_comparison(health: Health, peers: Peers) -> Health:
+def with_cross_node_observations(health: Health, peers: Peers) -> Health:
     """Returns the observations with what the nodes of one cluster show together."""
     partitions, controllers = quorate_partitions(peers), conflicting_controllers(peers)
     broken = [(Invariant.MEMBERS, controllers, "pacemaker", peer) for peer in peers.members]

@@ -30,7 +30,7 @@ class PacemakerFile(NamedTuple):
     """The releases that the text was read for."""
     accepted: bool
     """Whether the crm shell accepts the text for an empty CIB, or the schema accepts the CIB."""
-    first_session_sign: Span | None = None
+    pasted_session_at: Span | None = None
     """The first place which shows that crm text is a pasted session rather than a file to load."""
     is_commented_out: bool = False
     """Whether the crm shell would treat every line of the pasted session as a comment."""
@@ -75,7 +75,7 @@ class PacemakerFile(NamedTuple):
                     data=ForOlderRelease("pacemaker") if refusal.is_valid_in_pacemaker_1 else None,
                 )
 
-    def make_is_rejected(self) -> Callable[[Span], bool]:
+    def rejected_span_predicate(self) -> Callable[[Span], bool]:
         """Returns a function that tells whether something at a place is already rejected, so that
         rules need not report it again."""
         starts: list[int] = []

@@ -8,7 +8,6 @@ from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.corosync import corosync_subject
-from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF as PROXMOX_CONF
 from hadoctor.finding import Reported
 from hadoctor.generate.choices import Choice, choices
 from hadoctor.generate.corosync_conf import corosync_conf

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator
 
-from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF as PROXMOX_CONF
+from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF
 from hadoctor.generate.reading.cluster import MAX_CONFIG_VERSION
 from hadoctor.model.distributions import BOOT_FILES, CHRONY_FILES, BootFile
 from hadoctor.model.firewall.boot_rules import mentions_path

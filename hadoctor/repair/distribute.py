@@ -6,8 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.facts.node.files import Authkey
-from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF as PROXMOX_CONF
-from hadoctor.facts.node.proxmox_ve import Proxmox
+from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF, Proxmox
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.repair.file_versions import (
     ChosenVersion,

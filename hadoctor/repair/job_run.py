@@ -77,8 +77,8 @@ class JobRun:
         )
         result = JobResult(self._job, *outcome)
         goal = RunState.UNDONE if run.state is RunState.UNDOING else RunState.DONE
-        worse = describe_losses(self._unaccepted_losses()) if result.state is goal else ()
-        return result._replace(resumed=result.state is goal, worse=tuple(worse))
+        regressions = describe_losses(self._unaccepted_losses()) if result.state is goal else ()
+        return result._replace(resumed=result.state is goal, worse=tuple(regressions))
 
     def _apply_on_node(self, work: Repair | Transfer, *, ask: bool) -> JobResult:
         """Applies a repair or a file transfer on its node, and keeps it or rolls it back."""
@@ -197,9 +197,9 @@ class JobRun:
             return result._replace(worse=tuple(describe_losses(self._unaccepted_losses())))
         if result.state in (Status.UNCHANGED, Status.NO_ROUTE, RunState.REFUSED):
             return result
-        worse = describe_losses(self._baseline.losses(Approval())) if self._baseline else []
+        regressions = describe_losses(self._baseline.losses(Approval())) if self._baseline else []
         try:
-            worse += added_errors(self._before, self._fresh_report())
+            regressions += added_errors(self._before, self._fresh_report())
         except RefusedError as error:
-            worse.append(str(error))
-        return result._replace(worse=tuple(worse))
+            regressions.append(str(error))
+        return result._replace(worse=tuple(regressions))

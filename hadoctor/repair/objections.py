@@ -40,7 +40,7 @@ from hadoctor.repair.rollout.actions import (
 from hadoctor.repair.rollout.file_source import file_version, find_source
 from hadoctor.repair.rollout.tasks import Task, all_tasks
 from hadoctor.repair.status import DLM, SBD, ClusterStatus, NodeAccess, fault_of
-from hadoctor.scheduler import cib_xml as cib_status
+from hadoctor.scheduler import cib_xml
 
 PACEMAKER_SILENT = "Pacemaker does not answer on any node"
 
@@ -260,6 +260,6 @@ def _transient_attribute_objections(
     answer = status.pacemaker(action.nodes)
     cib = live_cib(access.world(answer[0])) if answer and PACEMAKER in action.units else None
     for name in action.nodes:
-        known = cib_status.attributes(cib, status.uname(name)) if isinstance(cib, bytes) else {}
-        for attribute in known.keys() & {cib_status.STANDBY, "maintenance"}:
+        known = cib_xml.attributes(cib, status.uname(name)) if isinstance(cib, bytes) else {}
+        for attribute in known.keys() & {cib_xml.STANDBY, "maintenance"}:
             yield f"{name} has a transient attribute '{attribute}', which a restart would remove"

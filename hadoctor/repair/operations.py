@@ -42,7 +42,7 @@ class Operations(NamedTuple):
     undo_run: Callable[[RolloutRun, Sessions, Approval, Notify], RunOutcome]
 
 
-LIVE = Operations(
+REAL_OPERATIONS = Operations(
     lock=Sessions,
     poll=status.poll,
     is_reacting=status.is_reacting,

@@ -112,4 +112,4 @@ class Script(NamedTuple):
         return self.after_human_check()._replace(rollout=None)
 
 
-Part = str | Script
+ProcedurePart = str | Script

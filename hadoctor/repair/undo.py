@@ -62,7 +62,7 @@ class UndoOutcome(NamedTuple):
     state: UndoState
     why: str = ""
     """What was not undone."""
-    worse: tuple[str, ...] = ()
+    regressions: tuple[str, ...] = ()
     """The unpredicted ways in which the cluster is now worse off."""
     skipped_newer: bool = False
     """Whether newer repairs were skipped, as they cannot be undone."""
@@ -70,7 +70,7 @@ class UndoOutcome(NamedTuple):
     @property
     def succeeded(self) -> bool:
         is_undone = self.state in (UndoState.UNDONE, UndoState.ALREADY_UNDONE)
-        return is_undone and not self.worse and not self.skipped_newer
+        return is_undone and not self.regressions and not self.skipped_newer
 
 
 def must_ask(operator: Operator, *, yes: bool, all_nodes: bool) -> bool:
@@ -184,8 +184,10 @@ class UndoRun:
             raise RefusedError(result.why)
         if result.status is Status.LOST:
             return UndoOutcome(item, UndoState.LOST, f"{node}: {result.why}")
-        worse = describe_losses(baseline.losses(Approval(prediction.disruption, prediction.losses)))
-        return _outcome(item, result.why, worse, undone=result.status is Status.UNDONE)
+        regressions = describe_losses(
+            baseline.losses(Approval(prediction.disruption, prediction.losses))
+        )
+        return _outcome(item, result.why, regressions, undone=result.status is Status.UNDONE)
 
     def _undo_rollout(self, item: UndoItem, run: RolloutRun) -> UndoOutcome:
         sessions, operator = self._sessions, self._operator
@@ -207,10 +209,10 @@ class UndoRun:
         )
         if outcome.state is RunState.REFUSED:
             raise RefusedError(outcome.why)
-        worse = describe_losses(
+        regressions = describe_losses(
             baseline.losses(Approval(disruption, frozenset(prediction.lasting_losses)))
         )
-        return _outcome(item, outcome.why, worse, undone=outcome.state is RunState.UNDONE)
+        return _outcome(item, outcome.why, regressions, undone=outcome.state is RunState.UNDONE)
 
     def _confirm(self, description: str, prediction: Prediction) -> bool:
         """Shows the prediction, asks the user if necessary, and returns whether to go on. Raises
@@ -220,9 +222,9 @@ class UndoRun:
         return not self._ask or self._operator.confirm_undo(description)
 
 
-def _outcome(item: UndoItem, why: str, worse: Sequence[str], *, undone: bool) -> UndoOutcome:
+def _outcome(item: UndoItem, why: str, regressions: Sequence[str], *, undone: bool) -> UndoOutcome:
     if not undone:
-        return UndoOutcome(item, UndoState.FAILED, why, tuple(worse))
+        return UndoOutcome(item, UndoState.FAILED, why, tuple(regressions))
     return UndoOutcome(
-        item, UndoState.PARTLY_UNDONE if why else UndoState.UNDONE, why, tuple(worse)
+        item, UndoState.PARTLY_UNDONE if why else UndoState.UNDONE, why, tuple(regressions)
     )

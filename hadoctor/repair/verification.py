@@ -29,26 +29,29 @@ class Baseline:
 
     def losses(self, accepted: Approval) -> list[LiveLoss]:
         """Waits for the cluster to recover, and returns the losses that the user has not accepted."""
-        worse: list[LiveLoss] = []
+        new_losses: list[LiveLoss] = []
         busy, start = False, time.monotonic()
 
         def obstacle() -> str:
             nonlocal busy
             polled = poll(self._access, self._health.nodes)
             lost = losses(self._health, read_health(self._access, polled))
-            worse[:] = [loss for loss in lost if not accepted.covers(loss)]
+            new_losses[:] = [loss for loss in lost if not accepted.covers(loss)]
             busy = polled.in_transition
             reacting = "the cluster is busy" if busy and accepted.disruption else ""
             return next(
-                (loss.text for loss in worse if loss.kind not in _LOSSES_THAT_STAY), reacting
+                (loss.text for loss in new_losses if loss.kind not in _LOSSES_THAT_STAY),
+                reacting,
             )
 
         def progressing() -> bool:
-            catching_up = {loss.kind for loss in worse} - {LossKind.MOVE} == {LossKind.REPLICA}
-            return bool(worse) and (busy or catching_up) and time.monotonic() < start + SYNC_TIME
+            catching_up = {loss.kind for loss in new_losses} - {LossKind.MOVE} == {LossKind.REPLICA}
+            return (
+                bool(new_losses) and (busy or catching_up) and time.monotonic() < start + SYNC_TIME
+            )
 
         wait(obstacle, RECOVERY_TIMEOUT, self._notify, progressing=progressing)
-        return worse
+        return new_losses
 
 
 def why_unresolved(

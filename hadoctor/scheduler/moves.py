@@ -79,7 +79,7 @@ def find_moves(before: ClusterState, after: ClusterState, pacemaker: Pacemaker) 
     return tuple(
         route_moves[id_]._replace(resource=name)
         for route_moves in by_route.values()
-        for name, id_ in merge_into_groups(route_moves, pacemaker).items()
+        for name, id_ in ids_by_display_name(route_moves, pacemaker).items()
     )
 
 
@@ -106,7 +106,7 @@ def _instance_moves(
             yield Move(id_, (), promoted, promoted=True)
 
 
-def merge_into_groups(ids: Iterable[str], pacemaker: Pacemaker) -> dict[str, str]:
+def ids_by_display_name(ids: Iterable[str], pacemaker: Pacemaker) -> dict[str, str]:
     """Maps the names to use in messages to ids. A complete group or a bundle replaces its members.
 
     For each name, only the first id is kept."""

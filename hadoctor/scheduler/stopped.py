@@ -11,7 +11,7 @@ from hadoctor.facts.node.cluster import ClusterState, Failure, without_instance_
 from hadoctor.facts.reasons import NOT_SEARCHED, Reasons, WhyDownQuestion
 from hadoctor.facts.waits import WaitFinder
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.scheduler.moves import ActiveNodes, active_nodes, merge_into_groups
+from hadoctor.scheduler.moves import ActiveNodes, active_nodes, ids_by_display_name
 
 StoppedResources = dict[str, bool]
 """Maps each resource that went down to True if it still runs but is no longer promoted anywhere."""
@@ -49,7 +49,7 @@ def explain_stopped(
     `cause` is a reason that stops the whole cluster; if it is given, `search` is not called."""
     questions = {
         name: WhyDownQuestion(id_, down_resources[id_])
-        for name, id_ in merge_into_groups(down_resources, pacemaker).items()
+        for name, id_ in ids_by_display_name(down_resources, pacemaker).items()
     }
     # For each resource, this is the stopped resource that it waits for in the end, or else itself.
     blockers = WaitFinder(pacemaker, state).root_blockers(down_resources)

@@ -14,7 +14,7 @@ from hadoctor.finding import Applicability, Fix
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.edits import fix, remove_pair, rename, rename_attribute, set_value
 from hadoctor.model.pacemaker.option import Place
-from hadoctor.model.pacemaker.options import option, replacement_for, rows_of_all_releases
+from hadoctor.model.pacemaker.options import definitions_in_all_releases, option, replacement_for
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.phrase import NOT_USED
@@ -133,7 +133,7 @@ def _meta_attributes(pacemaker: Pacemaker) -> Iterator[Setting]:
 def _check_meta_attribute(setting: Setting) -> Iterator[RemovedSetting]:
     name = setting.name
     # The table of options has one row for each range of releases in which an option is the same.
-    definitions = rows_of_all_releases(Place.RESOURCE, name)
+    definitions = definitions_in_all_releases(Place.RESOURCE, name)
     if definitions and all(row.until and _PACEMAKER_3_0.since(row.until) for row in definitions):
         message = f"obsolete meta attribute '{name}'"
         yield RemovedSetting(

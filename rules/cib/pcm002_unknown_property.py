@@ -42,10 +42,10 @@ from hadoctor.model.crm.session import KEYWORDS
 from hadoctor.model.pacemaker.edits import fix, rename
 from hadoctor.model.pacemaker.option import Place
 from hadoctor.model.pacemaker.options import (
+    definitions_in_all_releases,
     option,
     places_with_option,
     replacement_for,
-    rows_of_all_releases,
     suggest_option,
 )
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -55,7 +55,7 @@ from hadoctor.phrase import NOT_USED, did_you_mean
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 
-MAX_SUGGESTIONS = 500
+MAX_NAMES_TO_SPELL_CHECK = 500
 """The number of unknown names for which a similar known name is searched."""
 DEFAULTS_SECTIONS = {
     Place.RESOURCE: ("a meta attribute of resources", "rsc_defaults", "'pcs resource defaults'"),
@@ -67,7 +67,11 @@ command that sets it."""
 
 @rule("PCM002", severity=Severity.WARNING, depends_only_on=Reach.WORD)
 def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
-    target, is_rejected, unknown_count = effective_target(pacemaker), file.make_is_rejected(), 0
+    target, is_rejected, unknown_count = (
+        effective_target(pacemaker),
+        file.rejected_span_predicate(),
+        0,
+    )
     # The sets with Pacemaker's own properties. Agents keep their own data in the other sets.
     pacemaker_sets = {
         id(setting.set)
@@ -92,7 +96,7 @@ def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
             continue
         if option(Place.PROPERTY, name, target) or is_rejected(setting.span):
             continue
-        variants = rows_of_all_releases(Place.PROPERTY, name)
+        variants = definitions_in_all_releases(Place.PROPERTY, name)
         # Only releases newer than the one that wrote this CIB have the property.
         if (
             variants
@@ -111,7 +115,7 @@ def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
         unknown_count += 1
         meant = (
             suggest_option(Place.PROPERTY, name, target)
-            if unknown_count < MAX_SUGGESTIONS
+            if unknown_count < MAX_NAMES_TO_SPELL_CHECK
             else None
         )
         in_custom_set = id(setting.set) not in pacemaker_sets

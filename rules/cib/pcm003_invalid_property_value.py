@@ -37,7 +37,7 @@ The options of Pacemaker 2.1.5, 2.1.10 and 3.0.2, and how they read values; crm_
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
-from hadoctor.model.pacemaker.options import option, rows_of_all_releases
+from hadoctor.model.pacemaker.options import definitions_in_all_releases, option
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.release_detection import effective_target
 from hadoctor.phrase import must_be
@@ -64,7 +64,7 @@ def invalid_property_value(pacemaker: Pacemaker) -> Findings:
             continue  # Another setting overrides this one; PCM018 reports that.
         if any(
             row.can_parse(value, target)
-            for row in rows_of_all_releases(Place.PROPERTY, setting.name)
+            for row in definitions_in_all_releases(Place.PROPERTY, setting.name)
         ):
             continue  # PCM013 and PCM019 report the values of other releases.
         meant = suggest(value, _allowed_words(definition))

@@ -42,7 +42,7 @@ def property_set_twice(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     by_name: dict[str, list[Setting]] = {}
     for setting in pacemaker.properties.all:
         # In a shell session, commands run one after the other, so a second value is a deliberate change.
-        if is_repeated_name(setting) and file.first_session_sign is None:
+        if is_repeated_name(setting) and file.pasted_session_at is None:
             yield Finding(
                 f"'{setting.name}' is set twice; the crm shell stores the last value,"
                 f" '{setting.value}'",

@@ -50,7 +50,7 @@ from ._removed_in_3 import RemovedSetting, find_removed_settings
 @rule("PCM019", severity=Severity.WARNING, depends_only_on=Reach.WORD)
 def removed_option(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     is_version_3 = pacemaker.target.since("3.0")
-    is_rejected = file.make_is_rejected()
+    is_rejected = file.rejected_span_predicate()
     by_kind: dict[str, list[RemovedSetting]] = {}
     for setting in find_removed_settings(pacemaker, translated=pacemaker.has_legacy_schema):
         # The kind `id-ref` is an instance_attributes or meta_attributes element that refers to another one

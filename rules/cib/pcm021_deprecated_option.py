@@ -34,7 +34,7 @@ from hadoctor.finding import Finding, Fix, Note, Reach, Severity
 from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.pacemaker.edits import fix, remove_pair, rename
 from hadoctor.model.pacemaker.option import PacemakerOption, Place
-from hadoctor.model.pacemaker.options import option, rows_of_all_releases
+from hadoctor.model.pacemaker.options import definitions_in_all_releases, option
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.release_detection import (
     dc_release,
@@ -55,7 +55,11 @@ def deprecated_option(pacemaker: Pacemaker) -> Findings:
     for setting in pacemaker.properties.all:
         definition = option(Place.PROPERTY, setting.name, target)
         renamed_option = next(
-            (row for row in rows_of_all_releases(Place.PROPERTY, setting.name) if row.renamed_in),
+            (
+                row
+                for row in definitions_in_all_releases(Place.PROPERTY, setting.name)
+                if row.renamed_in
+            ),
             None,
         )
         if definition is None and renamed_option and renamed_option.name == setting.name:

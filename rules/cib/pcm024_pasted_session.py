@@ -37,12 +37,12 @@ from hadoctor.rule import Findings, rule
 
 @rule("PCM024", severity=Severity.INFO)
 def pasted_session(file: PacemakerFile) -> Findings:
-    if file.first_session_sign is None:
+    if file.pasted_session_at is None:
         return
     if file.is_batch_input:
         yield Finding(
             "a batch for 'crm configure < FILE': only the statements in it are checked",
-            at=file.first_session_sign,
+            at=file.pasted_session_at,
             why="'crm configure load' does not take commands such as this one",
         )
         return
@@ -54,7 +54,7 @@ def pasted_session(file: PacemakerFile) -> Findings:
     refused = not (is_script or file.is_commented_out or file.source.name.endswith((".txt", ".md")))
     yield Finding(
         f"{'shell script' if is_script else 'pasted shell session'}: only the statements in it are checked",
-        at=file.first_session_sign,
+        at=file.pasted_session_at,
         why="'crm configure load' rejects such a file" if refused else "",
         blocks=Blocks.LOAD if refused else None,
     )

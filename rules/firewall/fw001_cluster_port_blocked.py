@@ -58,7 +58,7 @@ from hadoctor.facts.node.absent_nodes import absent_nodes
 from hadoctor.facts.node.firewall_context import FirewallContext, unresolved_names
 from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.packet_paths import PacketPaths, Trail
+from hadoctor.facts.node.packet_paths import PacketPath, PacketPaths
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.unstable_links import flapping
 from hadoctor.finding import Finding, Severity, Unchecked, guided
@@ -193,7 +193,9 @@ def _is_lost_one_way(
     )
 
 
-def _filtered_path(obstacle: FirewallObstacle, packet_paths: PacketPaths | Unknown) -> Trail | None:
+def _filtered_path(
+    obstacle: FirewallObstacle, packet_paths: PacketPaths | Unknown
+) -> PacketPath | None:
     """Returns a path on which exactly these packets arrive at the interface, but the firewall drops all or
     many of them."""
     paths = () if isinstance(packet_paths, Unknown) else packet_paths.trails

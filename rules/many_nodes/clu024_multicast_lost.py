@@ -58,7 +58,7 @@ totem {
 
 from itertools import combinations
 
-from hadoctor.facts.node.packet_paths import PacketPaths, Trail
+from hadoctor.facts.node.packet_paths import PacketPath, PacketPaths
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
@@ -125,7 +125,7 @@ def multicast_lost(peers: Peers) -> Findings:
         )
 
 
-def _is_outside_multicast(path: Trail) -> bool:
+def _is_outside_multicast(path: PacketPath) -> bool:
     """Returns whether the packets that were observed from one peer are multicast from a node outside the
     ring."""
     return path.multicast and not path.is_member

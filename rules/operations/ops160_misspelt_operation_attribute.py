@@ -84,7 +84,7 @@ def misspelt_operation_attribute(pacemaker: PacemakerResources) -> Findings:
 def _suggest_attribute(pacemaker: Pacemaker, resource: Resource, name: str) -> str | None:
     """Returns the operation attribute that `name` is probably a misspelling of, or None."""
     # A name that any release of Pacemaker, or the agent, knows is not a misspelling.
-    if options.rows_of_all_releases(Place.OPERATION, name) or (
+    if options.definitions_in_all_releases(Place.OPERATION, name) or (
         resource.agent_metadata and accepts_parameter(resource.agent_metadata, name)
     ):
         return None

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Hashable, Iterator
 
-from hadoctor.facts.node.packet_paths import CAPTURE_ORIGIN, PacketPaths, Trail
+from hadoctor.facts.node.packet_paths import CAPTURE_ORIGIN, PacketPath, PacketPaths
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Severity, guided
 from hadoctor.phrase import listed
@@ -18,11 +18,11 @@ COMPARE_FIX = guided(
 class AffectedPaths:
     """A group of packet paths that fail in the same way, and are reported in one finding.
 
-    A path (`Trail`) leads to one other node on one link, and counts the packets at each stage of their way.
+    A path (`PacketPath`) leads to one other node on one link, and counts the packets at each stage of their way.
     `first` is the path that the finding quotes, and `names` lists the other nodes as text. `seconds` is the
     duration of the capture."""
 
-    def __init__(self, paths: list[Trail], seconds: float) -> None:
+    def __init__(self, paths: list[PacketPath], seconds: float) -> None:
         self.paths, self.first, self._seconds = paths, paths[0], seconds
         self.names = listed(dict.fromkeys(path.name for path in paths))
 
@@ -42,10 +42,12 @@ class AffectedPaths:
         return Severity.WARNING if all(path.is_member for path in self.paths) else None
 
 
-def group_paths(paths: PacketPaths, key_of: Callable[[Trail], Hashable]) -> Iterator[AffectedPaths]:
+def group_paths(
+    paths: PacketPaths, key_of: Callable[[PacketPath], Hashable]
+) -> Iterator[AffectedPaths]:
     """Yields the packet paths, grouped by the result of `key_of`. Skips paths for which that result is false or
     empty."""
-    groups: dict[Hashable, list[Trail]] = {}
+    groups: dict[Hashable, list[PacketPath]] = {}
     for path in paths.trails:
         if key := key_of(path):
             groups.setdefault(key, []).append(path)

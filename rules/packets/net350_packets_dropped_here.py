@@ -43,7 +43,7 @@ Never.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.packet_paths import MIN_PACKETS, PacketPaths, Trail
+from hadoctor.facts.node.packet_paths import MIN_PACKETS, PacketPath, PacketPaths
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 
@@ -87,7 +87,7 @@ def packets_dropped_here(paths: PacketPaths) -> Findings:
         )
 
 
-def _drop_stage(path: Trail, paths: PacketPaths) -> str:
+def _drop_stage(path: PacketPath, paths: PacketPaths) -> str:
     """Returns where this node drops the packets of a path, or an empty string if it drops none or too few."""
     if path.is_filtered:
         on_other_interface = path.incoming and path.route.interface not in (
@@ -106,7 +106,7 @@ def _counter_grew(paths: PacketPaths, *counters: str) -> bool:
     return any(paths.counters.get(name, 0) >= MIN_PACKETS for name in counters)
 
 
-def _faulty_side(group: AffectedPaths, paths: PacketPaths) -> tuple[str, Trail]:
+def _faulty_side(group: AffectedPaths, paths: PacketPaths) -> tuple[str, PacketPath]:
     """Returns which end is probably at fault, as text and as the data of the finding.
 
     If the packets of other nodes pass on the same link, the senders are at fault."""
@@ -155,7 +155,7 @@ def _wrong_interface_finding(group: AffectedPaths, interface: str, paths: Packet
     )
 
 
-def _cause_and_remedy(path: Trail, paths: PacketPaths, interface: str) -> tuple[str, str]:
+def _cause_and_remedy(path: PacketPath, paths: PacketPaths, interface: str) -> tuple[str, str]:
     """Returns why the packets are dropped, and what to do about it."""
     if path.dropped and _counter_grew(paths, "TcpExtIPReversePathFilter"):
         return (

@@ -39,7 +39,7 @@ Never.
 * the daemon, with a firewall on the other node that rejects its packets
 """
 
-from hadoctor.facts.node.packet_paths import MIN_PACKETS, PacketPaths, Trail
+from hadoctor.facts.node.packet_paths import MIN_PACKETS, PacketPath, PacketPaths
 from hadoctor.facts.node.traffic import CLOSED, LOOP, PROHIBITED
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -83,7 +83,7 @@ def packets_refused(paths: PacketPaths) -> Findings:
         )
 
 
-def _icmp_error(path: Trail) -> tuple[str, ...]:
+def _icmp_error(path: PacketPath) -> tuple[str, ...]:
     """Returns the kind of the ICMP error and its sender, or () if there is no error to report.
 
     The sender is empty if it is the peer itself."""

@@ -44,7 +44,7 @@ Never.
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.packet_paths import MIN_PACKETS, PacketPaths, Trail
+from hadoctor.facts.node.packet_paths import MIN_PACKETS, PacketPath, PacketPaths
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
@@ -68,7 +68,7 @@ RECENT_SECONDS = 60.0
 def packets_not_accepted(
     paths: PacketPaths, running: RunningMap, key: Authkey | Unknown, log: Log | Unknown
 ) -> Findings:
-    logged = isinstance(log, Log) and any(
+    is_key_mismatch_logged = isinstance(log, Log) and any(
         symptom.kind == "key-differs" and log.now - (symptom.last or 0) <= RECENT_SECONDS
         for symptom in log.symptoms
     )
@@ -86,7 +86,7 @@ def packets_not_accepted(
             data=path,
         )
     # RUN010 reports a reason that is in the log, and NET350 reports packets that the socket drops.
-    if logged or paths.has_socket_drops:
+    if is_key_mismatch_logged or paths.has_socket_drops:
         return
     for group in group_paths(
         paths,
@@ -115,7 +115,7 @@ def packets_not_accepted(
         )
 
 
-def _foreign_transport(path: Trail) -> str:
+def _foreign_transport(path: PacketPath) -> str:
     """Returns the transport that the other node seems to use, if corosync here does not accept its packets.
 
     A node that uses udp or udpu has no knet counters that could show a rejection. Then it is enough that
@@ -126,7 +126,7 @@ def _foreign_transport(path: Trail) -> str:
     return path.peer_transport if not_accepted else ""
 
 
-def _rejection_reason(path: Trail, running: RunningMap, key: Authkey | Unknown) -> str:
+def _rejection_reason(path: PacketPath, running: RunningMap, key: Authkey | Unknown) -> str:
     if path.is_member:
         return f"the nodes have different settings or addresses for link {path.route.link}"
     if isinstance(key, Authkey) and not running.encrypts:

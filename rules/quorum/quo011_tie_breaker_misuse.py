@@ -62,7 +62,6 @@ def tie_breaker_misuse(corosync: Corosync) -> Findings:
     if breaker and breaker.value and votes.tie_breaker_dropped:
         lms = corosync.entry("quorum.last_man_standing") if votes.last_man_standing else None
         edits = set_key(corosync, "quorum.wait_for_all", "1")
-        # With a quorum device, the tie breaker must be removed, not repaired.
         fix = Fix("set wait_for_all: 1", edits, Applicability.UNSAFE) if edits else None
         yield Finding(
             f"auto_tie_breaker{' with last_man_standing' if lms else ''} requires wait_for_all,"
@@ -72,6 +71,7 @@ def tie_breaker_misuse(corosync: Corosync) -> Findings:
             why="corosync does not start" if lms else "corosync turns the tie breaker off",
             blocks=Blocks.START if lms else None,
             severity=Severity.ERROR if lms else None,
+            # With a quorum device, the tie breaker must be removed, not repaired.
             fix=None if votes.device else fix,
         )
     if breaker_node and breaker and breaker.value:

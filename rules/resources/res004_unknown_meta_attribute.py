@@ -142,9 +142,9 @@ def _attribute_finding(name: str, meant: str | None, owners: list[OwnedSetting])
 def _only_valid_for(name: str) -> str:
     """Returns "clones" or "groups" if only that kind of resource has the meta attribute, otherwise an empty
     string."""
-    if options.rows_of_all_releases(Place.CLONE, name):
+    if options.definitions_in_all_releases(Place.CLONE, name):
         return "clones"
-    return "groups" if options.rows_of_all_releases(Place.GROUP, name) else ""
+    return "groups" if options.definitions_in_all_releases(Place.GROUP, name) else ""
 
 
 def _meta_attributes(pacemaker: Pacemaker) -> Iterator[tuple[Resource | None, Setting]]:
@@ -164,10 +164,10 @@ def _is_known(pacemaker: Pacemaker, place: Place, name: str) -> bool:
     releases read."""
     if options.option(place, name, pacemaker.target) is not None or name == "container":
         return True
-    if place is Place.BUNDLE and options.rows_of_all_releases(Place.CLONE, name):
+    if place is Place.BUNDLE and options.definitions_in_all_releases(Place.CLONE, name):
         return True  # The implicit clone in a bundle inherits the bundle's attributes.
-    if options.replacement_for(Place.RESOURCE, name) or options.rows_of_all_releases(
+    if options.replacement_for(Place.RESOURCE, name) or options.definitions_in_all_releases(
         Place.RESOURCE, name
     ):
         return True
-    return bool(options.rows_of_all_releases(place, name))
+    return bool(options.definitions_in_all_releases(place, name))

@@ -50,7 +50,8 @@ INCONCLUSIVE_CODES = (2, 3, NO_PERMISSION, 5, 6)
 
 UNFENCING_AGENTS = ("stonith:fence_scsi", "stonith:fence_mpath")
 MAX_LOST_NODES = 32
-"""The largest size of a cluster."""
+"""The number of unclean nodes for which a device to blame is searched. The limit bounds the time for a huge
+pasted status."""
 
 PACKAGES = {
     "ocf:heartbeat": "resource-agents",
@@ -60,17 +61,19 @@ PACKAGES = {
 """The package that contains an agent, by its class and provider."""
 
 
-_ENDINGS = {
+_CAUSE_BY_SERVICE_ENDING = {
     STOPPED: "it was stopped outside the cluster, and did not crash",
     CRASHED: "the service has crashed",
 }
 """Why a monitor did not find a service, by how the service ended according to the logs (`Failure.ending`)."""
 
 
-def describe_failure(failure: Failure, named: str = "") -> str:
-    """Returns a failure as a clause about its resource: `its start failed on n1 (exit reason)`. `named` are
-    the nodes that the sentence has named already."""
-    place = "there" if failure.node == named else f"on {failure.node}"
+def describe_failure(failure: Failure, mentioned_nodes: str = "") -> str:
+    """Returns a failure as a clause about its resource: `its start failed on n1 (result: exit reason)`.
+
+    `mentioned_nodes` is the text with which the sentence has named nodes already. If that is just the node of
+    the failure, the clause says "there" instead of "on n1"."""
+    place = "there" if failure.node == mentioned_nodes else f"on {failure.node}"
     action = failure.task if failure.task not in ("promote", "demote") else f"{failure.task} action"
     # The summary ends with the result in Pacemaker's words, such as "not installed".
     outcome = summarize_failure(failure._replace(reason="")).rpartition(": ")[2]
@@ -88,7 +91,7 @@ def describe_failure(failure: Failure, named: str = "") -> str:
 
 
 class TroubleKind(Enum):
-    """The kinds of trouble, the worst first. A resource is in only one of these states."""
+    """The kinds of trouble, the worst first. A resource has only one of them."""
 
     BLOCKED = "is blocked"
     ACTIVE_ON_SEVERAL_NODES = "is active on several nodes"
@@ -104,7 +107,7 @@ class ResourceTrouble(NamedTuple):
     """A resource with all its instances, and the kind of trouble that it is in."""
 
     instances: Instances
-    state: TroubleKind
+    kind: TroubleKind
     agent: str = ""
     """The agent according to the configuration. A status does not show the agent of a clone."""
     pasted: bool = False
@@ -113,9 +116,9 @@ class ResourceTrouble(NamedTuple):
 
     @property
     def failures(self) -> tuple[Failure, ...]:
-        """Returns the failures, first the one that explains the state: a failed stop, if the resource is
+        """Returns the failures, first the one that explains the trouble: a failed stop, if the resource is
         blocked."""
-        blocked = self.state is TroubleKind.BLOCKED
+        blocked = self.kind is TroubleKind.BLOCKED
         return tuple(
             sorted(
                 self.instances.failures,
@@ -154,7 +157,7 @@ class ResourceTrouble(NamedTuple):
         shown_failures = failures if self.pasted else failures[:1]
         # An error that the service itself logged outranks the exit code.
         if shown_failures and shown_failures[0].by_service and not explanation:
-            cause = _ENDINGS.get(shown_failures[0].ending, "")
+            cause = _CAUSE_BY_SERVICE_ENDING.get(shown_failures[0].ending, "")
         clauses = "; ".join(map(describe, shown_failures))
         finding = Finding(
             f"{message}: {clauses}" if shown_failures else message,
@@ -256,23 +259,23 @@ class ResourceTrouble(NamedTuple):
 
 
 def find_troubles(
-    cluster: ClusterState, *states: TroubleKind, of_fence_devices: bool = False
+    cluster: ClusterState, *kinds: TroubleKind, of_fence_devices: bool = False
 ) -> Iterator[ResourceTrouble]:
-    """Yields the resources that are in one of these states. With `of_fence_devices`, yields the fence devices
-    instead."""
+    """Yields the resources with one of these kinds of trouble. With `of_fence_devices`, yields the fence
+    devices instead."""
     for trouble in _all_troubles(cluster):
-        if trouble.state in states and trouble.instances.is_fencing == of_fence_devices:
+        if trouble.kind in kinds and trouble.instances.is_fencing == of_fence_devices:
             yield trouble
 
 
 @lru_cache(maxsize=4)
 def _all_troubles(cluster: ClusterState) -> tuple[ResourceTrouble, ...]:
-    """Returns all resources in trouble, with a cache because each state has its own rule."""
+    """Returns all resources in trouble, with a cache because each kind has its own rule."""
     online = cluster.online_names
     return tuple(
-        ResourceTrouble(instances, state, pasted=cluster.is_pasted)
+        ResourceTrouble(instances, kind, pasted=cluster.is_pasted)
         for instances in by_resource(cluster)
-        if (state := _classify(instances, cluster, online))
+        if (kind := _classify(instances, cluster, online))
     )
 
 
@@ -317,10 +320,10 @@ def stopped_unfencing_device(cluster: ClusterState) -> str:
 
 
 def with_agent_error(
-    finding: Finding, failures: Sequence[Failure], log: Log | Unknown, named: str = ""
+    finding: Finding, failures: Sequence[Failure], log: Log | Unknown, mentioned_nodes: str = ""
 ) -> Finding:
-    """Returns the finding with a note that quotes what the agent logged. `named` is as for
-    `describe_failure`.
+    """Returns the finding with what the agent or its service logged, in a note and, for the log of a failed
+    action, also in the message. `mentioned_nodes` is as for `describe_failure`.
 
     Many agents give Pacemaker no reason for a failure, or only a symptom."""
     # Failures for which the service itself logged an error come first: a failed stop often only follows from
@@ -336,7 +339,7 @@ def with_agent_error(
                 finding = finding._replace(message=message, common=finding.message)
             else:
                 program = "the service" if failure.by_service else "its agent"
-                source = program if failure.node == named else failure.node
+                source = program if failure.node == mentioned_nodes else failure.node
                 common = finding.common or finding.message
                 quoted = finding.quoting(source, quote_line(failure.logged[0]))
                 finding = quoted._replace(common=common)
@@ -372,7 +375,7 @@ def crm_mon_evidence(line: str) -> Span:
 def _classify(
     resource: Instances, cluster: ClusterState, online: frozenset[str]
 ) -> TroubleKind | None:
-    """Returns the worst state that applies to a resource, or None if there is nothing to report."""
+    """Returns the worst kind of trouble that a resource has, or None if there is nothing to report."""
     if not resource.first.role:
         return TroubleKind.FAILED_STATE_UNKNOWN
     # Without quorum the cluster starts nothing, unless its policy is to ignore that. The policy is empty
@@ -407,12 +410,12 @@ def _classify(
         resource.should_run
         and may_start
         and not resource.nodes
-        and (resource.banning_counts or resource.failures)
+        and (resource.fail_counts_at_threshold or resource.failures)
     ):
         return TroubleKind.STOPPED
     if resource.first.orphaned and resource.nodes:
         return TroubleKind.ORPHANED
-    if resource.banning_counts:
+    if resource.fail_counts_at_threshold:
         return TroubleKind.BANNED
     # A failed promote is not RECOVERED while no instance is promoted. For a pasted status, RUN280 reports
     # the resource and quotes that failure.

@@ -71,6 +71,6 @@ def resource_keeps_failing(cluster: ClusterState, log: Log | Unknown) -> Finding
                     f"resource '{trouble.instances.id}' has failed {count.failures} times on {count.node},"
                     f" the last time {ago(count.age)}",
                     "the cluster restarts it each time, which interrupts the service",
-                    describe=partial(describe_failure, named=count.node),
+                    describe=partial(describe_failure, mentioned_nodes=count.node),
                 )
                 yield with_agent_error(finding, failures, log, count.node)

@@ -16,6 +16,8 @@ from hadoctor.source import Source
 
 
 def read_bytes(path: str) -> bytes | Input:
+    """Returns the content of a regular file or pipe. If it cannot be read or is larger than SIZE_MAX, returns
+    an `Input` of the kind "unknown" with the reason."""
     try:
         if stat.S_IFMT(os.stat(path).st_mode) not in (stat.S_IFREG, stat.S_IFIFO):
             return Input(path, "unknown", "not a regular file")
@@ -25,7 +27,7 @@ def read_bytes(path: str) -> bytes | Input:
         return Input(path, "unknown", os_error_text(error))
     except ValueError as error:  # a NUL in the name
         return Input(path, "unknown", str(error))
-    return Input(path, "unknown", too_many_bytes(data)) if len(data) > SIZE_MAX else data
+    return Input(path, "unknown", too_large_message(data)) if len(data) > SIZE_MAX else data
 
 
 def os_error_text(error: OSError) -> str:
@@ -33,7 +35,7 @@ def os_error_text(error: OSError) -> str:
     return str(error.strerror or error).lower()
 
 
-def too_many_bytes(data: bytes) -> str:
+def too_large_message(data: bytes) -> str:
     """Returns why more than SIZE_MAX bytes are not read."""
     hint = "; if it is a support bundle, run: hadoctor diagnose FILE" if is_packed(data) else ""
     return f"larger than {SIZE_MAX // 1024 // 1024} MiB{hint}"

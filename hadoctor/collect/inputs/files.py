@@ -13,7 +13,7 @@ from functools import partial
 from hadoctor.collect.inputs.classify import Unread
 from hadoctor.collect.inputs.configuration import read_configuration
 from hadoctor.collect.inputs.embedded import has_markup, is_script
-from hadoctor.collect.inputs.file_content import read_bytes, read_stdin, too_many_bytes
+from hadoctor.collect.inputs.file_content import read_bytes, read_stdin, too_large_message
 from hadoctor.collect.inputs.folder_search import SearchOptions, search_path
 from hadoctor.collect.inputs.notations import (
     BACKUP,
@@ -84,7 +84,7 @@ def subjects_in_text(
     if recognised.kind != FACTS:
         yield read_configuration(name, recognised, targets, companion_folder, search_root)
         return
-    from hadoctor.collect.inputs.node_subjects import node_subjects as node_subjects
+    from hadoctor.collect.inputs.node_subjects import node_subjects
     from hadoctor.collect.inputs.saved_facts import load_facts
     from hadoctor.collect.inputs.snapshot import installed_targets
     from hadoctor.facts.serialize import LoadError
@@ -177,7 +177,7 @@ def read_for_conversion(
     if isinstance(data, Input):
         return data.error
     if len(data) > SIZE_MAX:
-        return too_many_bytes(data)
+        return too_large_message(data)
     recognised = recognise(name, data)
     if recognised.kind == FACTS:
         return "saved facts; only one configuration can be converted"

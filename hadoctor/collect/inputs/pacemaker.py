@@ -47,7 +47,7 @@ def pacemaker_subject(source: Source, kind: str, targets: Targets) -> Subject | 
         return Input(source.name, "unknown", result)
     file, pacemaker, suppression_comments = result
     # Text that a program has printed is not edited at all. In commands for a shell, only words may change.
-    is_commands = file.first_session_sign or kind == PCS or source.data[:2] == b"#!"
+    is_commands = file.pasted_session_at or kind == PCS or source.data[:2] == b"#!"
     return Subject(
         Input(source.name, kind),
         Facts({PacemakerFile: file} | ({Pacemaker: pacemaker} if pacemaker else {})),
@@ -87,7 +87,7 @@ def from_crm(source: Source, targets: Targets) -> ReadResult:
         loaded.refusals,
         targets,
         accepted=loaded.accepted,
-        first_session_sign=loaded.session_at,
+        pasted_session_at=loaded.session_at,
         is_commented_out=loaded.is_commented_out,
         statements_with_variables=loaded.statements_with_variables,
         is_batch_input=loaded.is_batch,

@@ -14,7 +14,7 @@ from hadoctor.collect.inputs.partial_configs import as_partial
 from hadoctor.collect.inputs.size_limits import too_large
 from hadoctor.collect.inputs.snapshot import HOSTS, SBD, NodeSnapshot, NodeText
 from hadoctor.collect.pasted.lines import GAP
-from hadoctor.collect.pasted.part import LocatedPart, Part, Reader
+from hadoctor.collect.pasted.part import LocatedPart, PastedPart, Reader
 from hadoctor.collect.pasted.readers.configurations import CONFIGURE, SECTIONS, STATEMENTS
 from hadoctor.facts.subject import Input, Subject, allow_no_edit
 from hadoctor.source import Source
@@ -77,7 +77,7 @@ def blanked_readers(node: NodeSnapshot) -> Readers:
 
 def extract_configs(located_parts: Sequence[LocatedPart]) -> dict[str, PastedConfig]:
     """Returns one excerpt for each notation: a complete one if there is any, otherwise the first."""
-    parts: dict[tuple[str, Reader], list[Part]] = {}
+    parts: dict[tuple[str, Reader], list[PastedPart]] = {}
     candidates = []
     for path, reader, part, is_file in located_parts:
         if is_file:
@@ -90,7 +90,7 @@ def extract_configs(located_parts: Sequence[LocatedPart]) -> dict[str, PastedCon
     return {excerpt.notation: excerpt for excerpt in reversed(candidates)}
 
 
-def _join_parts(path: str, reader: Reader, parts: Sequence[Part]) -> PastedConfig:
+def _join_parts(path: str, reader: Reader, parts: Sequence[PastedPart]) -> PastedConfig:
     """Joins the parts of one file that have the same notation."""
     lines: list[str] = []
     seen: set[str] = set()

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any, NamedTuple
 
 
-class Part(NamedTuple):
+class PastedPart(NamedTuple):
     """A run of pasted lines of one kind, such as the output of one command."""
 
     text: str
@@ -20,7 +20,7 @@ class Part(NamedTuple):
     """The line on which the part begins in the pasted text."""
 
 
-class PartData(NamedTuple):
+class PastedNodeData(NamedTuple):
     """What a part shows about a node. Whatever it leaves out counts as unknown, never as missing."""
 
     node: str = ""
@@ -46,7 +46,7 @@ class Reader(NamedTuple):
     """A pattern for the lines with which such a part can begin, even if its beginning is cut off."""
     later_line_pattern: str
     """A pattern for the other lines of such a part. Blank lines and `...` belong to every part."""
-    read: Callable[[Part], Iterable[PartData]]
+    read: Callable[[PastedPart], Iterable[PastedNodeData]]
     command_pattern: str = ""
     """A pattern for the commands that print such a part. Everything up to the next prompt is then their
     output."""
@@ -61,11 +61,11 @@ class LocatedPart(NamedTuple):
 
     path: str
     reader: Reader
-    part: Part
+    part: PastedPart
     is_whole_file: bool = False
     """Whether it is a whole file with the name of a configuration."""
 
 
-def has_omissions(part: Part) -> bool:
+def has_omissions(part: PastedPart) -> bool:
     """Returns whether a part has a marker for omitted lines."""
     return re.search(r"(?m)^ {0,40}[\[(<]?(?:\.\.\.|…|snip)", part.text) is not None

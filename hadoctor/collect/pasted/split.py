@@ -9,7 +9,7 @@ from textwrap import dedent
 from typing import NamedTuple
 
 from hadoctor.collect.pasted.lines import FENCE, GAP, PROSE
-from hadoctor.collect.pasted.part import Part, Reader
+from hadoctor.collect.pasted.part import PastedPart, Reader
 from hadoctor.collect.pasted.prompts import Prompt, parse_prompt
 from hadoctor.collect.pasted.readers import READERS
 
@@ -57,7 +57,7 @@ def _kinds() -> tuple[_PartKind, ...]:
     )
 
 
-def split(lines: Sequence[str]) -> Iterator[tuple[Reader, Part]]:
+def split(lines: Sequence[str]) -> Iterator[tuple[Reader, PastedPart]]:
     """Yields each part with its reader, and leaves out prose. `lines` come from `plain_lines`."""
     index, node, command = 0, "", ""
     while index < len(lines):
@@ -72,7 +72,7 @@ def split(lines: Sequence[str]) -> Iterator[tuple[Reader, Part]]:
                 while end < len(lines) and lines[end - 1].endswith("\\"):
                     end += 1
                 text = "\n".join((command, *lines[index + 1 : end], ""))
-                yield kind.reader, Part(text, node, command, index + 1)
+                yield kind.reader, PastedPart(text, node, command, index + 1)
                 index, command = end - 1, ""
         elif line and line != FENCE:
             expected = _kind_printed_by(command)
@@ -80,7 +80,7 @@ def split(lines: Sequence[str]) -> Iterator[tuple[Reader, Part]]:
             if kind:
                 part_lines, end = _take_part(kind, lines, index, command_known=kind is expected)
                 text = dedent("\n".join(part_lines)).rstrip("\n") + "\n"
-                yield kind.reader, Part(text, node, command, index + 1)
+                yield kind.reader, PastedPart(text, node, command, index + 1)
                 index, command = end - 1, "" if expected else command
             elif not command or not lines[index - 1]:
                 # What follows prose may be from any node.

@@ -4,9 +4,9 @@
   `system` (files and the resolver), `programs` (commands), `process_list`, `psutil_queries` or else
   `procfs` (the kernel), `packets` and `icmp` (test packets), and `capture` (counting packets).
 * `tasks/` has the functions that run on the node itself, even if it is remote.
-* `declarations` finds the probes, `gather` runs them in parallel, and `watched_world` makes a fact Unknown
+* `declarations` finds the probes, `gather` runs them in parallel, and `failed_queries` makes a fact Unknown
   if one of its queries got no answer. `node` runs all probes on a node, and asks further questions if
-  `trouble` finds any. `settled_state` asks those for planned work.
+  `trouble` finds any. `replica_and_controller_state` asks those for planned work.
 * `commands`, `config_files`, `counters`, `xml_output`, `crm_mon_xml`, `local_cluster`, `logins` and
   `config_tests` help the probes.
 * `applications/`, `boot`, `clock/`, `configuration`, `corosync`, `fencing/`, `files/`, `firewall`,

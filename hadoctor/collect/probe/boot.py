@@ -8,19 +8,19 @@ from collections.abc import Iterator
 from hadoctor.collect.probe.config_files import drop_in_files
 from hadoctor.collect.probe.configuration import pacemaker_variable, read_corosync_conf
 from hadoctor.collect.probe.declarations import Probe
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.identity.host import runs_systemd
 from hadoctor.collect.probe.network.udp import sockets
 from hadoctor.collect.probe.routes.boot_setup import IFUPDOWN_CONF
 from hadoctor.collect.probe.routes.interfaces import own_interfaces
 from hadoctor.collect.probe.tasks.excerpts import file_excerpts
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import Mounts, World, is_absent
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.next_boot import BootMounts, NextBoot
 from hadoctor.facts.node.udp_sockets import Sockets
-from hadoctor.model import boot_mounts as host_files
 from hadoctor.model.address import parse
+from hadoctor.model.boot_mounts import FSTAB, is_same_directory, mount_of_unit, read_fstab
 from hadoctor.model.distributions import IFCFG_FOLDERS
 
 UNIT_FOLDER = "/etc/systemd/system"
@@ -29,12 +29,12 @@ _MOUNT_SUFFIXES = (".mount", ".automount")
 
 
 def boot_mounts(world: World) -> BootMounts | Unknown:
-    data = world.read(host_files.FSTAB, 1 << 20)
+    data = world.read(FSTAB, 1 << 20)
     if isinstance(data, Unknown):
         return data
-    lines = host_files.read_fstab(data.decode("utf-8", "replace"))
+    lines = read_fstab(data.decode("utf-8", "replace"))
     units = dict.fromkeys(_enabled_mount_units(best_effort(world)))
-    return BootMounts((*lines, *map(host_files.mount_of_unit, units)))
+    return BootMounts((*lines, *map(mount_of_unit, units)))
 
 
 def _enabled_mount_units(world: World) -> Iterator[str]:
@@ -95,7 +95,7 @@ def next_boot(world: World) -> NextBoot | Unknown:
             folder
             for folder, kind in mounted.types.items()
             if kind.startswith(_DATA_FILE_SYSTEMS) and not _SYSTEM_FOLDERS.fullmatch(folder)
-            if not any(host_files.is_same_directory(folder, mount.directory) for mount in mounts)
+            if not any(is_same_directory(folder, mount.directory) for mount in mounts)
         ),
         key if _is_newer(world, [key], started.get("corosync")) else "",
         tuple(unit for unit, at in started.items() if _is_newer(world, _drop_ins(world, unit), at)),
@@ -174,4 +174,4 @@ PROBES = (
     Probe(BootMounts, "mounts at boot", boot_mounts, runs_on_bundles=True),
     Probe(NextBoot, "next boot", next_boot),
 )
-READS = (host_files.FSTAB,)
+READS = (FSTAB,)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from hadoctor.collect.probe.watched_world import note_failure
+from hadoctor.collect.probe.failed_queries import note_failure
 from hadoctor.collect.probe.world import (
     COMMAND_TIMEOUT,
     CommandResult,

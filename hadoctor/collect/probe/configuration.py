@@ -21,8 +21,8 @@ from hadoctor.collect.inputs.snapshot import (
 from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.config_files import decode_lines
 from hadoctor.collect.probe.declarations import Probe
+from hadoctor.collect.probe.failed_queries import best_effort, is_unanswered
 from hadoctor.collect.probe.pacemaker import live_cib
-from hadoctor.collect.probe.watched_world import best_effort, is_unanswered
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.model.corosync import Corosync

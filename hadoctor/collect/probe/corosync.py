@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from hadoctor.collect.probe.commands import command_failure, error_line, run_checked
 from hadoctor.collect.probe.counters import counter_increases, sample_twice
 from hadoctor.collect.probe.declarations import BundledCommand, Probe
-from hadoctor.collect.probe.watched_world import best_effort
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.links import KnetLinks, LinkState, Ring, RingAddress, RingAddresses

@@ -1,8 +1,8 @@
 """Finds what the modules of this package declare: their probes in PROBES, and what these read in READS.
 
 An entry of READS is a `BundledCommand` or a regular expression. An expression that begins with the
-plain name of a program matches command lines, and `WatchedWorld.run` refuses any command that no entry
-matches. One that begins with a slash matches files that `bundle.load` must keep from a sos report."""
+plain name of a program matches command lines, and `FailureRecordingWorld.run` refuses any command that no
+entry matches. One that begins with a slash matches files that `bundle.load` must keep from a sos report."""
 
 from __future__ import annotations
 

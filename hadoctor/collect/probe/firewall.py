@@ -8,8 +8,8 @@ from collections.abc import Iterator
 
 from hadoctor.collect.probe.commands import error_line, run_checked
 from hadoctor.collect.probe.declarations import BundledCommand, Probe
+from hadoctor.collect.probe.failed_queries import best_effort, note_failure
 from hadoctor.collect.probe.systemd.show import show_units, starts_at_boot
-from hadoctor.collect.probe.watched_world import best_effort, note_failure
 from hadoctor.collect.probe.world import World, running_programs
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.firewall import BootFirewall, Firewall, FirewallUnit, FirewallUnits

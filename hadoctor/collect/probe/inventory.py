@@ -13,12 +13,12 @@ from hadoctor.collect.probe.applications.config_digests import SERVICE_CONFIGS_S
 from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.config_files import decode_lines
 from hadoctor.collect.probe.declarations import Probe
+from hadoctor.collect.probe.failed_queries import FailureRecordingWorld, best_effort, is_unanswered
 from hadoctor.collect.probe.gather import call_or_unknown, gather
 from hadoctor.collect.probe.tasks.changed_files import is_public
 from hadoctor.collect.probe.tasks.digests import file_digests
 from hadoctor.collect.probe.tasks.paths import is_below
 from hadoctor.collect.probe.tasks.redaction import redact_line
-from hadoctor.collect.probe.watched_world import WatchedWorld, best_effort, is_unanswered
 from hadoctor.collect.probe.world import FileStat, Mounts, World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.inventory import Inventory, UsedFile
@@ -69,8 +69,8 @@ _PACKAGE_QUERIES = (
 
 
 def with_inventory(world: World, node: NodeSnapshot) -> NodeSnapshot:
-    watched = best_effort(cast("World", WatchedWorld(world)))
-    probe = Probe(Inventory, "inventory", lambda _: _inventory(watched, node))
+    tolerant_world = best_effort(cast("World", FailureRecordingWorld(world)))
+    probe = Probe(Inventory, "inventory", lambda _: _inventory(tolerant_world, node))
     return node._replace(
         facts={**node.facts, **gather(world, [probe], timeout=INVENTORY_TIMEOUT).facts}
     )

@@ -12,7 +12,7 @@ DPKG_STATUS = "/var/lib/dpkg/status"
 BINARIES = ("/usr/sbin/corosync", "/usr/sbin/crm_verify", "/usr/sbin/crm")
 
 
-def with_installed(targets: Targets) -> Targets:
+def with_installed_releases(targets: Targets) -> Targets:
     """Returns `targets` with the installed release for each program whose release the user has not
     chosen."""
     if os.environ.get(IGNORE_INSTALLED) or not any(target.assumed for target in targets):

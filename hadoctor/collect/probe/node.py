@@ -12,11 +12,11 @@ from hadoctor.collect.inputs.snapshot_secrets import mask_messages
 from hadoctor.collect.probe import configuration, identity
 from hadoctor.collect.probe.configuration import Texts
 from hadoctor.collect.probe.declarations import Probe, declared
+from hadoctor.collect.probe.failed_queries import FailureRecordingWorld, SharedAnswers, best_effort
 from hadoctor.collect.probe.gather import call_or_unknown, gather
 from hadoctor.collect.probe.log.failed_actions import cluster_state
 from hadoctor.collect.probe.pacemaker import initial_state, recheck_state
 from hadoctor.collect.probe.trouble import has_hidden_setting, shows_trouble
-from hadoctor.collect.probe.watched_world import SharedAnswers, WatchedWorld, best_effort
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -68,11 +68,14 @@ def probe_node(
     before = initial.facts[ClusterState]
     shared = SharedAnswers()
     in_order = sorted(all_probes(intrusive=intrusive), key=lambda probe: not probe.pauses)
-    watched = {
-        probe: WatchedWorld(world, shared, is_intrusive=probe.is_intrusive) for probe in in_order
+    world_by_probe = {
+        probe: FailureRecordingWorld(world, shared, is_intrusive=probe.is_intrusive)
+        for probe in in_order
     }
-    gathered = gather(world, _with_head_start(watched), progress, while_waiting=while_waiting)
-    facts = {**gathered.facts, Gaps: _collect_gaps(watched, gathered.facts)}
+    gathered = gather(
+        world, _with_head_start(world_by_probe), progress, while_waiting=while_waiting
+    )
+    facts = {**gathered.facts, Gaps: _collect_gaps(world_by_probe, gathered.facts)}
     if isinstance(state := facts.get(ClusterState), ClusterState):
         facts[ClusterState] = call_or_unknown(lambda: _final_state(world, state, before))
     facts[Services] = _explained_services(world, facts)
@@ -93,7 +96,7 @@ def _explained_services(world: World, facts: Mapping[type, Any]) -> Any:
     probe = Probe(
         Services,
         "reasons",
-        partial(WatchedWorld(world).run_probe, partial(explain_services, facts=facts)),
+        partial(FailureRecordingWorld(world).run_probe, partial(explain_services, facts=facts)),
     )
     explained = gather(world, [probe], timeout=CHANGES_TIMEOUT).facts[Services]
     return facts[Services] if isinstance(explained, Unknown) else explained
@@ -103,10 +106,12 @@ def _with_changes(world: World, node: NodeSnapshot, *, trouble: bool) -> NodeSna
     from hadoctor.collect.probe.changes.search import find_changes, find_setting_origins
     from hadoctor.facts.node.changes import Changes
 
-    def ask_for_changes(watched: World) -> Changes:
-        return (find_changes if trouble else find_setting_origins)(best_effort(watched), node)
+    def ask_for_changes(recording: World) -> Changes:
+        return (find_changes if trouble else find_setting_origins)(best_effort(recording), node)
 
-    probe = Probe(Changes, "changes", partial(WatchedWorld(world).run_probe, ask_for_changes))
+    probe = Probe(
+        Changes, "changes", partial(FailureRecordingWorld(world).run_probe, ask_for_changes)
+    )
     return node._replace(
         facts={**node.facts, **gather(world, [probe], timeout=CHANGES_TIMEOUT).facts}
     )
@@ -121,25 +126,27 @@ def probe_configurations(world: World, *others: Probe) -> NodeSnapshot:
     return NodeSnapshot(_host_name(world), world.now(), by_name, facts)
 
 
-def _with_head_start(watched: dict[Probe, WatchedWorld]) -> Iterator[Probe]:
-    """Yields the probes, each bound to its watched world. The probes that pause must come first. They
+def _with_head_start(world_by_probe: dict[Probe, FailureRecordingWorld]) -> Iterator[Probe]:
+    """Yields the probes, each bound to its own world. The probes that pause must come first. They
     get a head start: the others are held back until those have made their first reading, for at most
     HEAD_START.
 
     Otherwise that reading would compete with all other probes, and the pause after it would fall into a
     time when the processors are idle."""
-    ahead = [world for probe, world in watched.items() if probe.pauses]
+    ahead = [world for probe, world in world_by_probe.items() if probe.pauses]
     deadline = time.monotonic() + HEAD_START
-    for probe, world in watched.items():
+    for probe, world in world_by_probe.items():
         while ahead and not probe.pauses:
             ahead.pop().idle.wait(deadline - time.monotonic())
         yield probe._replace(ask=partial(world.run_probe, probe.ask))
 
 
-def _collect_gaps(watched: dict[Probe, WatchedWorld], facts: dict[type, Any]) -> Gaps:
+def _collect_gaps(
+    world_by_probe: dict[Probe, FailureRecordingWorld], facts: dict[type, Any]
+) -> Gaps:
     """Returns the fact `Gaps`, which names a failed query for each fact that is incomplete."""
     by_fact = {}
-    for probe, world in watched.items():
+    for probe, world in world_by_probe.items():
         fact = facts[probe.kind]
         timeouts = [
             gap

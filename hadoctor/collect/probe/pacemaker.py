@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from hadoctor.collect.probe.commands import command_failure, run_checked
 from hadoctor.collect.probe.crm_mon_xml import read_cluster
 from hadoctor.collect.probe.declarations import BundledCommand
-from hadoctor.collect.probe.watched_world import best_effort
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.world import World, running_programs
 from hadoctor.collect.probe.xml_output import parse_xml_output, xml_error_message
 from hadoctor.facts import Unknown

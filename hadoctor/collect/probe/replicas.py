@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
 from hadoctor.collect.probe.declarations import Probe
+from hadoctor.collect.probe.failed_queries import best_effort, ignoring_failures
 from hadoctor.collect.probe.local_cluster import LocalCluster, local_cluster
 from hadoctor.collect.probe.logins import (
     PSQL_VALUES,
@@ -24,7 +25,6 @@ from hadoctor.collect.probe.tasks.redis import (
     redis_min_replicas,
     redis_replication,
 )
-from hadoctor.collect.probe.watched_world import best_effort, ignoring_failures
 from hadoctor.collect.probe.world import World, is_absent
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.events import shorten_and_mask
@@ -301,9 +301,10 @@ finds if HOME is not set. The client is the one in the search path, as root must
 CIB names."""
 
 
-def with_planned_work(known: ReplicaReports, world: World) -> ReplicaReports:
-    """Returns `with_requirements`, and the reports of the MySQL replicas on this node."""
-    known = with_requirements(known, world)
+def with_all_replica_reports(known: ReplicaReports, world: World) -> ReplicaReports:
+    """Returns the reports with those of the MySQL replicas on this node, and with all that
+    `with_required_replicas` adds."""
+    known = with_required_replicas(known, world)
     world = best_effort(world)
     local = local_cluster(world, _PROMOTABLE)
     if not isinstance(local, LocalCluster):
@@ -312,7 +313,7 @@ def with_planned_work(known: ReplicaReports, world: World) -> ReplicaReports:
     return known._replace(reports=(*known.reports, *reports))
 
 
-def with_requirements(known: ReplicaReports, world: World) -> ReplicaReports:
+def with_required_replicas(known: ReplicaReports, world: World) -> ReplicaReports:
     """Returns the reports with those of the PostgreSQL primaries on this node, and with the replicas that
     the instances on it require.
 

@@ -19,6 +19,7 @@ from hadoctor.collect.probe.applications.config_digests import host_names_and_ad
 from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.config_tests import CONFIG_ERROR, judge_config_test
 from hadoctor.collect.probe.declarations import Probe
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.local_cluster import LocalCluster, local_cluster
 from hadoctor.collect.probe.routes.interfaces import own_interfaces
 from hadoctor.collect.probe.tasks.config_settings import ConfigSetting, read_settings
@@ -40,7 +41,6 @@ from hadoctor.collect.probe.tasks.setting_digests import (
     short_digest,
 )
 from hadoctor.collect.probe.tasks.units import REQUIRED_BY_UNIT, read_units
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import PROCESS_NAME_MAX, PROGRAM_FOLDERS, Mounts, World
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown

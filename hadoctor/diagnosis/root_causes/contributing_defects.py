@@ -12,7 +12,7 @@ from operator import or_
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.root_causes.located import LocatedFinding
-from hadoctor.diagnosis.root_causes.measurements import is_measured
+from hadoctor.diagnosis.root_causes.measurements import is_path_measurement
 from hadoctor.diagnosis.root_causes.network_paths import link_names
 from hadoctor.diagnosis.urgency import is_current_problem, may_be_deliberate, when_of
 from hadoctor.engine import Cause
@@ -66,7 +66,7 @@ def _outranks(measured: LocatedFinding, guess: LocatedFinding) -> bool:
     """Returns whether `measured` is a present defect that can separate the nodes that `guess` is about."""
     role, reported = measured.role, measured.reported
     separates = role.certain_effects & _SEPARATING or (
-        is_measured(reported) and role.causes & _SEPARATING
+        is_path_measurement(reported) and role.causes & _SEPARATING
     )
     nodes = guess.on_nodes.union(guess.named_nodes, *(guess.paths.pairs if guess.paths else ()))
     links = link_names(measured)
@@ -93,7 +93,7 @@ def _is_bad_path(root: LocatedFinding) -> bool:
     """Returns whether a finding has measured loss or delay on the network, which does not reveal the
     reason."""
     rule = rule_of(root.reported.code)
-    return is_measured(root.reported) and bool(rule and rule.may_cause & Condition.CUT_OFF)
+    return is_path_measurement(root.reported) and bool(rule and rule.may_cause & Condition.CUT_OFF)
 
 
 def _contributes_to(
@@ -114,7 +114,7 @@ def _contributes_to(
         is_local = (
             bool(root.on_nodes & symptom_root.on_nodes)
             and not root.role.shows
-            and not is_measured(root.reported)
+            and not is_path_measurement(root.reported)
         )
         return (
             is_local

@@ -21,7 +21,7 @@ from hadoctor.diagnosis.urgency import (
 from hadoctor.engine import Cause
 from hadoctor.engine.duplicates import best_informed
 from hadoctor.facts.node.action_failures import FailedOn
-from hadoctor.facts.node.packet_paths import Trail
+from hadoctor.facts.node.packet_paths import PacketPath
 from hadoctor.finding import Reported
 
 
@@ -65,7 +65,7 @@ def _defect_nodes(finding: LocatedFinding) -> frozenset[str]:
     data = finding.reported.finding.data
     # A failed resource names the nodes where it failed. A traced packet path says whether the other node is
     # at fault.
-    on_peer = isinstance(data, FailedOn) or (isinstance(data, Trail) and data.peer_at_fault)
+    on_peer = isinstance(data, FailedOn) or (isinstance(data, PacketPath) and data.peer_at_fault)
     elsewhere = (
         finding.named_nodes
         and (on_peer or finding.role.shows & DEFECT_ON_NAMED_NODES)

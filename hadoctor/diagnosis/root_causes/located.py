@@ -8,7 +8,7 @@ from typing import NamedTuple
 from hadoctor.collect.roster import Roster
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import CausalRole, causal_role
-from hadoctor.diagnosis.root_causes.measurements import is_measured, merge_measurements
+from hadoctor.diagnosis.root_causes.measurements import is_path_measurement, merge_measurements
 from hadoctor.engine.registry import is_selected, rule_of
 from hadoctor.facts.peers import BrokenPaths
 from hadoctor.finding import Reported, Severity
@@ -53,7 +53,7 @@ def locate_findings(findings: Iterable[Reported], roster: Roster) -> list[Locate
     located, measured = [], []
     for reported in findings:
         # Measurements are only merged if there are several nodes.
-        if is_measured(reported) and roster.names[1:]:
+        if is_path_measurement(reported) and roster.names[1:]:
             measured.append(reported)
             continue
         finding_role, named, paths = (
@@ -78,7 +78,7 @@ def locate_findings(findings: Iterable[Reported], roster: Roster) -> list[Locate
     for finding in located:
         reporters.setdefault(finding.key, set()).update(finding.on_nodes)
     examined_nodes = frozenset(roster.examined_names)
-    not_on_all = [
+    findings_of_some_nodes = [
         (number, finding)
         for number, finding in enumerate(located)
         if not finding.role.compares_nodes
@@ -91,23 +91,27 @@ def locate_findings(findings: Iterable[Reported], roster: Roster) -> list[Locate
             # it if they are a minority, and otherwise all.
             minority = 2 * len(reporters[finding.key]) < len(examined_nodes)
             blamed = finding.named_nodes or (finding.on_nodes if minority else examined_nodes)
-            located[number] = _narrow_blame(finding._replace(on_nodes=blamed), not_on_all, roster)
+            located[number] = _narrow_blame(
+                finding._replace(on_nodes=blamed), findings_of_some_nodes, roster
+            )
     return located
 
 
 def _narrow_blame(
-    comparison: LocatedFinding, not_on_all: Sequence[tuple[int, LocatedFinding]], roster: Roster
+    comparison: LocatedFinding,
+    findings_of_some_nodes: Sequence[tuple[int, LocatedFinding]],
+    roster: Roster,
 ) -> LocatedFinding:
     """Returns a comparison with its blame narrowed to the nodes that have a related finding of their own.
 
     Such a finding is called a clue, and the comparison's rule declares which findings can be clues. This
-    matters with two nodes, where there is no majority. `not_on_all` has the findings that only some nodes
-    report, with their positions."""
+    matters with two nodes, where there is no majority. `findings_of_some_nodes` has the findings that only
+    some nodes report, with their positions."""
     reported, rule = comparison.reported, rule_of(comparison.reported.code)
     selector = rule.clues if rule else ()
     clues = {
         n: clue
-        for n, clue in not_on_all
+        for n, clue in findings_of_some_nodes
         if is_selected(clue.reported, selector) and clue.on_nodes <= comparison.on_nodes
     }
     # A file that changed under a running daemon is the best clue. The edit may already have fixed what the

@@ -22,7 +22,7 @@ class _PathFinding(NamedTuple):
     named_nodes: frozenset[str]
 
 
-def is_measured(reported: Reported) -> bool:
+def is_path_measurement(reported: Reported) -> bool:
     """Returns whether a finding is the result of measuring the paths to other nodes."""
     return isinstance(reported.finding.data, OnPath)
 

@@ -12,7 +12,7 @@ from itertools import chain
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import CLUSTER_WIDE, PEER_SYMPTOMS, UNOBSERVABLE
 from hadoctor.diagnosis.root_causes.located import LocatedFinding
-from hadoctor.diagnosis.root_causes.measurements import is_measured
+from hadoctor.diagnosis.root_causes.measurements import is_path_measurement
 from hadoctor.diagnosis.root_causes.network_paths import causes_on_paths
 from hadoctor.diagnosis.urgency import finding_sort_key
 from hadoctor.engine.registry import is_selected
@@ -81,7 +81,7 @@ class CauseTree:
         yield from sorted(clues, key=lambda n: self.findings[n].reported.finding.blocks is None)
         possible = self._possible_causes(symptom, symptom.role.shows)
         # The owner of an address notices that a second host uses it, but that host is at fault.
-        if is_measured(symptom.reported):
+        if is_path_measurement(symptom.reported):
             for component in symptom.reported.finding.about:
                 if component.kind is ThingKind.ADDRESS:
                     yield from (

@@ -4,7 +4,13 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from hadoctor.facts.compared import NOT_COMPARED, Field, SymptomTopic, compared, never_compared
+from hadoctor.facts.compared import (
+    NOT_COMPARED,
+    Field,
+    SymptomTopic,
+    compared,
+    ignored_when_comparing_snapshots,
+)
 from hadoctor.facts.stored_names import stored_as
 
 
@@ -69,7 +75,7 @@ class FilesOfDaemon(NamedTuple):
     limit: int
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class OpenFiles(NamedTuple):
     """How many files the cluster's daemons have open, and their limits."""
 

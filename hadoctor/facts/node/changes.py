@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from hadoctor.defect import Intent
 from hadoctor.facts import Unknown
-from hadoctor.facts.compared import never_compared
+from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.stored_names import stored_as
 from hadoctor.thing import Thing, ThingKind
 
@@ -140,7 +140,7 @@ class Origin(NamedTuple):
     """Where the user ran the command."""
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 @stored_as(why_not_searched="unread")
 class Changes(NamedTuple):
     """The recent changes and problems of a node. `now` is the time at which they were collected."""

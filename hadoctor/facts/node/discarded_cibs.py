@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from hadoctor.facts.compared import never_compared
+from hadoctor.facts.compared import ignored_when_comparing_snapshots
 
 CIB_FOLDER = "/var/lib/pacemaker/cib"
 
@@ -21,7 +21,7 @@ class DiscardedCib(NamedTuple):
     """Whether the XML is complete: a full disk can truncate it."""
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class DiscardedCibs(NamedTuple):
     """The discarded CIB files, newest first."""
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from enum import Enum
 from typing import NamedTuple
 
-from hadoctor.facts.compared import never_compared
+from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.node.start_obstacles import StartObstacle
 from hadoctor.facts.stored_names import stored_as
 
@@ -60,7 +60,7 @@ class Failover(NamedTuple):
         return False if self.down or self.obstacles else None if self.unchecked else True
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 @stored_as(restart_obstacles="restarts")
 class Takeovers(NamedTuple):
     """Whether the other nodes could take over after the loss of each node. It is the result of

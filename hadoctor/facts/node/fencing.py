@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import NamedTuple
 
-from hadoctor.facts.compared import never_compared
+from hadoctor.facts.compared import ignored_when_comparing_snapshots
 
 
 class Coverage(NamedTuple):
@@ -15,7 +15,7 @@ class Coverage(NamedTuple):
     devices: tuple[str, ...]
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class FenceDevices(NamedTuple):
     """The fence devices. `registered` lists those known to this node's fencer, even if they are not started
     here."""
@@ -59,7 +59,7 @@ class FenceEvent(NamedTuple):
         return (parsed if parsed.tzinfo else parsed.replace(tzinfo=timezone.utc)).timestamp()
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class FenceHistory(NamedTuple):
     """The fencing events, newest first."""
 

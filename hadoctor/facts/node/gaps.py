@@ -10,14 +10,14 @@ from enum import Enum
 from typing import NamedTuple, TypeGuard
 
 from hadoctor.facts import Facts, Missing, Unknown
-from hadoctor.facts.compared import never_compared
+from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.model.corosync import CorosyncFile
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class Gaps(NamedTuple):
     """The facts that are incomplete, because their probe got only some of its answers or ran out of time. A
     rule that reads one of them is listed as skipped, even if it has run."""

@@ -48,7 +48,7 @@ class Instances(NamedTuple):
         return bool(roles) and roles <= {"Unpromoted", "Slave"}
 
     @property
-    def banning_counts(self) -> tuple[FailCount, ...]:
+    def fail_counts_at_threshold(self) -> tuple[FailCount, ...]:
         """Returns the fail counts that are high enough to ban the primitive from their nodes."""
         return tuple(
             count

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import never_compared
+from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
 from hadoctor.facts.stored_names import stored_as
 
@@ -105,7 +105,7 @@ class RingAddress(NamedTuple):
     """With rrp_mode active: how many tokens have recently arrived only on the other ring."""
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class RingAddresses(NamedTuple):
     links: tuple[RingAddress, ...]
 

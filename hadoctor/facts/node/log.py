@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import groupby, pairwise
 from typing import NamedTuple
 
-from hadoctor.facts.compared import never_compared
+from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.logs.catalogue import kind_of_symptom, message_kinds
 from hadoctor.facts.logs.complaints import Complaint
 from hadoctor.facts.logs.events import STARTS_AND_EXITS, CoveredPeriod, Event, NodeLog
@@ -91,7 +91,7 @@ class AgentError(NamedTuple):
     origin: str
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 @stored_as(
     origins="read",
     is_truncated="cut",
@@ -187,7 +187,7 @@ class Log(NamedTuple):
         )
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class RecentLog(NamedTuple):
     """The events that `hadoctor history` reads, from shortly before a node's trouble began. A node without
     trouble lacks this fact."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from hadoctor.facts.compared import Field, compared, never_compared
+from hadoctor.facts.compared import Field, compared, ignored_when_comparing_snapshots
 from hadoctor.model.boot_mounts import BootMount
 
 
@@ -20,7 +20,7 @@ class BootMounts(NamedTuple):
     mounts: tuple[BootMount, ...] = ()
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class NextBoot(NamedTuple):
     """What is in effect now, but may be different after a reboot."""
 

@@ -52,3 +52,4 @@ class Qdiscs(NamedTuple):
     """The queueing disciplines that delay or drop packets on purpose, from `tc qdisc show`."""
 
     disturbing: tuple[Qdisc, ...] = ()
+    """The queueing disciplines that can delay or drop packets."""

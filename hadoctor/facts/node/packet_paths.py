@@ -25,7 +25,7 @@ USUAL_PORTS = range(5000, 6000)
 send."""
 
 
-class Trail(NamedTuple):
+class PacketPath(NamedTuple):
     """The packet path to one other node on one link: how many packets were seen at each stage, in both
     directions."""
 
@@ -90,7 +90,7 @@ class Trail(NamedTuple):
 class PacketPaths(NamedTuple):
     """The packet paths to all other nodes, from a capture that lasted `seconds`."""
 
-    trails: tuple[Trail, ...] = ()
+    trails: tuple[PacketPath, ...] = ()
     foreign_flows: tuple[Flow, ...] = ()
     """Packets that reach corosync's sockets from hosts outside the nodelist."""
     seconds: float = 0.0
@@ -134,7 +134,7 @@ class PacketPaths(NamedTuple):
         """Returns whether corosync's sockets have dropped packets."""
         return self.counters.get("SocketDrops", 0) >= MIN_PACKETS
 
-    def to(self, name: str) -> tuple[Trail, ...]:
+    def to(self, name: str) -> tuple[PacketPath, ...]:
         """Returns the packet paths to the node with this name."""
         return tuple(trail for trail in self.trails if trail.name == name)
 
@@ -168,7 +168,7 @@ def _paths_from_conf(traffic: Traffic, facts: Facts) -> PacketPaths | Unknown:
             _count_packets(_flows_to_peer(capture, route, port)),
         )
         trails.append(
-            Trail(
+            PacketPath(
                 names[route.peer_in_nodelist],
                 0,
                 route,
@@ -266,7 +266,7 @@ def _packet_path(
     strangers: tuple[Flow, ...],
     *,
     detour: bool,
-) -> Trail:
+) -> PacketPath:
     """Returns the packet path to one node on one link.
 
     `bound_ports` are the UDP ports in use on this host, and `strangers` the flows from hosts that are not in
@@ -304,7 +304,7 @@ def _packet_path(
     alias = "" if arrived else next(same_host, "")
     sent = _count_packets(outgoing)
     must_send = long_enough and not detour and _must_leave(route, running, traffic, knet)
-    return Trail(
+    return PacketPath(
         node.name,
         node.nodeid,
         route,

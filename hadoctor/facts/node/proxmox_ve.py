@@ -7,7 +7,7 @@ import re
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import never_compared
+from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.model.corosync import Corosync
 
@@ -84,7 +84,7 @@ class HaService(NamedTuple):
     """started, stopped, error, fence, recovery, freeze …"""
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class HaStatus(NamedTuple):
     """The output of `ha-manager status`; empty on hosts without Proxmox VE."""
 

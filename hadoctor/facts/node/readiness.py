@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from enum import Enum
 from typing import NamedTuple
 
-from hadoctor.facts.compared import never_compared
+from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.stored_names import stored_as
 
 
@@ -30,7 +30,7 @@ class NeedKind(Enum):
     """An up-to-date copy of the replicated data on this node."""
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 @stored_as(prevents_start="certain", why_unchecked="unchecked")
 class Need(NamedTuple):
     """Something that a resource needs, and its state on one node."""
@@ -71,7 +71,7 @@ class Need(NamedTuple):
         return f"its configuration test fails{quote}"
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class BoundPort(NamedTuple):
     """A TCP port on which a process listens."""
 
@@ -88,7 +88,7 @@ class BoundPort(NamedTuple):
         return str(self.port) == port and overlaps
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 @stored_as(neutral_digest="digest", exact_digest="plain")
 class ComparedSetting(NamedTuple):
     """A setting that is in effect for a service. Its value is only known by digests, without secrets."""
@@ -106,7 +106,7 @@ class ComparedSetting(NamedTuple):
     """The names of the nodes that it gives as the host of a URL, or with a port; in lower case."""
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 @stored_as(unread_files="unread")
 class ServiceSettings(NamedTuple):
     """The settings of a service that must be equal on all nodes, from its configuration and its unit."""
@@ -118,7 +118,7 @@ class ServiceSettings(NamedTuple):
     """The digests of the node's addresses, except the floating ones."""
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class Readiness(NamedTuple):
     """What each resource needs in order to start on a node. The needs are only checked with --probe, --all or
     --on."""

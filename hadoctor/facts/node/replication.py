@@ -10,7 +10,7 @@ from enum import Enum
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.compared import never_compared
+from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.input_facts import CollectionTime
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.instances import Instances, by_resource
@@ -53,7 +53,7 @@ class CopyState(Enum):
     UNKNOWN = "unknown"
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class ReplicaReport(NamedTuple):
     """The state of the copy of the data on one node, with the evidence."""
 
@@ -67,7 +67,7 @@ class ReplicaReport(NamedTuple):
     line: str = ""
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class RequiredReplicas(NamedTuple):
     """The replicas that an instance needs in order to accept writes as the primary."""
 
@@ -85,7 +85,7 @@ class RequiredReplicas(NamedTuple):
         return sum(name in self.names or "*" in self.names for name in replicas) >= self.number
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 @stored_as(other_nodes="others")
 class ReplicaReports(NamedTuple):
     """What the services on a node say about their replicas."""

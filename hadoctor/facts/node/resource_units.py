@@ -5,7 +5,13 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from hadoctor.facts.compared import NOT_COMPARED, Field, SymptomTopic, compared, never_compared
+from hadoctor.facts.compared import (
+    NOT_COMPARED,
+    Field,
+    SymptomTopic,
+    compared,
+    ignored_when_comparing_snapshots,
+)
 
 UNIT_TYPES = ("service", "socket", "timer", "path")
 """Kinds of units that start a service: the service itself, or another unit with its name."""
@@ -45,7 +51,7 @@ class Restarting(NamedTuple):
     """The unit's own file."""
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class Restarts(NamedTuple):
     """The units of clustered services that systemd restarts automatically."""
 

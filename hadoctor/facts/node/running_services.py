@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.compared import never_compared
+from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.logs.failed_actions import STOPPED
 from hadoctor.facts.logs.quoting import quote_line
@@ -140,7 +140,7 @@ class RunningService(NamedTuple):
         return next((result.why for result in verdicts if isinstance(result, Undecided)), "")
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class RunningServices(NamedTuple):
     """The resources running on this node that are systemd units, or are in the catalogue of known services.
     The list is empty while the cluster is busy."""

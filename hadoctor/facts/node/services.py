@@ -14,7 +14,7 @@ from hadoctor.facts.compared import (
     Nature,
     SymptomTopic,
     compared,
-    never_compared,
+    ignored_when_comparing_snapshots,
 )
 from hadoctor.facts.stored_names import stored_as
 
@@ -28,7 +28,7 @@ class Override(NamedTuple):
     """The line, such as `LimitNOFILE=12`. A value that may hold a secret is left out."""
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class Blocker(NamedTuple):
     """A unit that keeps another one from starting."""
 

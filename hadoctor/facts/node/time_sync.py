@@ -4,7 +4,13 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from hadoctor.facts.compared import AT_BOOT, NOT_COMPARED, STATE, compared, never_compared
+from hadoctor.facts.compared import (
+    AT_BOOT,
+    NOT_COMPARED,
+    STATE,
+    compared,
+    ignored_when_comparing_snapshots,
+)
 from hadoctor.facts.node.services import Service
 from hadoctor.facts.stored_names import stored_as
 
@@ -36,7 +42,7 @@ class TimeDaemon(NamedTuple):
         return self.unit or self.kind
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class TimeSource(NamedTuple):
     address: str
     answers: bool
@@ -134,7 +140,7 @@ class Clock(NamedTuple):
         return tuple(daemon for daemon in self.daemons if daemon.running)
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class ClockOffset(NamedTuple):
     """The offset between a node's clock and that of the computer that queried all nodes."""
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from hadoctor.facts.compared import never_compared
+from hadoctor.facts.compared import ignored_when_comparing_snapshots
 
 
 class UdpSocket(NamedTuple):
@@ -19,7 +19,7 @@ class UdpSocket(NamedTuple):
     pid: int = 0
 
 
-@never_compared
+@ignored_when_comparing_snapshots
 class Sockets(NamedTuple):
     udp: tuple[UdpSocket, ...]
 

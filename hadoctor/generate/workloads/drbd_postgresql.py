@@ -13,7 +13,7 @@ from hadoctor.generate.description import DISTRIBUTIONS, Description, Workload
 from hadoctor.generate.floating_ips import address_resources
 from hadoctor.generate.reading.addresses import ADDRESS_KEYS
 from hadoctor.generate.reading.values import IDENTIFIER, TextFormat
-from hadoctor.generate.workloads.promotable import promotable, with_promoted
+from hadoctor.generate.workloads.promotable import promotable, with_promotion_constraints
 from hadoctor.generate.workloads.table import WorkloadTable
 
 _POSTGRESQL_AGENT = "ocf:heartbeat:pgsql"
@@ -66,7 +66,7 @@ def drbd_postgresql(section: WorkloadTable, cluster: Description) -> Workload | 
         ),
     )
     return Workload(
-        elements=(disk, clone, *with_promoted(clone, members, cluster)),
+        elements=(disk, clone, *with_promotion_constraints(clone, members, cluster)),
         addresses=(address,),
         resource_defaults={
             "resource-stickiness": "200",

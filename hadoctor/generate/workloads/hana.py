@@ -18,7 +18,7 @@ from hadoctor.generate.description import Description, Workload
 from hadoctor.generate.floating_ips import address_resources
 from hadoctor.generate.reading.addresses import ADDRESS_KEYS
 from hadoctor.generate.reading.values import TextFormat
-from hadoctor.generate.workloads.promotable import promotable, with_promoted
+from hadoctor.generate.workloads.promotable import promotable, with_promotion_constraints
 from hadoctor.generate.workloads.sap import (
     INSTANCE,
     OPERATION_DEFAULTS,
@@ -83,7 +83,7 @@ def hana(section: WorkloadTable, cluster: Description) -> Workload | None:
             database,
             clone,
             *_hana_monitoring(provider, instance_parameters, clone, cluster, uses_angi=uses_angi),
-            *with_promoted(
+            *with_promotion_constraints(
                 clone, ip_resources, cluster, str(_COLOCATION_SCORE * len(ip_resources))
             ),
         ),

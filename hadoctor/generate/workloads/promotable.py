@@ -23,7 +23,7 @@ def promotable(resource: PrimitiveSpec, cluster: Description, **meta: str) -> Cl
     return CloneSpec(resource.id, {"promotable": "true", **counts, "interleave": "true", **meta})
 
 
-def with_promoted(
+def with_promotion_constraints(
     clone: CloneSpec,
     resources: Sequence[PrimitiveSpec],
     cluster: Description,

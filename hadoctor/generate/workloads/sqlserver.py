@@ -7,7 +7,7 @@ from hadoctor.generate.description import Description, Workload
 from hadoctor.generate.floating_ips import address_resources
 from hadoctor.generate.reading.addresses import ADDRESS_KEYS
 from hadoctor.generate.reading.values import IDENTIFIER
-from hadoctor.generate.workloads.promotable import promotable, with_promoted
+from hadoctor.generate.workloads.promotable import promotable, with_promotion_constraints
 from hadoctor.generate.workloads.table import WorkloadTable
 
 _SQLSERVER_AGENT = "ocf:mssql:ag"
@@ -41,7 +41,7 @@ def sqlserver(section: WorkloadTable, cluster: Description) -> Workload | None:
         elements=(
             replica,
             clone,
-            *with_promoted(clone, address_resources(cluster, address), cluster),
+            *with_promotion_constraints(clone, address_resources(cluster, address), cluster),
         ),
         addresses=(address,),
         # The stickiness is kept low. The address is colocated with the promoted replica, so its stickiness

@@ -12,7 +12,7 @@ from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.context import Context, Repairs, repairs
 from hadoctor.repair.planners.restarts import activate, start_with
 from hadoctor.repair.planners.script import script
-from hadoctor.repair.procedure import Part
+from hadoctor.repair.procedure import ProcedurePart
 from hadoctor.repair.rollout.actions import Install, Need, NewKey, PeerCopy, Require, Start
 from hadoctor.repair.step import Access
 
@@ -30,7 +30,9 @@ def get_key(context: Context, corosync: Corosync, stack: Stack, cluster: Cluster
         )
 
 
-def _replace_key_parts(corosync: Corosync, stack: Stack, cluster: ClusterContext) -> Iterator[Part]:
+def _replace_key_parts(
+    corosync: Corosync, stack: Stack, cluster: ClusterContext
+) -> Iterator[ProcedurePart]:
     copy = Install((cluster.local,), key_path(corosync), PeerCopy(cluster.peers), access=KEY_MODE)
     if stack.corosync is not None:
         yield script(cluster, copy)

@@ -13,8 +13,7 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.local_node import LocalNodeFinder
 from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.processes import Stack
-from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF as PROXMOX_CONF
-from hadoctor.facts.node.proxmox_ve import Proxmox
+from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF, Proxmox
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.shell import Shell, shell_of
 from hadoctor.facts.node.votequorum import QuorumState

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.collect.inputs.corosync import corosync_subject as conf_subject
+from hadoctor.collect.inputs.corosync import corosync_subject
 from hadoctor.collect.probe.world import CommandResult, World
 from hadoctor.command import Command, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.processes import Stack
-from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF as PROXMOX_CONF
+from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
 from hadoctor.repair.planners.cluster_context import ClusterContext
@@ -19,7 +19,7 @@ from hadoctor.repair.planners.restarts import activate
 from hadoctor.repair.planners.script import diff_lines, script
 from hadoctor.repair.planners.sed import sed
 from hadoctor.repair.planners.shell_writer import SET_PATH, ShellWriter
-from hadoctor.repair.procedure import Part, Script
+from hadoctor.repair.procedure import ProcedurePart, Script
 from hadoctor.repair.rollout.actions import (
     CONF,
     Action,
@@ -63,7 +63,7 @@ def conf_test(path: str, corosync: Target) -> Argv:
     return "env", f"COROSYNC_MAIN_CONFIG_FILE={path}", "corosync", "-t"
 
 
-def change_online(cluster: ClusterContext, change: ConfChange) -> Iterator[Part]:
+def change_online(cluster: ClusterContext, change: ConfChange) -> Iterator[ProcedurePart]:
     """Yields the parts of a procedure that changes the file while all nodes are members."""
     if cluster.proxmox:
         if change.preparations:
@@ -130,7 +130,7 @@ def reads_conf(stack: Stack | Unknown) -> bool:
 
 
 def parse_conf(text: bytes, targets: Targets) -> Corosync | None:
-    model = conf_subject(Source(CONF, text), targets.corosync).facts.get(Corosync)
+    model = corosync_subject(Source(CONF, text), targets.corosync).facts.get(Corosync)
     return model if isinstance(model, Corosync) else None
 
 

@@ -10,7 +10,7 @@ from typing import NamedTuple, TypeVar, get_type_hints
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.finding import Reported
-from hadoctor.repair.procedure import Part, Procedure, Script
+from hadoctor.repair.procedure import Procedure, ProcedurePart, Script
 from hadoctor.repair.step import CuredSymptom, Disruption, MakeFolder, Repair, Step, WriteFile
 from hadoctor.rule import fact_kinds
 from hadoctor.target import Targets
@@ -47,7 +47,7 @@ class Context(NamedTuple):
         )
 
     def procedure(
-        self, title: str, why: str, *parts: Part, cures: tuple[Reported, ...] | None = None
+        self, title: str, why: str, *parts: ProcedurePart, cures: tuple[Reported, ...] | None = None
     ) -> Procedure:
         scripts = [Script((part,), None) if isinstance(part, str) else part for part in parts]
         return Procedure(

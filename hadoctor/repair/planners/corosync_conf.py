@@ -15,7 +15,7 @@ from hadoctor.facts.node.config_drift import Difference, differences
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.processes import Stack
-from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF as PROXMOX_CONF
+from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.udp_sockets import Sockets
 from hadoctor.facts.node.votequorum import QuorumState
@@ -54,7 +54,7 @@ from hadoctor.repair.planners.quorum_device import certificate_lines
 from hadoctor.repair.planners.remote_shell import fetch, on_each, scp_host
 from hadoctor.repair.planners.restarts import start_with
 from hadoctor.repair.planners.script import script
-from hadoctor.repair.procedure import Part, Procedure, Script
+from hadoctor.repair.procedure import Procedure, ProcedurePart, Script
 from hadoctor.repair.rollout.actions import CONF, Need, Require, Start
 from hadoctor.repair.step import Disruption, Run
 from hadoctor.source import Span
@@ -148,7 +148,9 @@ def _section(corosync: Corosync, at: Span) -> Iterator[str]:
             yield node.name
 
 
-def _choice_parts(cluster: ClusterContext, change: ConfChange, *, doubted: bool) -> Iterator[Part]:
+def _choice_parts(
+    cluster: ClusterContext, change: ConfChange, *, doubted: bool
+) -> Iterator[ProcedurePart]:
     """Yields the steps for both cases: the file is wrong, or it is right. If a rule warns about the file
     (`doubted`), hadoctor may only restore it from another node; otherwise it may only activate it."""
     if cluster.proxmox:
@@ -232,7 +234,7 @@ def _fix_online(
         )
 
 
-def _copy_parts(context: Context, cluster: ClusterContext) -> Iterator[Part]:
+def _copy_parts(context: Context, cluster: ClusterContext) -> Iterator[ProcedurePart]:
     if cluster.proxmox:
         yield f"If {PROXMOX_CONF} does not have this error, only run:"
         yield f"  cp {PROXMOX_CONF} {CONF}"
@@ -303,7 +305,7 @@ def change_procedure(
     running: RunningMap,
     stack: Stack,
     cluster: ClusterContext,
-    *first: Part,
+    *first: ProcedurePart,
 ) -> Procedure:
     new = parse_conf(fixed.new, context.targets)
     change = _change(context, fixed, needs_of(differences(new, running) if new else ()), cluster)
@@ -353,7 +355,7 @@ def _needs_key(before: Corosync, new: Corosync) -> bool:
 
 def _start_parts(
     context: Context, fixed: ConfFix, cures: tuple[Reported, ...], cluster: ClusterContext
-) -> Iterator[Part]:
+) -> Iterator[ProcedurePart]:
     """Yields the steps for a file that corosync rejects. A node on which it runs has a valid file."""
     if cluster.proxmox:
         yield f"$ diff {PROXMOX_CONF} {CONF}"
@@ -388,7 +390,9 @@ def _start_parts(
     yield copy_to_all(cluster, context.targets.corosync)
 
 
-def _start_here(context: Context, fixed: ConfFix, cluster: ClusterContext) -> Iterator[Part]:
+def _start_here(
+    context: Context, fixed: ConfFix, cluster: ClusterContext
+) -> Iterator[ProcedurePart]:
     """Yields a rollout that starts only this node. Other nodes, which started before the file was
     damaged, keep running, provided that the gate finds that the corrected file fits their settings."""
     change = _change(context, fixed, Requires.NOTHING, cluster)

@@ -15,7 +15,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.context import Context, Repairs, repairs
 from hadoctor.repair.planners.script import run_local, script
-from hadoctor.repair.procedure import Part, Script
+from hadoctor.repair.procedure import ProcedurePart, Script
 from hadoctor.repair.rollout.actions import CONF, Execute, Expect
 
 _CONSOLE_ONLY = "a mistake can cut your connection: work at the console"
@@ -129,7 +129,7 @@ def _route_lines(route: Route, local: HostAddress | None) -> Iterator[str]:
         yield sh("  {} route del NETWORK dev {}", ip, route.interface)
 
 
-def _delete_host_route(route: Route, cluster: ClusterContext) -> Iterator[Part]:
+def _delete_host_route(route: Route, cluster: ClusterContext) -> Iterator[ProcedurePart]:
     """Yields the deletion of a route for the peer's address alone, which affects no other traffic."""
     if not route.forbidden and (route.why_unreachable or route.gateway):
         return

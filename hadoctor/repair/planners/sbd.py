@@ -20,7 +20,7 @@ from hadoctor.repair.planners.context import Context, Repairs, repairs
 from hadoctor.repair.planners.remote_shell import on_all
 from hadoctor.repair.planners.script import script, while_stopped
 from hadoctor.repair.planners.systemd import RELOAD, and_reload, enable
-from hadoctor.repair.procedure import Part
+from hadoctor.repair.procedure import ProcedurePart
 from hadoctor.repair.rollout.actions import (
     SBD_DROP_IN,
     Action,
@@ -213,7 +213,9 @@ def decide_on_sbd(context: Context, stack: Stack, cluster: ClusterContext) -> Re
     )
 
 
-def _delete_parts(stack: Stack, delete: SetProperty, cluster: ClusterContext) -> Iterator[Part]:
+def _delete_parts(
+    stack: Stack, delete: SetProperty, cluster: ClusterContext
+) -> Iterator[ProcedurePart]:
     if stack.pacemaker is not None:
         yield "If not:"
         yield script(cluster, delete).for_human_only()

@@ -26,7 +26,7 @@ from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.rollout.actions import Execute
 from hadoctor.repair.step import Disruption, Run, WriteFile
 from hadoctor.thing import ThingKind, resources
-from hadoctor.thing import unit as unit_of
+from hadoctor.thing import unit as unit_thing
 
 _DROP_IN_DIR = "/etc/systemd/system/corosync.service.d"
 _ORDERING = b"# hadoctor:SYS002\n[Unit]\nWants=network-online.target\nAfter=network-online.target\n"
@@ -43,11 +43,11 @@ _COMMENT_OUT = "# hadoctor:SYS007 "  # put before a line to comment it out
 
 @repairs("SYS003")
 def enable_cluster(context: Context, services: Services, cluster: ClusterContext) -> Repairs:
-    masked = context.about(unit_of("corosync"))
+    masked = context.about(unit_thing("corosync"))
     if masked:
         yield _unmask(context, "corosync", masked, cluster, start=False)
     for name in ("pacemaker", "corosync-qdevice"):
-        cures = context.about(unit_of(name))
+        cures = context.about(unit_thing(name))
         unit = services.get(name)
         if not services.systemd or not cures or unit is None:
             continue
@@ -87,7 +87,7 @@ def wait_for_the_network(context: Context, services: Services) -> Repairs:
         return
     for reported in context.findings:
         (about,) = reported.finding.about
-        if about == unit_of("corosync.service"):
+        if about == unit_thing("corosync.service"):
             yield from _order_after_network(context, reported)
         elif about.kind is ThingKind.UNIT:
             yield from _enable_wait_online(context, about.name, reported)
@@ -140,7 +140,7 @@ def _interface_procedure(context: Context, reported: Reported) -> Procedure:
 @repairs("FW005")
 def enable_firewall(context: Context, firewall: FirewallUnits) -> Repairs:
     for unit in firewall.units:
-        cures = context.about(unit_of(unit.name))
+        cures = context.about(unit_thing(unit.name))
         if unit.active and unit.starts_at_boot is False and cures:  # running, but not enabled
             yield context.repair(f"start {unit.name} at boot", enable(unit.name), cures=cures)
 
@@ -177,7 +177,7 @@ def disable_systemd_restarts(context: Context, pacemaker: Pacemaker, restarts: R
         restart = restarts.get(unit)
         folder = f"/etc/systemd/system/{unit}.d"
         path = f"{folder}/zz-hadoctor-cluster.conf"
-        cures = context.about(unit_of(unit))
+        cures = context.about(unit_thing(unit))
         if restart is None or not cures or restart.path.startswith("/run/"):
             continue
         if not context.exists(path):

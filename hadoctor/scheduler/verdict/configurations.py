@@ -50,7 +50,7 @@ def _prepare_configuration(
         return Verdict(path, unchecked=file.why)
     if isinstance(pacemaker, Unknown):
         return Verdict(path, unchecked=pacemaker.why)
-    if file.first_session_sign is not None:
+    if file.pasted_session_at is not None:
         return Verdict(path, unchecked="these are commands, not a whole configuration")
     if not file.accepted:
         return Verdict(path, unchecked=f"{NOTATIONS[file.notation].rejection_phrase} it")
@@ -84,9 +84,9 @@ def _missing_output_command(pacemaker: Pacemaker) -> str:
         *attribute_readers(pacemaker),
         *(element.get("target-attribute") for element in pacemaker.elements),
     ]
-    measured = ping_resources(pacemaker)
+    pings_by_attribute = ping_resources(pacemaker)
     uses_attributes = any(
-        name and name not in measured and not name.startswith("#") for name in names
+        name and name not in pings_by_attribute and not name.startswith("#") for name in names
     )
     return "pcs node attribute" if uses_attributes else ""
 
@@ -108,8 +108,8 @@ def _current_locations(subject: Subject, pacemaker: Pacemaker) -> Iterator[tuple
 
 
 def _candidate_schemas(file: PacemakerFile) -> tuple[str, ...]:
-    named = file.cib.get("validate-with") if file.cib is not None else None
-    if named is not None:
-        return (named,)
+    declared_schema = file.cib.get("validate-with") if file.cib is not None else None
+    if declared_schema is not None:
+        return (declared_schema,)
     # A configuration for one release may be simulated by another.
     return tuple(dict.fromkeys([newest_schema(file.targets.pacemaker), *SHIPPED_SCHEMAS]))

@@ -48,8 +48,7 @@ from hadoctor.defect import Drift
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.config_drift import Difference, differences
 from hadoctor.facts.node.processes import COROSYNC_CONF, Stack
-from hadoctor.facts.node.proxmox_ve import PAUSE_HA, Proxmox
-from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF as PROXMOX_CONF
+from hadoctor.facts.node.proxmox_ve import PAUSE_HA, PROXMOX_CONF, Proxmox
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.udp_sockets import Sockets
 from hadoctor.facts.node.wording import evidence

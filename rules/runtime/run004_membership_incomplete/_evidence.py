@@ -11,7 +11,7 @@ from hadoctor.facts.hosts_file import Hosts
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.absent_nodes import REACHABLE_SECONDS, Absent, seconds_since_loss
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.packet_paths import PacketPaths, Trail
+from hadoctor.facts.node.packet_paths import PacketPath, PacketPaths
 from hadoctor.facts.node.pings import Ping, Pings
 from hadoctor.facts.node.routing import Route
 from hadoctor.facts.node.running_corosync import RunningMap
@@ -308,7 +308,7 @@ def find_own_id_change(absent: Absent, running: RunningMap, log: Log | Unknown) 
     )
 
 
-def _is_not_dropped(path: Trail) -> bool:
+def _is_not_dropped(path: PacketPath) -> bool:
     return (
         bool(path.left_host)
         and not path.rewritten_source

@@ -69,7 +69,7 @@ def _is_down_after_failure(instances: Instances) -> bool:
     return (
         instances.should_run
         and not instances.nodes
-        and bool(instances.failures or instances.banning_counts)
+        and bool(instances.failures or instances.fail_counts_at_threshold)
     )
 
 

@@ -84,12 +84,12 @@ def resource_failed(
     )
     for reported in sorted(troubles, key=_storage_first):
         trouble = reported._replace(agent=agents.get(reported.instances.id, ""))
-        name, counts = trouble.instances.id, trouble.instances.banning_counts
+        name, counts = trouble.instances.id, trouble.instances.fail_counts_at_threshold
         banned = listed(count.node for count in counts) if counts else ""
         severity = None
-        if trouble.state is TroubleKind.FAILED:
+        if trouble.kind is TroubleKind.FAILED:
             message = f"resource '{name}' has failed"
-        elif trouble.state is TroubleKind.FAILED_STATE_UNKNOWN:
+        elif trouble.kind is TroubleKind.FAILED_STATE_UNKNOWN:
             # An action without an interval, such as a start or stop, is not a recurring monitor.
             is_lasting = banned or any(not failure.interval for failure in trouble.failures)
             message, severity = (
@@ -101,7 +101,7 @@ def resource_failed(
         if banned and not trouble.failures:
             message += f": it has failed too often on {banned}"
         finding = trouble.finding(message, severity=severity, describe=describe_failure)
-        if banned and trouble.state is not TroubleKind.FAILED:
+        if banned and trouble.kind is not TroubleKind.FAILED:
             is_fatal = any(failure.code == NOT_CONFIGURED for failure in trouble.failures)
             where = "any node" if is_fatal else banned
             retry = f"the cluster does not try it on {where} again until you clean up the failure"
@@ -122,7 +122,9 @@ def _notes_by_resource(
     """Returns notes by failed resource: why it starts on no other node, and which resources are down with
     it."""
     stopped, notes = stopped_resources(cluster), dict[str, list[Note]]()
-    if not any(instances.failures or instances.banning_counts for instances in stopped.values()):
+    if not any(
+        instances.failures or instances.fail_counts_at_threshold for instances in stopped.values()
+    ):
         return notes
     explanation = DownExplainer(pacemaker, cluster, reasons)
     for name in stopped:

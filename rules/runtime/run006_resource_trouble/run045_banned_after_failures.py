@@ -56,13 +56,13 @@ from .._trouble import TroubleKind, describe_failure, find_troubles, with_agent_
 )
 def banned_after_failures(cluster: ClusterState, log: Log | Unknown) -> Findings:
     for trouble in find_troubles(cluster, TroubleKind.BANNED):
-        banned = trouble.instances.banning_counts
+        banned = trouble.instances.fail_counts_at_threshold
         times = max(count.failures for count in banned)
         after = f" after {times} failures" if 1 < times < INFINITY else ""
         nodes = listed(count.node for count in banned)
         finding = trouble.finding(
             f"resource '{trouble.instances.id}' may not run on {nodes} any more{after}",
             "a failover to that node does not work",
-            describe=partial(describe_failure, named=nodes),
+            describe=partial(describe_failure, mentioned_nodes=nodes),
         )
         yield with_agent_error(finding, trouble.failures, log, nodes)

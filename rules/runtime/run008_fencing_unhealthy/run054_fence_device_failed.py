@@ -77,8 +77,8 @@ FAILED_STATES = (
 def fence_device_failed(cluster: ClusterState, log: Log | Unknown) -> Findings:
     unfenceable, unfencing = unfenceable_nodes(cluster), stopped_unfencing_device(cluster)
     for trouble in find_troubles(cluster, *FAILED_STATES, of_fence_devices=True):
-        works = trouble.state in (TroubleKind.BANNED, TroubleKind.RECOVERED)
-        banned = ", ".join(count.node for count in trouble.instances.banning_counts)
+        works = trouble.kind in (TroubleKind.BANNED, TroubleKind.RECOVERED)
+        banned = ", ".join(count.node for count in trouble.instances.fail_counts_at_threshold)
         finding = trouble.finding(
             f"fence device '{trouble.instances.id}' "
             + ("failed earlier" if works else "has failed")
@@ -87,7 +87,7 @@ def fence_device_failed(cluster: ClusterState, log: Log | Unknown) -> Findings:
             if works
             else "it will probably fail when a node must be fenced",
             Severity.WARNING if works else None,
-            partial(describe_failure, named=banned) if banned else summarize_failure,
+            partial(describe_failure, mentioned_nodes=banned) if banned else summarize_failure,
         )
         if lost := [name for name, device in unfenceable.items() if device == trouble.instances.id]:
             finding = finding._replace(

@@ -16,7 +16,7 @@ from hadoctor.facts.node.processes import COROSYNC_CONF
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.thing import file
-from hadoctor.thing import log as log_entity
+from hadoctor.thing import log as log_thing
 
 from .._complaints import complaint_finding, known_complaints
 
@@ -59,7 +59,7 @@ def log_findings(
             severity=Severity.WARNING if recent else Severity.INFO,
             layer=layer,
             about=(
-                log_entity(symptom.kind),
+                log_thing(symptom.kind),
                 *((file(COROSYNC_CONF),) if keeps_corosync_down else ()),
             ),
         )

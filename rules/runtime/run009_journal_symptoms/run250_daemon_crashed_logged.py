@@ -38,7 +38,7 @@ from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
-from hadoctor.thing import log as log_entity
+from hadoctor.thing import log as log_thing
 
 PROCESSES = {"corosync": "corosync", "pacemaker": "pacemakerd", "sbd": "sbd"}
 """The name of the main process of each unit."""
@@ -69,5 +69,5 @@ def daemon_crashed_logged(log: Log, stack: Stack) -> Findings:
                 at=evidence(kill.origin, kill.line),
                 why="it crashed or was killed, which may happen again",
                 layer="pacemaker" if unit == "pacemaker" else "",
-                about=(log_entity(kill.kind),),
+                about=(log_thing(kill.kind),),
             )

@@ -3,7 +3,7 @@
 from hadoctor.collect.pasted.readers.configurations import CIB_READERS, CONFIGURATION_READERS
 from hadoctor.collect.pasted.readers.corosync import (
     CMAP_READERS,
-    DAEMON_DOWN_READERS,
+    COROSYNC_ERROR_READERS,
     LINK_READERS,
     QUORUM_READERS,
 )
@@ -20,7 +20,7 @@ READERS = (
     *CIB_READERS,
     *CMAP_READERS,
     *CONFIGURATION_READERS,
-    *DAEMON_DOWN_READERS,
+    *COROSYNC_ERROR_READERS,
     *DRBD_READERS,
     *HANA_READERS,
     *IP_READERS,

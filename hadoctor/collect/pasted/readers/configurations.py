@@ -10,15 +10,15 @@ from collections.abc import Iterator
 
 from hadoctor.collect.inputs.notations import CONF, CRM, PCS, PCS_CONFIG
 from hadoctor.collect.inputs.snapshot import HOSTS, SBD
-from hadoctor.collect.pasted.part import Part, PartData, Reader
+from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader
 
 
-def _read_cib(part: Part) -> Iterator[PartData]:
+def _read_cib(part: PastedPart) -> Iterator[PastedNodeData]:
     start, end = part.text.find("<cib"), part.text.rfind("</cib>")
     if 0 <= start < end:
         date = re.search(r' execution-date="(\d{1,10})"', part.text)
         text = f"{part.text[start:end]}</cib>\n"
-        yield PartData(
+        yield PastedNodeData(
             collected_at=float(date[1]) if date else 0.0, outputs={"cibadmin --query": text}
         )
 
@@ -65,7 +65,7 @@ _PCS = (
 )
 
 
-def _read_nothing(_part: Part) -> tuple[PartData, ...]:
+def _read_nothing(_part: PastedPart) -> tuple[PastedNodeData, ...]:
     return ()
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.pasted.part import Part, PartData, Reader, has_omissions
+from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader, has_omissions
 from hadoctor.collect.probe.corosync import (
     read_addresses,
     read_links,
@@ -43,18 +43,18 @@ _ERROR_PREFIX = r"\s{0,40}(?:Error: Unable to get [\w ]{1,30}: )?(?:corosync-qde
 _NO_QUORUM = r"\s{0,40}(?:TASK ERROR: )?cluster not ready - no quorum\?"
 
 
-def read_tool_errors(part: Part) -> Iterator[PartData]:
+def read_tool_errors(part: PastedPart) -> Iterator[PastedNodeData]:
     """Yields facts for the error messages that show a stopped daemon or a lost quorum."""
     for line in part.text.splitlines():
         for unit, tool, pattern in _DAEMON_DOWN_ERRORS:
             if re.match(_ERROR_PREFIX + pattern, line):
                 daemon = Unreachable(unit, tool, shorten_and_mask(line.strip()))
-                yield PartData(facts={Daemons: Daemons(unreachable=(daemon,))})
+                yield PastedNodeData(facts={Daemons: Daemons(unreachable=(daemon,))})
         if match := re.match(_NO_QUORUM, line):
-            yield PartData(facts={Quorate: Quorate(False, "Proxmox VE", match[0].strip())})
+            yield PastedNodeData(facts={Quorate: Quorate(False, "Proxmox VE", match[0].strip())})
 
 
-DAEMON_DOWN_READERS = (
+COROSYNC_ERROR_READERS = (
     Reader(
         "an error message of a tool",
         f"{_ERROR_PREFIX}(?:{'|'.join(pattern for _, _, pattern in _DAEMON_DOWN_ERRORS)})|{_NO_QUORUM}",
@@ -71,7 +71,7 @@ _FIRST_AND_LAST_KEYS = ("config.", "internal_configuration.", "logging."), ("tot
 beginning and its end."""
 
 
-def _read_cmap(part: Part) -> Iterator[PartData]:
+def _read_cmap(part: PastedPart) -> Iterator[PastedNodeData]:
     """Reads the output of `corosync-cmapctl`, or of `corosync-objctl` in corosync 1."""
     yield from read_tool_errors(part)
     lines = [" ".join(line.split()) for line in part.text.splitlines()]
@@ -80,19 +80,19 @@ def _read_cmap(part: Part) -> Iterator[PartData]:
     running = read_map(text)
     has_both_ends = all(any(line.startswith(end) for line in lines) for end in _FIRST_AND_LAST_KEYS)
     if has_both_ends and running.member_ids and "|" not in part.command and not has_omissions(part):
-        yield PartData(outputs={"corosync-cmapctl": text})
+        yield PastedNodeData(outputs={"corosync-cmapctl": text})
     elif members := tuple(member for member in running.members if member.status):
         # The rules treat a key that the map lacks as not set, so an incomplete map only supplies the
         # members.
-        yield PartData(facts={Members: Members(members)})
+        yield PastedNodeData(facts={Members: Members(members)})
         # No other node can have a loopback address, so such an address must be that of the local node.
         addresses = (RingAddress(*pair) for member in members for pair in member.addresses.items())
         if loopbacks := tuple(ring for ring in addresses if ring.address.startswith("127.")):
-            yield PartData(facts={RingAddresses: RingAddresses(loopbacks)})
+            yield PastedNodeData(facts={RingAddresses: RingAddresses(loopbacks)})
     # The addresses of the rings of corosync 2 are not known here.
     elif running.faulty_by_ring:
         rings = (RingAddress(ring, "", faulty) for ring, faulty in running.faulty_by_ring.items())
-        yield PartData(facts={RingAddresses: RingAddresses(tuple(rings))})
+        yield PastedNodeData(facts={RingAddresses: RingAddresses(tuple(rings))})
     links = read_links(text) or KnetLinks(())
     keys = {line.partition(" ")[0] for line in lines}
     # Only a link whose `connected` key was pasted has a known state.
@@ -102,7 +102,7 @@ def _read_cmap(part: Part) -> Iterator[PartData]:
         if f"stats.knet.node{link.nodeid}.link{link.link}.connected" in keys
     )
     if shown:
-        yield PartData(facts={KnetLinks: KnetLinks(shown)})
+        yield PastedNodeData(facts={KnetLinks: KnetLinks(shown)})
 
 
 CMAP_READERS = (
@@ -123,10 +123,10 @@ _PEER = re.compile(
     r"(?:link enabled: ?([01]) link connected: ?([01])|(localhost|connected|disconnected))"
 )
 _NODE = re.compile(r"nodeid: (\d{1,10}) (?:un)?reachable")
-_PATH = re.compile(r"LINK: (\d{1,3}) (?:\w+ )?\((\S{1,64}?)->\S*\)(.*)")
+_LINK_OF_NODE = re.compile(r"LINK: (\d{1,3}) (?:\w+ )?\((\S{1,64}?)->\S*\)(.*)")
 
 
-def _read_cfgtool(part: Part) -> Iterator[PartData]:
+def _read_cfgtool(part: PastedPart) -> Iterator[PastedNodeData]:
     yield from read_tool_errors(part)
     lines = [" ".join(line.split()) for line in part.text.splitlines()]
     rings = read_addresses("\n".join(lines))
@@ -137,9 +137,9 @@ def _read_cfgtool(part: Part) -> Iterator[PartData]:
         addresses = {state.link: RingAddress(state.link, address) for state, address in paths}
         rings = RingAddresses(tuple(addresses.values()))
     if rings.links:
-        yield PartData(facts={RingAddresses: rings})
+        yield PastedNodeData(facts={RingAddresses: rings})
     if links:
-        yield PartData(facts={KnetLinks: KnetLinks(tuple(sorted(links)))})
+        yield PastedNodeData(facts={KnetLinks: KnetLinks(tuple(sorted(links)))})
 
 
 def _states_by_link(lines: list[str]) -> Iterator[LinkState]:
@@ -151,9 +151,9 @@ def _states_by_link(lines: list[str]) -> Iterator[LinkState]:
         elif match := _LINK.match(line):
             link = int(match[1])
         elif link is not None and (match := _PEER.match(line)):
-            has_id, number, enabled, connected, word = match.groups()
+            id_suffix, number, enabled, connected, word = match.groups()
             # Before corosync 3.0.2, the tool prints `node 0` instead of `nodeid 1`: it counts from 0.
-            nodeid = int(number) + (not has_id)
+            nodeid = int(number) if id_suffix else int(number) + 1
             # The entry of the local node is skipped. corosync uses one link to reach itself, and shows the
             # other links to itself as connected but not enabled.
             if nodeid != local_id and word != "localhost" and (enabled, connected) != ("0", "1"):
@@ -167,7 +167,7 @@ def _states_by_node(lines: list[str]) -> Iterator[tuple[LinkState, str]]:
     for line in lines:
         if match := _NODE.match(line):
             nodeid = int(match[1])
-        elif nodeid and (match := _PATH.match(line)) and "mtu:" in match[3]:
+        elif nodeid and (match := _LINK_OF_NODE.match(line)) and "mtu:" in match[3]:
             words = match[3].split()
             yield (
                 LinkState(nodeid, int(match[1]), "connected" in words, "enabled" in words),
@@ -201,7 +201,7 @@ _QUORUM_FURTHER_LINE = (
 _LOCAL_MEMBER = re.compile(rf"(?m)^ ?{_MEMBER_ROW}(\S+) \(local\)")
 
 
-def _read_quorumtool(part: Part) -> Iterator[PartData]:
+def _read_quorumtool(part: PastedPart) -> Iterator[PastedNodeData]:
     """Reads the state of quorum, as corosync-quorumtool, pcs and pvecm print it."""
     yield from read_tool_errors(part)
     text = _normalize(part.text)
@@ -210,9 +210,9 @@ def _read_quorumtool(part: Part) -> Iterator[PartData]:
         local = _LOCAL_MEMBER.search(output)
         name = local[1] if local and not part.node and isinstance(parse(local[1]), HostName) else ""
         if state := read_quorum(_implied_lines(output) + output):
-            yield PartData(name, facts={QuorumState: state})
+            yield PastedNodeData(name, facts={QuorumState: state})
         elif voters := read_voters(output):
-            yield PartData(name, facts={Voters: Voters(voters)})
+            yield PastedNodeData(name, facts={Voters: Voters(voters)})
 
 
 def _normalize(text: str) -> str:
@@ -237,11 +237,11 @@ def _implied_lines(text: str) -> str:
     return provider if "Expected votes:" in text or "Quorum information" not in text else ""
 
 
-def _read_qdevice_tool(part: Part) -> Iterator[PartData]:
+def _read_qdevice_tool(part: PastedPart) -> Iterator[PastedNodeData]:
     yield from read_tool_errors(part)
     state = read_qdevice(part.text)
     if state.state:
-        yield PartData(facts={QdeviceState: state})
+        yield PastedNodeData(facts={QdeviceState: state})
 
 
 QUORUM_READERS = (

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.pasted.part import Part, PartData, Reader
+from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader
 from hadoctor.collect.probe.applications.drbd_status import read_proc_drbd
 from hadoctor.facts.node.drbd_status import DRBD_CLIENT, Drbd, DrbdPeer, DrbdResource
 
@@ -16,7 +16,7 @@ _OVERVIEW = r"\s{0,40}\d{1,5}:([\w.-]{1,128})(?:/\d{1,5})?\s{1,40}(\w{1,20})" + 
 role, and the local and the peer's disk state."""
 
 
-def _read_drbd(part: Part) -> Iterator[PartData]:
+def _read_drbd(part: PastedPart) -> Iterator[PastedNodeData]:
     overview = (
         DrbdResource(
             match[1], match[3], (match[5],), (DrbdPeer("", match[2], match[4], (match[6],)),)
@@ -27,7 +27,7 @@ def _read_drbd(part: Part) -> Iterator[PartData]:
     # Before DRBD 8.3, /proc/drbd labels the roles `st:` (state) instead of `ro:`.
     minors = read_proc_drbd(part.text.replace(" st:", " ro:")).resources
     if resources := (*minors, *overview, *_parse_drbdadm_status(part.text)):
-        yield PartData(facts={Drbd: Drbd(resources)})
+        yield PastedNodeData(facts={Drbd: Drbd(resources)})
 
 
 def _parse_drbdadm_status(text: str) -> Iterator[DrbdResource]:

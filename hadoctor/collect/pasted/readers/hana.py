@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.collect.pasted.crm_mon import NO_LOG_LINE
-from hadoctor.collect.pasted.part import Part, PartData, Reader
+from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader
 from hadoctor.facts.node.cluster import Attribute, ClusterState
 
 _HANA_ROLES = r"(?<!\S)\d:[A-Z]:\S*"
@@ -17,7 +17,7 @@ _HANA_HEADER = r"(?:[\w-]{1,30} +){0,20}(?:clone_state|sync_state|srHook)(?: +[\
 """The header of a table, or a piece of it if the terminal has wrapped it."""
 
 
-def _read_hana_attributes(part: Part) -> Iterator[PartData]:
+def _read_hana_attributes(part: PastedPart) -> Iterator[PastedNodeData]:
     """Reads the roles of the nodes, and a failed replication. Empty cells shift the columns once blanks are
     lost, and rows may be wrapped, so a value is found by its form."""
     found, with_roles, node = [], set(), ""
@@ -38,7 +38,7 @@ def _read_hana_attributes(part: Part) -> Iterator[PartData]:
     attributes = tuple(dict.fromkeys(entry for entry in found if entry.node or not on_node))
     if attributes:
         unshown = ("configuration", "dc", "nodes", "resources")
-        yield PartData(
+        yield PastedNodeData(
             facts={ClusterState: ClusterState("", attributes=attributes, missing_parts=unshown)}
         )
 

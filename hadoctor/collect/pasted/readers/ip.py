@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.collect.bundle.network import ip_addr_to_json
-from hadoctor.collect.pasted.part import Part, PartData, Reader, has_omissions
+from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader, has_omissions
 from hadoctor.facts import interfaces
 from hadoctor.facts.node.interface_health import SomeInterfaces
 from hadoctor.source import Source
@@ -17,13 +17,13 @@ _UNFILTERED_IP_COMMAND = re.compile(
 )
 
 
-def _read_ip_addr(part: Part) -> Iterator[PartData]:
+def _read_ip_addr(part: PastedPart) -> Iterator[PastedNodeData]:
     text = "\n".join(line.strip() for line in part.text.splitlines())
     parsed = interfaces.read_interfaces(Source("ip addr", (ip_addr_to_json(text) or "").encode()))
     if not isinstance(parsed, interfaces.Interfaces):
         return
     # Unlike `Interfaces`, this fact may be incomplete, so it does not prove that the host lacks an address.
-    yield PartData(facts={SomeInterfaces: SomeInterfaces(parsed.interfaces)})
+    yield PastedNodeData(facts={SomeInterfaces: SomeInterfaces(parsed.interfaces)})
     # The rules treat an address that is on no interface as one that the host lacks, so only complete output
     # is passed on.
     numbers = [interface.number for interface in parsed.interfaces]
@@ -37,7 +37,7 @@ def _read_ip_addr(part: Part) -> Iterator[PartData]:
     readable = len(parsed.addresses) == len(re.findall(r"(?m)^inet6? ", text))
     filtered = not _UNFILTERED_IP_COMMAND.fullmatch(part.command) or "link/" not in text
     if has_start and has_end and readable and not filtered and not has_omissions(part):
-        yield PartData(outputs={"ip addr": text})
+        yield PastedNodeData(outputs={"ip addr": text})
 
 
 IP_READERS = (

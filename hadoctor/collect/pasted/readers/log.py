@@ -9,7 +9,7 @@ import re
 import time
 from collections.abc import Iterator
 
-from hadoctor.collect.pasted.part import Part, PartData, Reader
+from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader
 from hadoctor.facts.logs.records import known_host, read_json_log
 from hadoctor.facts.logs.scan import (
     with_numeric_pid,
@@ -83,7 +83,7 @@ _NO_TIME = "00"
 """The timestamp of a line without a time. It has the place of a timestamp, but gives no date."""
 
 
-def read_log_lines(part: Part) -> Iterator[PartData]:
+def read_log_lines(part: PastedPart) -> Iterator[PastedNodeData]:
     """Yields the log lines of each host. A line without a host belongs to that of the previous line, or of
     the prompt."""
     logs: dict[str, list[str]] = {}
@@ -104,15 +104,15 @@ def read_log_lines(part: Part) -> Iterator[PartData]:
         # The `-` takes the place of the host in a syslog line.
         logs.setdefault(known_host(host), []).append(f"{stamp} - {with_numeric_pid(line)}\n")
     for name, lines in logs.items():
-        yield PartData(name, log="".join(lines))
+        yield PastedNodeData(name, log="".join(lines))
 
 
-def read_stray_lines(part: Part) -> Iterator[PartData]:
+def read_stray_lines(part: PastedPart) -> Iterator[PastedNodeData]:
     """Yields the lines that no reader knows and that look like trouble, as log lines without a time."""
     lines = (line.strip() for line in part.text.split("\n"))
     stray = (line for line in lines if trouble_in(line) and not _PERSONAL.search(line))
     if log := "".join(f"{_NO_TIME} - {line}\n" for line in stray):
-        yield PartData(log=log)
+        yield PastedNodeData(log=log)
 
 
 def _normalize_timestamp(match: re.Match[str]) -> str:

@@ -8,7 +8,7 @@ from typing import Any
 
 from hadoctor.collect.bundle.fence_history import read_plain_fence_history
 from hadoctor.collect.pasted.crm_mon import FIRST_LINE, FURTHER_LINE, parse_status, status_entries
-from hadoctor.collect.pasted.part import Part, PartData, Reader
+from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader
 from hadoctor.collect.pasted.readers.log import read_log_lines
 from hadoctor.collect.probe.crm_mon_xml import read_cluster
 from hadoctor.collect.probe.fencing.fencer import read_history
@@ -36,25 +36,25 @@ _XML = r'\s{0,40}<(?:crm_mon version=|pacemaker-result [^>]{0,80}request="\S{0,4
 _XML_TROUBLE = r'<failure |\b(?:failed|unclean|blocked)="true"|status="failed"|\bonline="false"'
 
 
-def _read_status(part: Part) -> Iterator[PartData]:
+def _read_status(part: PastedPart) -> Iterator[PastedNodeData]:
     if start := re.search(f"(?m)^{_XML}", part.text):
         yield from _read_xml_status(part.text[start.start() :])
     elif refusal := re.search(f"(?m)^{_NOT_RUNNING}.*", part.text):
         # The status from another node may follow without a prompt.
         rest = _read_text_status(re.sub(f"(?m)^{_NOT_RUNNING}.*", "", part.text))
-        yield PartData(facts={NoCluster: NoCluster(refusal[0].strip()), **rest.facts})
+        yield PastedNodeData(facts={NoCluster: NoCluster(refusal[0].strip()), **rest.facts})
     elif complaint := re.search(f"(?m)^{_BAD_CONF}(.*)", part.text):
         yield from read_log_lines(part._replace(text=complaint[1]))
     else:
         yield _read_text_status(part.text)
 
 
-def _read_text_status(text: str) -> PartData:
+def _read_text_status(text: str) -> PastedNodeData:
     lines = list(status_entries(text))
     return _status_data(parse_status(lines), read_plain_fence_history(line.text for line in lines))
 
 
-def _read_xml_status(text: str) -> Iterator[PartData]:
+def _read_xml_status(text: str) -> Iterator[PastedNodeData]:
     """Reads the XML of crm_mon up to the first damage, and quotes the failures that come after it."""
     from hadoctor.syntax.xml import parse
 
@@ -74,7 +74,7 @@ def _read_xml_status(text: str) -> Iterator[PartData]:
         yield _status_data(parse_status([])._replace(unparsed_failures=quoted), read_history(root))
 
 
-def _status_data(state: ClusterState, history: FenceHistory) -> PartData:
+def _status_data(state: ClusterState, history: FenceHistory) -> PastedNodeData:
     facts: dict[type, Any] = {FenceHistory: history} if history.events else {}
     # A state equal to that of an empty text shows nothing. It is still needed if a fencing failed before
     # another one succeeded, because only a pasted status gets a finding for that.
@@ -83,7 +83,7 @@ def _status_data(state: ClusterState, history: FenceHistory) -> PartData:
         facts[ClusterState] = state
     if state.dc:
         facts[Quorate] = Quorate(state.quorate)
-    return PartData(facts=facts)
+    return PastedNodeData(facts=facts)
 
 
 STATUS_READERS = (

@@ -5,19 +5,21 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.pasted.part import Part, PartData, Reader
+from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader
 from hadoctor.collect.pasted.readers.corosync import read_tool_errors
 from hadoctor.collect.probe.files.proxmox import read_ha_status
 from hadoctor.facts.node.proxmox_ve import HaStatus
 from hadoctor.facts.node.votequorum import Quorate
 
 
-def _read_ha_manager(part: Part) -> Iterator[PartData]:
+def _read_ha_manager(part: PastedPart) -> Iterator[PastedNodeData]:
     yield from read_tool_errors(part)
     if any(status := read_ha_status(part.text)):
-        yield PartData(facts={HaStatus: status})
+        yield PastedNodeData(facts={HaStatus: status})
     if match := re.search(r"quorum No quorum on node '([\w.-]{1,64})'", part.text):
-        yield PartData(match[1], facts={Quorate: Quorate(False, "ha-manager status", match[0])})
+        yield PastedNodeData(
+            match[1], facts={Quorate: Quorate(False, "ha-manager status", match[0])}
+        )
 
 
 PROXMOX_READERS = (

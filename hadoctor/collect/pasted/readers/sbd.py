@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.pasted.part import Part, PartData, Reader
+from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader
 from hadoctor.collect.probe.fencing.sbd import (
     WHY_BLANK,
     WHY_UNREADABLE,
@@ -19,13 +19,13 @@ _SLOT = rf"\d{{1,3}}{_NODE}\s{{1,40}}(?:clear|reset|off|exit|test|crashdump)(?:{
 _SBD_COMMAND = r"(?:\S{0,40}/)?sbd .{0,600}\b"
 
 
-def _sbd_device(part: Part) -> str:
+def _sbd_device(part: PastedPart) -> str:
     """Returns the device in an sbd command, or a placeholder."""
     match = re.search(r"-d ?['\"]?(/[^\s'\";]+)", part.command)
     return match[1] if match else "DISK"
 
 
-def _read_sbd_dump(part: Part) -> Iterator[PartData]:
+def _read_sbd_dump(part: PastedPart) -> Iterator[PastedNodeData]:
     text = "\n".join(" ".join(line.split()) for line in part.text.splitlines())
     # The split gives the text before the first heading, and then each device followed by its header.
     before, *sections = re.split(r"(?m)^==Dumping header on disk (\S+)", text)
@@ -41,15 +41,15 @@ def _read_sbd_dump(part: Part) -> Iterator[PartData]:
     for path in re.findall(r"(?m)^== disk (\S+) unreadable", text):
         disks[path] = SbdDisk(path, WHY_UNREADABLE)
     if disks:
-        yield PartData(facts={SbdDisks: SbdDisks(tuple(disks.values()))})
+        yield PastedNodeData(facts={SbdDisks: SbdDisks(tuple(disks.values()))})
 
 
-def _read_sbd_list(part: Part) -> Iterator[PartData]:
+def _read_sbd_list(part: PastedPart) -> Iterator[PastedNodeData]:
     yield from _read_sbd_dump(part)
     rows = (line.split() for line in part.text.splitlines() if re.match(_SLOT, line.strip()))
     # `read_sbd_slots` needs four fields with tabs between them. The last one, the sender, may be missing.
     if slots := read_sbd_slots("\n".join("\t".join([*row, ""][:4]) for row in rows)):
-        yield PartData(facts={SbdSlots: SbdSlots((SbdDisk(_sbd_device(part), slots=slots),))})
+        yield PastedNodeData(facts={SbdSlots: SbdSlots((SbdDisk(_sbd_device(part), slots=slots),))})
 
 
 SBD_READERS = (

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.pasted.part import Part, PartData, Reader
+from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader
 from hadoctor.collect.probe.systemd.cluster_units import read_service
 from hadoctor.collect.probe.systemd.unit_failures import UNMET_SETTING, lines_to_quote
 from hadoctor.command import sh
@@ -28,7 +28,7 @@ _UNMET_CONDITION = r"(?m)^ ?(?:Condition|Assert): start (?:condition|assertion) 
 _KILLED = r"(?m)^Main PID: \S+ \(code=(?:killed|dumped), signal=(\w{1,10})"
 
 
-def _read_systemctl_status(part: Part) -> Iterator[PartData]:
+def _read_systemctl_status(part: PastedPart) -> Iterator[PastedNodeData]:
     in_command = re.search(r"status (?:-\S+ )*(\w[\w@:-]*)|service (\S+) status", part.command)
     # The split gives the text before the first heading, and then each unit's name followed by its text.
     before, *sections = re.split(f"(?m)^{_UNIT_HEADING}", part.text)
@@ -38,11 +38,11 @@ def _read_systemctl_status(part: Part) -> Iterator[PartData]:
     for name, text in zip((first_unit, *sections[::2]), (before, *sections[1::2]), strict=True):
         logged = [match for line in text.splitlines() if (match := re.match(_JOURNAL_LINE, line))]
         for match in logged:
-            yield PartData(match[1], log=f"{match.string.strip()}\n")
+            yield PastedNodeData(match[1], log=f"{match.string.strip()}\n")
         unit = _parse_service(name, text, [match.string.strip() for match in logged])
         if name and unit.active_state:
             node = logged[0][1] if logged and not part.node else ""
-            yield PartData(node, facts={Daemons: Daemons(units=(unit,))})
+            yield PastedNodeData(node, facts={Daemons: Daemons(units=(unit,))})
 
 
 def _parse_service(name: str, text: str, logged: list[str]) -> Service:

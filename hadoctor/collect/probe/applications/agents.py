@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.collect.probe.configuration import CIB_PATH
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.systemd.resource_units import PRIMITIVE_TAG
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import World, is_absent
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.installed_agents import BrokenAgent, InstalledAgents

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.tasks.excerpts import file_excerpts
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.service_files import ServiceBind, ServiceBinds

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 
 from hadoctor.collect.inputs.node_subjects import pacemaker_of
 from hadoctor.collect.probe.configuration import read_cib
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.routes.interfaces import own_interfaces
 from hadoctor.collect.probe.tasks.digests import file_digests
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.service_files import ServiceConfig, ServiceConfigs

@@ -6,7 +6,7 @@ import re
 from typing import Any
 
 from hadoctor.collect.probe.commands import run_checked
-from hadoctor.collect.probe.watched_world import is_unanswered
+from hadoctor.collect.probe.failed_queries import is_unanswered
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.drbd_status import DRBD_CLIENT, Drbd, DrbdPeer, DrbdResource

@@ -10,8 +10,8 @@ from hadoctor.collect.inputs.snapshot import NodeText
 from hadoctor.collect.probe.commands import error_line
 from hadoctor.collect.probe.config_files import parse_ini
 from hadoctor.collect.probe.configuration import read_cib
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.tasks.sudo import refused_by_sudo
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.hana_hooks import HanaDatabase, HanaDatabases, HanaHook

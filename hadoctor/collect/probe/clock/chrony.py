@@ -7,7 +7,7 @@ import re
 
 from hadoctor.collect.probe.commands import field_value, run_checked
 from hadoctor.collect.probe.declarations import BundledCommand
-from hadoctor.collect.probe.watched_world import best_effort, ignoring_failures
+from hadoctor.collect.probe.failed_queries import best_effort, ignoring_failures
 from hadoctor.collect.probe.world import PlainOutput, World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.time_sync import Synchronization, TimeSource

@@ -8,11 +8,11 @@ from hadoctor.collect.probe.clock.chrony import chrony_config_error, chrony_stat
 from hadoctor.collect.probe.clock.ntpd import ntp_state
 from hadoctor.collect.probe.clock.steps import find_clock_steps
 from hadoctor.collect.probe.clock.timesyncd import timesyncd_state
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.identity.host import CONTAINERS, virtualization
 from hadoctor.collect.probe.systemd.cluster_units import PROPERTIES, read_service
 from hadoctor.collect.probe.systemd.show import show_units, starts_at_boot
 from hadoctor.collect.probe.systemd.unit_failures import explain_unit
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import World, running_programs
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.time_sync import Clock, Synchronization, TimeDaemon

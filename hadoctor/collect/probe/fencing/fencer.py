@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from hadoctor.collect.probe.commands import command_failure, run_checked
-from hadoctor.collect.probe.watched_world import best_effort, note_failure
+from hadoctor.collect.probe.failed_queries import best_effort, note_failure
 from hadoctor.collect.probe.world import World
 from hadoctor.collect.probe.xml_output import element_text, parse_xml_output, xml_error_message
 from hadoctor.command import sh

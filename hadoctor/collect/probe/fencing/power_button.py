@@ -7,8 +7,8 @@ from collections.abc import Iterator
 
 from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.config_files import CONFIG_ROOTS, drop_in_files
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.systemd.show import show_units
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.power_button import PowerKey

@@ -6,7 +6,7 @@ import re
 
 from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.configuration import SBD_PATHS
-from hadoctor.collect.probe.watched_world import best_effort, tolerating
+from hadoctor.collect.probe.failed_queries import best_effort, tolerating
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.running_corosync import parse_unsigned

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.files.permissions import log_folders
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import Mounts, World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.capacity import Memory, Room, Storage

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from hadoctor.collect.probe.config_files import decode_lines
 from hadoctor.collect.probe.configuration import pacemaker_variable, read_corosync_conf
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.files.proxmox import pmxcfs
 from hadoctor.collect.probe.tasks.digests import KeySummary, key_summary
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import FileStat, World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import AUTHKEY, REMOTE_KEY, Authkey, ClusterFiles, FileState

@@ -6,8 +6,8 @@ from typing import NamedTuple
 
 from hadoctor.collect.probe.config_files import decode_lines
 from hadoctor.collect.probe.counters import counter_increases, sample_twice
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.identity.daemons import running_daemons
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import ProcessorTimes, World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cpu_time import CpuTime, Quota

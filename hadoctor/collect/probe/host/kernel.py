@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from hadoctor.collect.probe.config_files import decode_lines
-from hadoctor.collect.probe.watched_world import best_effort
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.kernel_settings import Confinement, Sysctls

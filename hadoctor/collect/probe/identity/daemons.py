@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor.collect.probe.watched_world import best_effort, tolerating
+from hadoctor.collect.probe.failed_queries import best_effort, tolerating
 from hadoctor.collect.probe.world import KEPT_VARIABLES, ProcessInfo, World, is_absent
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.processes import (

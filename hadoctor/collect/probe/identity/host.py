@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection
 
 from hadoctor.collect.probe.config_files import decode_lines
-from hadoctor.collect.probe.watched_world import best_effort
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity

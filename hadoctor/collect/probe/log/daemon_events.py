@@ -6,11 +6,11 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from hadoctor.collect.probe.configuration import read_corosync_conf
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.identity.daemons import running_daemons
 from hadoctor.collect.probe.identity.host import runs_systemd
 from hadoctor.collect.probe.tasks.action_logs import PACEMAKER_LOG
 from hadoctor.collect.probe.tasks.recent_logs import LogExcerpt, read_journal, read_log_file
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.catalogue import clues

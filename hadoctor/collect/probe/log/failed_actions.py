@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING
 
 from hadoctor.collect.probe.configuration import read_cib
 from hadoctor.collect.probe.corosync import running_map
+from hadoctor.collect.probe.failed_queries import ignoring_failures
 from hadoctor.collect.probe.pacemaker import query_cluster
 from hadoctor.collect.probe.tasks.action_logs import ServiceLogs, read_failed_actions
-from hadoctor.collect.probe.watched_world import ignoring_failures
 from hadoctor.collect.probe.world import Mounts, World
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.actions_in_text import masked_log, with_service

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.config_files import decode_lines, parse_ini
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.identity.host import cloud
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.routing import GuestAgent, NetworkRoute

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from hadoctor.collect.probe.config_files import decode_lines
 from hadoctor.collect.probe.counters import counter_increases, sample_twice
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.routes.interfaces import cluster_interfaces
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.interface_health import Bond, Carrier, Carriers, Port

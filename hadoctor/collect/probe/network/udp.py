@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.collect.probe.commands import run_checked
-from hadoctor.collect.probe.watched_world import best_effort
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.world import PlainOutput, World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.udp_sockets import Sockets, UdpSocket

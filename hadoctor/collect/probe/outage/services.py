@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from hadoctor.collect.inputs.node_subjects import pacemaker_of
 from hadoctor.collect.inputs.snapshot import NodeText
 from hadoctor.collect.probe.configuration import read_cib
+from hadoctor.collect.probe.failed_queries import best_effort, ignoring_failures
 from hadoctor.collect.probe.log.failed_actions import (
     own_name,
     present_stamp,
@@ -20,7 +21,6 @@ from hadoctor.collect.probe.pacemaker import query_cluster
 from hadoctor.collect.probe.systemd.show import show_units
 from hadoctor.collect.probe.tasks.processes import service_processes
 from hadoctor.collect.probe.tasks.refusals import read_refusal, redis_refusal
-from hadoctor.collect.probe.watched_world import best_effort, ignoring_failures
 from hadoctor.collect.probe.world import Mounts, World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.logs.events import shorten_and_mask

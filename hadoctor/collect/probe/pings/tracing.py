@@ -14,10 +14,10 @@ from hadoctor.collect.probe.corosync import (
     running_map,
 )
 from hadoctor.collect.probe.counters import SAMPLE_INTERVAL, counter_increases
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.routes.interfaces import own_interfaces
 from hadoctor.collect.probe.routes.ip_route import peer_routes
 from hadoctor.collect.probe.trouble import is_ring_troubled
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import CommandResult, World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.links import KnetLinks, LinkState, Ring

@@ -10,9 +10,9 @@ from typing import NamedTuple
 from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.configuration import read_corosync_conf
 from hadoctor.collect.probe.declarations import BundledCommand
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.routes.interfaces import own_interfaces
 from hadoctor.collect.probe.routes.names import resolve_names
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import CommandResult, PlainOutput, World
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces

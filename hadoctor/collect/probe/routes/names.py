@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 
 from hadoctor.collect.probe.configuration import read_corosync_conf
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.tasks.resolver import timed_resolve
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.name_resolution import Answer, Names

@@ -6,9 +6,9 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.collect.probe.config_files import decode_lines
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.identity.host import runs_systemd
 from hadoctor.collect.probe.systemd.show import UNIT_FOLDERS, show_units, starts_at_boot
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
 from hadoctor.facts import Unknown

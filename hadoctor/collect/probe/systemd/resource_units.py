@@ -11,8 +11,8 @@ from collections.abc import Iterator
 
 from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.configuration import CIB_PATH
+from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.systemd.show import show_units
-from hadoctor.collect.probe.watched_world import best_effort
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.resource_units import UNIT_TYPES, Restarting, Restarts, UnitFiles

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from hadoctor.collect.probe.commands import run_checked
+from hadoctor.collect.probe.failed_queries import note_failure, tolerating
 from hadoctor.collect.probe.identity.host import runs_systemd
 from hadoctor.collect.probe.tasks.units import possible_units
-from hadoctor.collect.probe.watched_world import note_failure, tolerating
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Missing, Unknown
 

@@ -9,10 +9,10 @@ from typing import Any
 
 from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.declarations import BundledCommand
+from hadoctor.collect.probe.failed_queries import ignoring_failures
 from hadoctor.collect.probe.systemd.cluster_units import read_service
 from hadoctor.collect.probe.systemd.show import show_units
 from hadoctor.collect.probe.tasks.recent_logs import LogExcerpt, read_journal
-from hadoctor.collect.probe.watched_world import ignoring_failures
 from hadoctor.collect.probe.world import World
 from hadoctor.condition import Condition
 from hadoctor.facts import Unknown

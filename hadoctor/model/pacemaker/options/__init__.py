@@ -91,7 +91,7 @@ def property_names(
         name,
         *(
             alias
-            for row in rows_of_all_releases(Place.PROPERTY, name)
+            for row in definitions_in_all_releases(Place.PROPERTY, name)
             for alias in (row.name, *row.old_names)
         ),
     )
@@ -132,9 +132,9 @@ def places_with_option(
     return tuple(dict.fromkeys(row.place for row in known))
 
 
-def rows_of_all_releases(place: Place, name: str) -> tuple[PacemakerOption, ...]:
-    """Returns the rows of all releases for a name. They explain a name that the target release does not
-    know."""
+def definitions_in_all_releases(place: Place, name: str) -> tuple[PacemakerOption, ...]:
+    """Returns the definitions of an option in all releases. They explain a name that the target release does
+    not know."""
     return _rows_by_name(place).get(name, ())
 
 

@@ -42,7 +42,7 @@ class CibBuilder(Cib):
         self.not_understood.append(Unchecked(why, at))
 
     @contextmanager
-    def attempt(self, parent: Element) -> Iterator[None]:
+    def skipping_if_not_understood(self, parent: Element) -> Iterator[None]:
         """Removes the children that the block adds to `parent` if a line is not understood, and records
         that line. A partial element could mean something else."""
         count = len(parent.children)
@@ -56,7 +56,7 @@ class CibBuilder(Cib):
     def read_each(self, parent: Element, entries: Iterable[OutlineEntry], read: Reader) -> None:
         """Calls `read` for each entry, and skips the entries that are not understood."""
         for entry in entries:
-            with self.attempt(parent):
+            with self.skipping_if_not_understood(parent):
                 read(self, parent, entry)
 
     def add_for_entry(
@@ -194,7 +194,7 @@ def add_list(cib: CibBuilder, parent: Element, entry: OutlineEntry, tag: str = "
     add_pairs(cib, nvset, settings)
 
 
-def add_setting(cib: CibBuilder, owner: Element, entry: OutlineEntry) -> None:
+def add_description_or_list(cib: CibBuilder, owner: Element, entry: OutlineEntry) -> None:
     """Adds a description or a list of settings to `owner`."""
     if entry.kind == "Description":
         cib.update(owner, {"description": join_items(entry.items, entry)})

@@ -9,9 +9,9 @@ from hadoctor.model.pcs.arguments import NotUnderstoodError
 from hadoctor.model.pcs.cib import Attributes
 from hadoctor.model.pcs.output.builder import (
     CibBuilder,
+    add_description_or_list,
     add_list,
     add_pairs,
-    add_setting,
     as_word,
     entry_name,
     join_items,
@@ -51,11 +51,13 @@ def add_node_lists(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> Non
     """Adds node attributes or utilization, printed as `NODE: a=1 b=2` on each line, or from 0.12.2 on as an
     entry for each node."""
     if entry.kind == "Node":
-        cib.read_each(_ensure_node(cib, parent, entry_name(entry)), entry.children, add_setting)
+        cib.read_each(
+            _ensure_node(cib, parent, entry_name(entry)), entry.children, add_description_or_list
+        )
         return
     tag = "utilization" if entry.kind == "Node Utilization" else "instance_attributes"
     for row in entry.rows[1:]:
-        with cib.attempt(parent):
+        with cib.skipping_if_not_understood(parent):
             if line_shape(row.items[:1]) != ":":
                 raise NotUnderstoodError("the node is missing", row.at)
             settings = parse_item_pairs(row.items[1:])
@@ -145,7 +147,7 @@ def _add_to_alert(cib: CibBuilder, owner: Element, entry: OutlineEntry) -> None:
             for word in names:
                 cib.add(chosen, "attribute", word.at, {"name": word})
     else:
-        add_setting(cib, owner, entry)
+        add_description_or_list(cib, owner, entry)
 
 
 def add_acl(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
@@ -158,7 +160,7 @@ def add_acl(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> None:
         elif child.kind == "Permission":
             _add_permission(cib, element, child)
         else:
-            add_setting(cib, element, child)
+            add_description_or_list(cib, element, child)
 
 
 def _add_permission(cib: CibBuilder, role: Element, entry: OutlineEntry) -> None:

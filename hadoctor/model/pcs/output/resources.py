@@ -7,8 +7,8 @@ from collections.abc import Iterator, Sequence
 from hadoctor.model.pcs.arguments import NotUnderstoodError
 from hadoctor.model.pcs.output.builder import (
     CibBuilder,
+    add_description_or_list,
     add_pairs,
-    add_setting,
     entry_name,
     parse_item_pairs,
     parse_options,
@@ -67,7 +67,7 @@ def _add_to_resource(cib: CibBuilder, owner: Element, entry: OutlineEntry) -> No
                 {"id": id_} | {pair.name.text: pair.value for pair in parse_item_pairs(items)},
             )
     else:
-        add_setting(cib, owner, entry)
+        add_description_or_list(cib, owner, entry)
 
 
 def _split_off_id(items: Sequence[Item]) -> tuple[Word | None, Sequence[Item]]:
@@ -86,7 +86,7 @@ def _add_operations(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> No
     if not entry.items:
         raise NotUnderstoodError("its content is missing", entry.at)
     for action, *items in _split_operations(entry):
-        with cib.attempt(parent):
+        with cib.skipping_if_not_understood(parent):
             if not isinstance(action, Word):
                 raise unexpected_entry(entry)
             at = action.at._replace(end=(items or [action])[-1].at.end)

@@ -54,7 +54,7 @@ def read_change(
     )
     if script is None and (text is None or text.file.notation == CRM):
         is_batch = re.search(_CRM_BATCH_COMMAND, source.text) or (
-            text and text.file.first_session_sign
+            text and text.file.pasted_session_at
         )
         script = source if is_batch and (text or not corosync_predicted_separately) else None
     return ProposedChange(text, script, corosync_predicted_separately) if text or script else None

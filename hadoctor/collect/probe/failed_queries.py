@@ -43,7 +43,7 @@ _FAILURE_KINDS = frozenset(
 exist."""
 
 
-class WatchedWorld:
+class FailureRecordingWorld:
     """Wraps the world of one probe, and records the queries that fail."""
 
     def __init__(
@@ -67,7 +67,7 @@ class WatchedWorld:
     def run_probe(self, ask: Callable[[World], Any], _: World) -> Any:
         """Runs a probe in this world. Returns its fact, or the first failure of a query that it needed.
 
-        The last argument is the unwatched world, which `gather` passes to every probe."""
+        The last argument is the plain world, which `gather` passes to every probe."""
         fact = ask(cast("World", self))
         self.idle.set()
         return self.fatal_failures[0] if self.fatal_failures else fact
@@ -114,14 +114,14 @@ class WatchedWorld:
     def on_node(self, task: Callable[..., Any], *arguments: Any) -> Any:
         if isinstance(self._world, DirectWorld):
             # Calls the wrapped world's method, because `BundleWorld` replaces some tasks, but with `self`
-            # as the world, so that the task's queries are watched, too.
+            # as the world, so that the task's failed queries are recorded, too.
             return type(self._world).on_node(cast("DirectWorld", self), task, *arguments)
         return self.record_if_failed(self._world.on_node(task, *arguments))
 
 
 def best_effort(world: World) -> World:
     """Returns a world for queries without which the fact is incomplete, but still true."""
-    if isinstance(world, WatchedWorld):
+    if isinstance(world, FailureRecordingWorld):
         world = copy(world)
         # The copy shares its lists with the original, so its failures become tolerated ones of the original.
         world.fatal_failures = world.tolerated_failures
@@ -131,7 +131,7 @@ def best_effort(world: World) -> World:
 def tolerating(world: World, kind: Missing) -> World:
     """Returns a world in which this kind of failure counts as an answer, as for a disk that does not
     respond."""
-    if isinstance(world, WatchedWorld):
+    if isinstance(world, FailureRecordingWorld):
         world = copy(world)
         world.failure_kinds -= {kind}
     return world
@@ -148,7 +148,7 @@ def ignoring_failures(world: World) -> World:
 def note_failure(world: World, why: Unknown) -> Unknown:
     """Records and returns a failure that only the probe can see, such as an error message instead of an
     answer."""
-    if isinstance(world, WatchedWorld):
+    if isinstance(world, FailureRecordingWorld):
         world.record_if_failed(why)
     return why
 

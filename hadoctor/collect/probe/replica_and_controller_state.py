@@ -1,4 +1,5 @@
-"""Asks the further questions of `diagnose --wait` and `plan --stop`. An ordinary diagnosis skips them."""
+"""Asks the databases about their replicas, and the controller whether it is idle. `diagnose --wait`,
+`plan --stop` and the Prometheus format need that; an ordinary diagnosis skips it."""
 
 from __future__ import annotations
 
@@ -6,19 +7,19 @@ from functools import partial
 
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.probe.declarations import Probe
+from hadoctor.collect.probe.failed_queries import FailureRecordingWorld, best_effort
 from hadoctor.collect.probe.gather import gather
 from hadoctor.collect.probe.pacemaker import IDLE, dc_state, recheck_state
-from hadoctor.collect.probe.watched_world import WatchedWorld, best_effort
 from hadoctor.collect.probe.world import World
 from hadoctor.facts.node.cluster import ClusterState
 
 
-def with_settled_state(
+def with_replica_and_controller_state(
     world: World, node: NodeSnapshot, *, for_planned_work: bool = True
 ) -> NodeSnapshot:
     """Returns the node with what its databases say about their replicas now. For planned work, MySQL is asked
     too, and the cluster counts as in transition unless its controller says that it is idle."""
-    from hadoctor.collect.probe.replicas import with_planned_work, with_requirements
+    from hadoctor.collect.probe.replicas import with_all_replica_reports, with_required_replicas
     from hadoctor.facts.node.replication import ReplicaReports
 
     cluster, replicas = node.facts.get(ClusterState), node.facts.get(ReplicaReports)
@@ -28,12 +29,13 @@ def with_settled_state(
     if for_planned_work:
         probes.append(Probe(ClusterState, "controller", partial(_with_controller, cluster)))
     if isinstance(replicas, ReplicaReports) and replicas.node:
-        ask = with_planned_work if for_planned_work else with_requirements
+        ask = with_all_replica_reports if for_planned_work else with_required_replicas
         probes.append(Probe(ReplicaReports, "replication", partial(ask, replicas)))
-    watched = (
-        probe._replace(ask=partial(WatchedWorld(world).run_probe, probe.ask)) for probe in probes
+    recording_probes = (
+        probe._replace(ask=partial(FailureRecordingWorld(world).run_probe, probe.ask))
+        for probe in probes
     )
-    return node._replace(facts={**node.facts, **gather(world, watched).facts})
+    return node._replace(facts={**node.facts, **gather(world, recording_probes).facts})
 
 
 def _with_controller(cluster: ClusterState, world: World) -> ClusterState:
