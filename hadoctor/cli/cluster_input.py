@@ -133,7 +133,7 @@ def cluster_of(facts: Facts, collected_at: float = 0.0) -> ClusterInput | Unknow
 def _from_nodes(
     on: Sequence[str] | None, target: Sequence[str]
 ) -> Iterator[ClusterInput | Unknown]:
-    from hadoctor.collect.inputs.node_subjects import node_subjects
+    from hadoctor.collect.inputs.node_subjects import find_node_subject, node_subjects
     from hadoctor.collect.inputs.snapshot import installed_targets
     from hadoctor.collect.probe.node import probe_configurations
     from hadoctor.collect.probe.outage import PROBES as SERVICE_PROBES
@@ -154,9 +154,8 @@ def _from_nodes(
             (result.node, result.route) for result in poll_all_nodes(on, poll=poll).node_results
         ]
     for node, route in nodes:
-        # `node_subjects` yields the node's corosync.conf, its CIB, and last the node itself.
-        *_, node_subject = node_subjects(node, parse_targets(target, installed_targets(node)))
-        assert isinstance(node_subject, Subject)
+        targets = parse_targets(target, installed_targets(node))
+        node_subject = find_node_subject(node_subjects(node, targets))
         cluster = cluster_of(node_subject.facts)
         running = node.facts.get(RunningServices)
         services = running.services if isinstance(running, RunningServices) else ()

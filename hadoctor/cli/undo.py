@@ -16,13 +16,12 @@ from hadoctor.cli.options import AllNodes, On, Yes
 from hadoctor.cli.pipes import ignore_broken_pipes
 from hadoctor.cli.progress import progress_paused, showing_progress
 from hadoctor.cli.prompts import ask_cluster_name, ask_yes_or_no
-from hadoctor.collect.inputs.node_subjects import node_subjects
+from hadoctor.collect.inputs.node_subjects import find_node_subject, node_subjects
 from hadoctor.collect.probe.local_releases import with_installed_releases
 from hadoctor.collect.probe.node import probe_configurations
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.command import sh
 from hadoctor.facts import Facts
-from hadoctor.facts.subject import Subject
 from hadoctor.phrase import PREDICTION_HEADING
 from hadoctor.repair.consent import StopConsent
 from hadoctor.repair.journal import Journal, JournalEntry
@@ -212,7 +211,4 @@ def _warn_of_unfinished_runs() -> None:
 
 
 def _node_facts(result: NodeResult) -> Facts:
-    # `node_subjects` yields the node's corosync.conf, its CIB, and last the node itself.
-    *_, node_subject = node_subjects(result.node, DEFAULT_TARGETS)
-    assert isinstance(node_subject, Subject)
-    return node_subject.facts
+    return find_node_subject(node_subjects(result.node, DEFAULT_TARGETS)).facts

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.collect.inputs.node_subjects import node_subjects
+from hadoctor.collect.inputs.node_subjects import find_node_subject, node_subjects
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.facts import Facts
 from hadoctor.facts.node.replication import ReplicaReports
@@ -31,7 +31,7 @@ class Member(NamedTuple):
     @property
     def subject(self) -> Subject:
         """Returns the subject for the node itself."""
-        return [subject for subject in self.inputs if isinstance(subject, Subject)][-1]
+        return find_node_subject(self.inputs)
 
     @property
     def facts(self) -> Facts:

@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
+from hadoctor.collect.inputs.node_subjects import find_node_subject
 from hadoctor.collect.roster import saved_file_of
 from hadoctor.collect.snapshots import Member, Snapshots
 from hadoctor.diagnosis.cluster_members import group_by_cluster
@@ -41,11 +42,8 @@ def with_causes(report: Report) -> Report:
         )
         cluster_report = without_outdated_cibs(unfiltered, members)
         # The exit code of `check` must reflect every file that it was given, even an outdated CIB.
-        cluster_report = (
-            cluster_report
-            if _worst_severity(cluster_report) == _worst_severity(unfiltered)
-            else unfiltered
-        )
+        if _worst_severity(cluster_report) != _worst_severity(unfiltered):
+            cluster_report = unfiltered
         cluster_reports.append(explain_report(cluster_report, Snapshots(members)))
         skipped += cluster_report.skipped
     causes = tuple(cause for cluster_report in cluster_reports for cause in cluster_report.causes)
@@ -69,11 +67,11 @@ def _saved_members(report: Report) -> Iterator[Member]:
     files: dict[str, list[Subject]] = {}
     for subject in report.subjects:
         files.setdefault(subject.saved_facts_path, []).append(subject)
-    # The subjects of a saved file are its configurations, followed by the node itself.
-    for *inputs, node in files.values():
+    for subjects in files.values():
+        node = find_node_subject(subjects)
         if node.saved_facts_path and node.scope == NODE:
             name = short_name(node.input.path.removeprefix(node.prefix))
-            yield Member(name, (*inputs, node), node.targets or report.targets)
+            yield Member(name, tuple(subjects), node.targets or report.targets)
 
 
 def _with_unique_names(members: Sequence[Member]) -> tuple[Member, ...]:

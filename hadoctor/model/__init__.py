@@ -4,7 +4,7 @@ For one corosync.conf:
 
 * `cmap` is the map of keys that corosync stores, and `corosync` the effective configuration.
 * Its parts are `nodelist`, `links`, `encryption`, `totem_timers`, `log_settings`, `votes` and
-  `qdevice`. `vote_counting` counts the votes of a partition.
+  `qdevice`. `vote_counting` counts the votes of a partition, and `qnetd_host` finds a node that runs qnetd.
 * `address`, `networks` and `c_numbers` parse values; `address_uses` lists the addresses of a file.
 * `options` lists all options and those of each release, with the types in `option`.
 * `outline` walks the syntax tree. `invalid_names`, `invalid_values` and `stray_characters` find text

@@ -8,7 +8,8 @@ from typing import NamedTuple
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.scheduler.cib_xml import with_standby
-from hadoctor.scheduler.moves import Move, find_moves, state_after_loss
+from hadoctor.scheduler.moves import Move, find_moves
+from hadoctor.scheduler.node_loss import state_after_loss
 from hadoctor.scheduler.preview import BusyError, preview
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler
 from hadoctor.scheduler.situation import Situation

@@ -6,8 +6,9 @@
   next status.
 * `situation` is the input of a question. `initial_cib` builds a status for a configuration that has none,
   `cib_xml` edits an existing one, and `without_monitors` makes a simulation faster.
-* `preview` repeats the simulation until the cluster has settled. `moves` and `stopped` compare two states.
-* `remaining_quorum` counts the votes after a loss or a stop.
+* `preview` repeats the simulation until the cluster has settled. `moves` and `stopped` compare two states,
+  and name the resources with `display_names`.
+* `node_loss` gives the state after a loss. `remaining_quorum` counts the votes after a loss or a stop.
 * `verdict/` simulates the loss of each node, and `plan/` the effects of a change.
 * `why/` explains the state of a resource or node, or of many resources at once.
 * `minimal_subset` narrows down the causes for `plan/` and `why/`."""

@@ -3,17 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.facts.node.cluster import (
-    ClusterState,
-    ResourceState,
-    without_instance_number,
-)
+from hadoctor.facts.node.cluster import ClusterState, ResourceState, without_instance_number
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
-from hadoctor.model.pacemaker.node_names import remote_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.scheduler.display_names import ids_by_display_name
 
 _CONTAINER = re.compile(r"-(?:docker|podman|rkt)(-\d+)")
 """The end of the id of a bundle's container, such as `-docker-0`. The group is `-0`."""
@@ -104,42 +100,3 @@ def _instance_moves(
         # If the promoted instance moves as a whole, the move above has said that already.
         if promoted and old.promoted and promoted != gained:
             yield Move(id_, (), promoted, promoted=True)
-
-
-def ids_by_display_name(ids: Iterable[str], pacemaker: Pacemaker) -> dict[str, str]:
-    """Maps the names to use in messages to ids. A complete group or a bundle replaces its members.
-
-    For each name, only the first id is kept."""
-    unique_ids = dict.fromkeys(ids)
-    id_by_name: dict[str, str] = {}
-    for id_ in unique_ids:
-        resource = pacemaker.resources.get(id_)
-        if resource is None:
-            id_by_name.setdefault(id_, id_)
-            continue
-        name = id_
-        for ancestor in resource.self_and_ancestors:
-            is_whole_group = ancestor.kind == "group" and all(
-                primitive.id in unique_ids for primitive in ancestor.primitives()
-            )
-            if is_whole_group or (ancestor.kind == "bundle" and ancestor.id in unique_ids):
-                name = ancestor.id
-        id_by_name.setdefault(name, id_)
-    return id_by_name
-
-
-def state_after_loss(state: ClusterState, lost: str, pacemaker: Pacemaker) -> ClusterState:
-    """Returns the state right after a node and all its guests are lost, before the cluster reacts."""
-    lost_nodes = {lost}
-    for instance in state.resources:
-        if lost in instance.nodes:
-            resource = pacemaker.resources.get(instance.id)
-            guest = remote_name(resource) if resource else guest_node_name(instance)
-            if guest and guest != instance.id:  # A remote node outlives its connection.
-                lost_nodes.add(guest)
-    return state._replace(
-        nodes=tuple(
-            node._replace(online=node.online and node.name not in lost_nodes)
-            for node in state.nodes
-        )
-    )

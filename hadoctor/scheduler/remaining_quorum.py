@@ -10,7 +10,7 @@ from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.node_names import corosync_names
-from hadoctor.model.qdevice import qnetd_node
+from hadoctor.model.qnetd_host import qnetd_node
 from hadoctor.model.vote_counting import UNKNOWN_NODE_ID, count_votes
 from hadoctor.phrase import listed
 

@@ -11,7 +11,8 @@ from hadoctor.facts.node.cluster import ClusterState, Failure, without_instance_
 from hadoctor.facts.reasons import NOT_SEARCHED, Reasons, WhyDownQuestion
 from hadoctor.facts.waits import WaitFinder
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.scheduler.moves import ActiveNodes, active_nodes, ids_by_display_name
+from hadoctor.scheduler.display_names import ids_by_display_name
+from hadoctor.scheduler.moves import ActiveNodes, active_nodes
 
 StoppedResources = dict[str, bool]
 """Maps each resource that went down to True if it still runs but is no longer promoted anywhere."""

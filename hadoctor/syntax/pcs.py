@@ -14,6 +14,9 @@ _QUOTING = re.compile(r"""\\\r?\n|\\([\s\S])|'([^']*)'|"((?:[^"\\]|\\[\s\S])*)\"
 """Matches a continued line, an escaped character (group 1), or the text in single quotes (2) or double
 quotes (3)."""
 _IN_DOUBLE_QUOTES = re.compile(r"""\\\r?\n|\\([$`"\\])""")
+IMPLIED = -2
+"""Marks a word that pcs adds by itself, so that it is not in the text. The mark is stored in
+`Word.name_start`, which otherwise holds the offset of `name` for the value in `name=value`."""
 
 
 class Word(NamedTuple):
@@ -24,6 +27,11 @@ class Word(NamedTuple):
     at: Span
     name_start: int = NOWHERE
     """The offset of the name, if this word is the value in `name=value`."""
+
+    @property
+    def is_implied(self) -> bool:
+        """Returns whether pcs adds this word by itself, so that it is not in the text."""
+        return self.name_start == IMPLIED
 
     def pair(self) -> PcsPair | None:
         """Returns the word split at its first `=`; None if it has none."""

@@ -52,7 +52,7 @@ quorum {
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.qdevice import qnetd_node
+from hadoctor.model.qnetd_host import qnetd_node
 from hadoctor.rule import Findings, rule
 
 MOVE_SERVER_FIX = guided("run corosync-qnetd on a host outside the cluster")

@@ -40,7 +40,7 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
 
-from ._trouble import crm_mon_evidence
+from ._status_evidence import crm_mon_evidence
 
 LONG_SECONDS = 20
 """Pacemaker's default operation timeout."""

@@ -47,7 +47,9 @@ from hadoctor.facts.node.wording import ago
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
 
-from ._trouble import TroubleKind, describe_failure, find_troubles, with_agent_error
+from ._agent_errors import with_agent_error
+from ._trouble import TroubleKind, find_troubles
+from ._trouble_wording import describe_failure, trouble_finding
 
 MIN_FAILURES = 3
 RECENT_SECONDS = 300
@@ -67,7 +69,8 @@ def resource_keeps_failing(cluster: ClusterState, log: Log | Unknown) -> Finding
                     failure for failure in trouble.failures if failure.node == count.node
                 )
                 instances = trouble.instances._replace(failures=failures, fail_counts=(count,))
-                finding = trouble._replace(instances=instances).finding(
+                finding = trouble_finding(
+                    trouble._replace(instances=instances),
                     f"resource '{trouble.instances.id}' has failed {count.failures} times on {count.node},"
                     f" the last time {ago(count.age)}",
                     "the cluster restarts it each time, which interrupts the service",

@@ -14,6 +14,6 @@
 * `templates/` reads a text with placeholders.
 * `configuration` reads a text in a known notation, using `corosync` or `pacemaker`. `companions`,
   `cib_names` and `git_ignore` add what its folder shows, and `partial_configs` marks what is
-  incomplete.
+  incomplete. `other_scripts` reads the scripts near an input.
 * `snapshot` holds everything known about one node. `node_subjects` prepares it for the rules,
   `snapshot_secrets` masks it, and `saved_facts` saves and loads it."""

@@ -5,14 +5,10 @@ from __future__ import annotations
 import os
 import stat
 import sys
-from collections.abc import Iterator
-from contextlib import suppress
-from glob import glob
 
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
-from hadoctor.collect.inputs.unsupported import is_packed, without_comments
+from hadoctor.collect.inputs.unsupported import is_packed
 from hadoctor.facts.subject import Input
-from hadoctor.source import Source
 
 
 def read_bytes(path: str) -> bytes | Input:
@@ -45,25 +41,6 @@ def read_stdin() -> bytes:
     """Reads standard input. More than SIZE_MAX bytes means that it is too large; the rest is left
     unread."""
     return sys.stdin.buffer.read(SIZE_MAX + 1)
-
-
-_PROGRAM_SUFFIXES = (".sh", ".bash", ".pcs", ".yml", ".yaml", ".j2", ".py", "file")
-"""`file` is the end of Dockerfile, Makefile and Vagrantfile."""
-_MAX_PROGRAMS = 1000
-
-
-def other_scripts(
-    pattern: str,
-    besides: Source,
-    suffixes: tuple[str, ...] = _PROGRAM_SUFFIXES,
-    limit: int = _MAX_PROGRAMS,
-) -> Iterator[str]:
-    """Yields the beginning of each other script or playbook whose path matches, without comments."""
-    paths = sorted(path for path in glob(pattern) if path.endswith(suffixes))
-    for path in paths[:limit]:
-        if os.path.abspath(path) != os.path.abspath(besides.name):
-            with suppress(OSError):
-                yield without_comments(head_of(path, 65536).decode("latin-1"))
 
 
 def head_of(file: str, size: int) -> bytes:

@@ -3,7 +3,7 @@ itself."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
@@ -61,6 +61,11 @@ def node_subjects(
             )
             subject = subject._replace(facts=subject.facts.without(*_absent_files(node)))
         yield subject
+
+
+def find_node_subject(subjects: Iterable[Subject | Input]) -> Subject:
+    """Returns the subject for the node itself, given all that `node_subjects` yields for one node."""
+    return [subject for subject in subjects if isinstance(subject, Subject)][-1]
 
 
 def _absent_files(node: NodeSnapshot) -> Iterator[type]:

@@ -7,8 +7,8 @@ import os
 import re
 from glob import escape
 
-from hadoctor.collect.inputs.file_content import other_scripts
 from hadoctor.collect.inputs.notations import NOTATIONS
+from hadoctor.collect.inputs.other_scripts import other_scripts
 from hadoctor.facts import Unknown
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import Subject

@@ -11,9 +11,9 @@ from collections.abc import Iterator
 from glob import escape
 
 from hadoctor.collect.inputs import embedded
-from hadoctor.collect.inputs.file_content import other_scripts
 from hadoctor.collect.inputs.local_files import is_local_file
 from hadoctor.collect.inputs.notations import CIB, CONF, CRM, NOTATIONS, PCS
+from hadoctor.collect.inputs.other_scripts import other_scripts
 from hadoctor.collect.inputs.unsupported import without_comments
 from hadoctor.facts.subject import Certainty
 from hadoctor.source import Source, Span, decode_for_display

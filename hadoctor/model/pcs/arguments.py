@@ -5,11 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from hadoctor.source import Span
-from hadoctor.syntax.pcs import Invocation, PcsPair, Word
-
-IMPLIED = -2
-"""Marks a word that pcs adds by itself, so that it is not in the text. The mark is stored in
-`Word.name_start`, which otherwise holds the offset of `name` for the value in `name=value`."""
+from hadoctor.syntax.pcs import IMPLIED, Invocation, PcsPair, Word
 
 
 class NotUnderstoodError(Exception):

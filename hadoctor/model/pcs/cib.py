@@ -8,7 +8,6 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from hadoctor.finding import Note, Unchecked
-from hadoctor.model.pcs.arguments import IMPLIED
 from hadoctor.model.pcs.corosync_conf import CorosyncConfs
 from hadoctor.model.refusal import ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.source import Source, Span, TooLargeError
@@ -72,8 +71,8 @@ class Notices(NamedTuple):
 def _to_value(word: Word | str) -> Value:
     if isinstance(word, str):
         return Value(word)
-    # A word that pcs adds by itself is marked as IMPLIED, and gets no position in the text.
-    return Value(word.text) if word.name_start == IMPLIED else word.value
+    # A word that pcs adds by itself gets no position in the text.
+    return Value(word.text) if word.is_implied else word.value
 
 
 def _referenced_names(element: Element) -> list[str]:
@@ -321,7 +320,7 @@ class Cib:
                 id_ = old.id if old else self.new_id(f"{nvset.id}-{name.text[:name_in_id]}")
                 attributes: Attributes = {"id": id_, "name": name, "value": value}
                 # An implied pair has no words in the command, so it gets an empty span: see `add`.
-                span = at._replace(end=at.start) if name.name_start == IMPLIED else at
+                span = at._replace(end=at.start) if name.is_implied else at
                 self.add(nvset, "nvpair", span, attributes, head_end=at.end, index=index)
 
     def set_list(

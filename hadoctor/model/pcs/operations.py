@@ -8,7 +8,6 @@ from typing import NamedTuple
 
 from hadoctor.model.pacemaker import agents
 from hadoctor.model.pcs.arguments import (
-    IMPLIED,
     InvalidCommandError,
     implied_setting,
     parse_pairs,
@@ -137,8 +136,8 @@ def add_op_element(
             attributes[key] = stored_role(cib, value)
         elif value.text and key != CHECK_LEVEL:
             attributes[key] = value
-    # An operation that pcs adds by itself (IMPLIED) gets an empty span, so that no fix edits its text.
-    span = at._replace(end=at.start) if name.name_start == IMPLIED else at
+    # An operation that pcs adds by itself gets an empty span, so that no fix edits its text.
+    span = at._replace(end=at.start) if name.is_implied else at
     parent = primitive.first("operations") or cib.add(primitive, "operations", span)
     return cib.add(parent, "op", span, attributes, head_end=at.end, index=index)
 

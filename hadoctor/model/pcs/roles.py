@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from hadoctor.model.pcs.arguments import IMPLIED
 from hadoctor.model.pcs.cib import Cib, OldForm
 from hadoctor.syntax.pcs import Word
 
@@ -16,7 +15,7 @@ def stored_role(cib: Cib, word: Word) -> Word:
     name = word.text.capitalize()
     if name not in ROLES:
         return word
-    if name in _NEW_ROLE_NAMES and word.name_start != IMPLIED:
+    if name in _NEW_ROLE_NAMES and not word.is_implied:
         new = _NEW_ROLE_NAMES[name].lower() if word.text.islower() else _NEW_ROLE_NAMES[name]
         value = word.value
         at = word.at._replace(start=value.start, end=value.end)

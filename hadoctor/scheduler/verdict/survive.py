@@ -12,19 +12,15 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.reasons import Reasons, WhyDownQuestion
-from hadoctor.model.cib.releases import (
-    SCHEMA_NAMES,
-    first_release_with_schema,
-)
+from hadoctor.model.cib.releases import SCHEMA_NAMES, first_release_with_schema
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.fencing_coverage import FencingPredictor
-from hadoctor.model.pacemaker.node_attributes import (
-    marker_attributes,
-)
+from hadoctor.model.pacemaker.node_attributes import marker_attributes
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.watchdog_fencing import is_sbd_running
 from hadoctor.scheduler.initial_cib import InitialCib, build_initial_cib
-from hadoctor.scheduler.moves import active_nodes, find_moves, guest_node_name, state_after_loss
+from hadoctor.scheduler.moves import active_nodes, find_moves, guest_node_name
+from hadoctor.scheduler.node_loss import state_after_loss
 from hadoctor.scheduler.preview import settle, with_markers
 from hadoctor.scheduler.remaining_quorum import quorum_after_loss, quorum_assumption
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError, TooSlowError

@@ -44,7 +44,7 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
 
-from .._trouble import crm_mon_evidence
+from .._status_evidence import crm_mon_evidence
 
 
 @rule(

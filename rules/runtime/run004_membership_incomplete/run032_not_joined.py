@@ -50,7 +50,7 @@ from hadoctor.finding import Finding, Fix, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
 
-from .._trouble import crm_mon_evidence
+from .._status_evidence import crm_mon_evidence
 
 
 @rule("RUN032", severity=Severity.ERROR, when=When.NOW, shows=Condition.NOT_JOINED)

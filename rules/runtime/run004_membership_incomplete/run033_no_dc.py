@@ -36,7 +36,7 @@ from hadoctor.facts.node.unit_notes import with_last_lines
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 
-from .._trouble import crm_mon_evidence
+from .._status_evidence import crm_mon_evidence
 
 NO_DC_LINE = '<current_dc present="false"/>'
 

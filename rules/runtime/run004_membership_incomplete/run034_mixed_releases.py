@@ -38,7 +38,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 
-from .._trouble import crm_mon_evidence
+from .._status_evidence import crm_mon_evidence
 
 
 @rule(

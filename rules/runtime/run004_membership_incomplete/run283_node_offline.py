@@ -37,7 +37,8 @@ from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
 
-from .._trouble import crm_mon_evidence, unfenceable_nodes
+from .._fence_device_blame import unfenceable_nodes
+from .._status_evidence import crm_mon_evidence
 
 
 @rule(

@@ -12,7 +12,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
 from hadoctor.thing import Thing, resources
 
-from .._trouble import stopped_unfencing_device
+from .._fence_device_blame import stopped_unfencing_device
 from ._standing_still import is_explainable
 
 

@@ -43,7 +43,9 @@ from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
 
-from .._trouble import TroubleKind, find_troubles, with_agent_error
+from .._agent_errors import with_agent_error
+from .._trouble import TroubleKind, find_troubles
+from .._trouble_wording import trouble_finding
 
 
 @rule(
@@ -57,7 +59,9 @@ def resource_blocked(cluster: ClusterState, log: Log | Unknown) -> Findings:
     for trouble in find_troubles(cluster, TroubleKind.BLOCKED):
         cause = explain_exit_code(trouble.failures[0]) if trouble.failures else ""
         why = "the cluster does not touch it until its node is fenced or the failure is cleaned up"
-        finding = trouble.finding(
-            f"resource '{trouble.instances.id}' is blocked", f"{cause}; {why}" if cause else why
+        finding = trouble_finding(
+            trouble,
+            f"resource '{trouble.instances.id}' is blocked",
+            f"{cause}; {why}" if cause else why,
         )
         yield with_agent_error(finding, trouble.failures, log)

@@ -38,6 +38,7 @@ from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
 
 from .._trouble import TroubleKind, find_troubles
+from .._trouble_wording import trouble_finding
 
 
 @rule(
@@ -56,7 +57,8 @@ def resource_active_twice(cluster: ClusterState) -> Findings:
         if kind == "lsb":
             status = sh("{} status", f"/etc/init.d/{script}")
             why += f"; or its init script is not LSB-compliant: {status} must exit with 3 where it is stopped"
-        yield trouble.finding(
+        yield trouble_finding(
+            trouble,
             f"resource '{trouble.instances.id}' is active on {' and '.join(trouble.instances.nodes)} at the same time",
             why,
         )

@@ -48,15 +48,10 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 
-from .._trouble import (
-    ResourceTrouble,
-    TroubleKind,
-    crm_mon_evidence,
-    describe_failure,
-    find_troubles,
-    waiting_note,
-    with_agent_error,
-)
+from .._agent_errors import with_agent_error
+from .._status_evidence import crm_mon_evidence, waiting_note
+from .._trouble import ResourceTrouble, TroubleKind, find_troubles
+from .._trouble_wording import describe_failure, trouble_finding
 
 NOT_CONFIGURED = 6
 """The exit code that keeps a resource off all nodes."""
@@ -100,7 +95,7 @@ def resource_failed(
             message = f"resource '{name}' is stopped"
         if banned and not trouble.failures:
             message += f": it has failed too often on {banned}"
-        finding = trouble.finding(message, severity=severity, describe=describe_failure)
+        finding = trouble_finding(trouble, message, severity=severity, describe=describe_failure)
         if banned and trouble.kind is not TroubleKind.FAILED:
             is_fatal = any(failure.code == NOT_CONFIGURED for failure in trouble.failures)
             where = "any node" if is_fatal else banned

@@ -44,7 +44,9 @@ from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 
-from .._trouble import TroubleKind, describe_failure, find_troubles, with_agent_error
+from .._agent_errors import with_agent_error
+from .._trouble import TroubleKind, find_troubles
+from .._trouble_wording import describe_failure, trouble_finding
 
 
 @rule(
@@ -60,7 +62,8 @@ def banned_after_failures(cluster: ClusterState, log: Log | Unknown) -> Findings
         times = max(count.failures for count in banned)
         after = f" after {times} failures" if 1 < times < INFINITY else ""
         nodes = listed(count.node for count in banned)
-        finding = trouble.finding(
+        finding = trouble_finding(
+            trouble,
             f"resource '{trouble.instances.id}' may not run on {nodes} any more{after}",
             "a failover to that node does not work",
             describe=partial(describe_failure, mentioned_nodes=nodes),

@@ -42,7 +42,9 @@ from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 
-from .._trouble import TroubleKind, find_troubles, with_agent_error
+from .._agent_errors import with_agent_error
+from .._trouble import TroubleKind, find_troubles
+from .._trouble_wording import trouble_finding
 
 HARD_CODES = (2, 3, 4, 5)
 """The exit codes after which Pacemaker keeps a resource off the node until the failure is cleaned up."""
@@ -71,5 +73,5 @@ def failure_not_cleaned_up(cluster: ClusterState) -> Findings:
                 "failed earlier",
                 "the cluster has recovered it" if resource.nodes else "",
             )
-        finding = trouble.finding(f"resource '{resource.id}' {message}", why, severity)
+        finding = trouble_finding(trouble, f"resource '{resource.id}' {message}", why, severity)
         yield with_agent_error(finding, trouble.failures, Log())

@@ -40,6 +40,7 @@ from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 
 from .._trouble import TroubleKind, find_troubles
+from .._trouble_wording import trouble_finding
 
 
 @rule(
@@ -58,7 +59,8 @@ def resource_orphaned(cluster: ClusterState) -> Findings:
         for fencing in (False, True)
     )
     for trouble in chain.from_iterable(orphans):
-        yield trouble.finding(
+        yield trouble_finding(
+            trouble,
             f"resource '{trouble.instances.id}' runs on {listed(trouble.instances.nodes)} but is no longer configured",
             "nothing monitors or stops it",
         )

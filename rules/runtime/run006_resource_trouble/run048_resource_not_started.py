@@ -57,12 +57,9 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
-from .._trouble import crm_mon_evidence, waiting_note, with_agent_error
-from ._standing_still import (
-    StoppedResource,
-    find_not_started,
-    why_command_fix,
-)
+from .._agent_errors import with_agent_error
+from .._status_evidence import crm_mon_evidence, waiting_note
+from ._standing_still import StoppedResource, find_not_started, why_command_fix
 
 INTENDED = "this may be on purpose"
 

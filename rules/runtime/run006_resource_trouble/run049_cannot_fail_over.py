@@ -62,7 +62,9 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
-from .._trouble import crm_mon_evidence, describe_failure, with_agent_error
+from .._agent_errors import with_agent_error
+from .._status_evidence import crm_mon_evidence
+from .._trouble_wording import describe_failure
 
 
 @rule(

@@ -46,7 +46,7 @@ from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node, resources
 
-from .._trouble import crm_mon_evidence
+from .._status_evidence import crm_mon_evidence
 
 
 @rule(

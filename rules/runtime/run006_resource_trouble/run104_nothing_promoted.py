@@ -53,7 +53,7 @@ from hadoctor.model.pacemaker.resources import UNPROMOTED_ROLES
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
-from .._trouble import crm_mon_evidence
+from .._status_evidence import crm_mon_evidence
 from ._standing_still import rate_stopped, why_command_fix
 
 

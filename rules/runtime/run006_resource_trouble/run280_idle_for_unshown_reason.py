@@ -42,7 +42,7 @@ from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
-from .._trouble import crm_mon_evidence
+from .._status_evidence import crm_mon_evidence
 from ._status_only import cluster_obstacle, find_idle
 
 

@@ -34,7 +34,7 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
 
-from .._trouble import crm_mon_evidence
+from .._status_evidence import crm_mon_evidence
 from ._status_only import cluster_obstacle, find_idle
 
 

@@ -40,7 +40,8 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node, resources
 
-from .._trouble import crm_mon_evidence, stopped_unfencing_device
+from .._fence_device_blame import stopped_unfencing_device
+from .._status_evidence import crm_mon_evidence
 from ._status_only import obstacle_to_devices
 
 

@@ -49,13 +49,9 @@ from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
-from .._trouble import (
-    TroubleKind,
-    describe_failure,
-    find_troubles,
-    stopped_unfencing_device,
-    unfenceable_nodes,
-)
+from .._fence_device_blame import stopped_unfencing_device, unfenceable_nodes
+from .._trouble import TroubleKind, find_troubles
+from .._trouble_wording import describe_failure, trouble_finding
 from . import with_agent_message
 
 FAILED_STATES = (
@@ -79,7 +75,8 @@ def fence_device_failed(cluster: ClusterState, log: Log | Unknown) -> Findings:
     for trouble in find_troubles(cluster, *FAILED_STATES, of_fence_devices=True):
         works = trouble.kind in (TroubleKind.BANNED, TroubleKind.RECOVERED)
         banned = ", ".join(count.node for count in trouble.instances.fail_counts_at_threshold)
-        finding = trouble.finding(
+        finding = trouble_finding(
+            trouble,
             f"fence device '{trouble.instances.id}' "
             + ("failed earlier" if works else "has failed")
             + (f" and may not run on {banned} any more" if banned else ""),

@@ -43,7 +43,7 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
 
-from .._trouble import crm_mon_evidence
+from .._status_evidence import crm_mon_evidence
 from . import count_usable_nodes
 
 

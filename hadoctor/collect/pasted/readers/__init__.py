@@ -1,12 +1,11 @@
-"""Recognises and reads each kind of pasted output, in a module for each program."""
+"""Recognises and reads each kind of pasted output, in a module for each tool."""
 
 from hadoctor.collect.pasted.readers.configurations import CIB_READERS, CONFIGURATION_READERS
-from hadoctor.collect.pasted.readers.corosync import (
-    CMAP_READERS,
-    COROSYNC_ERROR_READERS,
-    LINK_READERS,
-    QUORUM_READERS,
-)
+from hadoctor.collect.pasted.readers.corosync_cmap import CMAP_READERS
+from hadoctor.collect.pasted.readers.corosync_errors import COROSYNC_ERROR_READERS
+from hadoctor.collect.pasted.readers.corosync_links import LINK_READERS
+from hadoctor.collect.pasted.readers.corosync_qdevice import QDEVICE_READERS
+from hadoctor.collect.pasted.readers.corosync_quorum import QUORUM_READERS
 from hadoctor.collect.pasted.readers.drbd import DRBD_READERS
 from hadoctor.collect.pasted.readers.hana import HANA_READERS
 from hadoctor.collect.pasted.readers.ip import IP_READERS
@@ -28,6 +27,7 @@ READERS = (
     *LOG_READERS,
     *PROXMOX_READERS,
     *QUORUM_READERS,
+    *QDEVICE_READERS,
     *SBD_READERS,
     *STATUS_READERS,
     *SYSTEMD_READERS,

@@ -67,12 +67,16 @@ def _values(words: list[str], key: str) -> tuple[str, ...]:
 DRBD_READERS = (
     Reader(
         "the state of DRBD",
-        rf"{_DRBD_NAME}role:(?:Primary|Secondary)"
-        rf"|\s{{0,40}}(?:\d{{1,5}}: cs:\w|version: [89]\.\S{{1,20}} \(api:)"
-        rf"|(?=.{{0,200}}(?:Primary|Secondary)/){_OVERVIEW}",
-        rf"{_DRBD_NAME}connection:|\s{{0,40}}(?:(?:volume|disk|peer-disk|replication|ns|open|blocked"
-        r"|write-ordering|congested|size|received|srcversion|GIT-hash|finish):|\[[=>.]{5})",
-        _read_drbd,
-        r"drbd(?:adm|setup) status|cat /proc/drbd|drbd-overview",
+        first_line_pattern=(
+            rf"{_DRBD_NAME}role:(?:Primary|Secondary)"
+            rf"|\s{{0,40}}(?:\d{{1,5}}: cs:\w|version: [89]\.\S{{1,20}} \(api:)"
+            rf"|(?=.{{0,200}}(?:Primary|Secondary)/){_OVERVIEW}"
+        ),
+        later_line_pattern=(
+            rf"{_DRBD_NAME}connection:|\s{{0,40}}(?:(?:volume|disk|peer-disk|replication|ns|open|blocked"
+            r"|write-ordering|congested|size|received|srcversion|GIT-hash|finish):|\[[=>.]{5})"
+        ),
+        read=_read_drbd,
+        command_pattern=r"drbd(?:adm|setup) status|cat /proc/drbd|drbd-overview",
     ),
 )

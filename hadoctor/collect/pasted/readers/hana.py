@@ -46,11 +46,13 @@ def _read_hana_attributes(part: PastedPart) -> Iterator[PastedNodeData]:
 HANA_READERS = (
     Reader(
         "SAPHanaSR-showAttr",
-        rf"Global +cib-(?:time|update)|Hosts? +clone_state\b|{_HANA_HEADER}|{_HANA_ROW}",
-        rf"-{{8}}|global |(?:Resource|Sites?) +[a-z]|(?:msl|mst|cln|rsc)_"
-        rf"|{NO_LOG_LINE}.{{0,300}}(?:{_HANA_ROLES}"
-        r"|\b(?:PRIM|SOK|SFAIL|PROMOTED|DEMOTED|UNDEFINED|offline)\b)",
-        _read_hana_attributes,
-        r"(?:\S*/)?SAPHanaSR-showAttr",
+        first_line_pattern=rf"Global +cib-(?:time|update)|Hosts? +clone_state\b|{_HANA_HEADER}|{_HANA_ROW}",
+        later_line_pattern=(
+            rf"-{{8}}|global |(?:Resource|Sites?) +[a-z]|(?:msl|mst|cln|rsc)_"
+            rf"|{NO_LOG_LINE}.{{0,300}}(?:{_HANA_ROLES}"
+            r"|\b(?:PRIM|SOK|SFAIL|PROMOTED|DEMOTED|UNDEFINED|offline)\b)"
+        ),
+        read=_read_hana_attributes,
+        command_pattern=r"(?:\S*/)?SAPHanaSR-showAttr",
     ),
 )

@@ -43,9 +43,9 @@ def _read_ip_addr(part: PastedPart) -> Iterator[PastedNodeData]:
 IP_READERS = (
     Reader(
         "ip addr",
-        r"\s{0,40}\d{1,10}: [^\s:]{1,40}: <[A-Z_,-]{0,200}> mtu ",
-        r"\s{0,40}(?:link/\w|inet6? |valid_lft |altname |(?:group|qlen|default) \w+)",
-        _read_ip_addr,
-        _IP_COMMAND,
+        first_line_pattern=r"\s{0,40}\d{1,10}: [^\s:]{1,40}: <[A-Z_,-]{0,200}> mtu ",
+        later_line_pattern=r"\s{0,40}(?:link/\w|inet6? |valid_lft |altname |(?:group|qlen|default) \w+)",
+        read=_read_ip_addr,
+        command_pattern=_IP_COMMAND,
     ),
 )

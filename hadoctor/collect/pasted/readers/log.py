@@ -11,9 +11,7 @@ from collections.abc import Iterator
 
 from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader
 from hadoctor.facts.logs.records import known_host, read_json_log
-from hadoctor.facts.logs.scan import (
-    with_numeric_pid,
-)
+from hadoctor.facts.logs.scan import with_numeric_pid
 from hadoctor.facts.logs.service_logs import SERVICE_STAMP
 from hadoctor.facts.logs.timestamps import MONTH
 from hadoctor.facts.logs.trouble import trouble_in
@@ -134,9 +132,19 @@ def _from_json(line: str) -> str:
 
 
 _COMMANDS = r"journalctl\b|dmesg\b|(?:cat|tail|less|z?e?grep) .{0,200}(?:/var/log/|\.log\b)"
-LOG_READERS = (Reader("log lines", _FIRST_LINE, "-- ", read_log_lines, _COMMANDS),)
+LOG_READERS = (
+    Reader(
+        "log lines",
+        first_line_pattern=_FIRST_LINE,
+        later_line_pattern="-- ",
+        read=read_log_lines,
+        command_pattern=_COMMANDS,
+    ),
+)
 # The pattern `(?!)` matches nothing.
-STRAY_READER = Reader("other lines", r"(?!)", r"(?!)", read_stray_lines)
+STRAY_READER = Reader(
+    "other lines", first_line_pattern=r"(?!)", later_line_pattern=r"(?!)", read=read_stray_lines
+)
 """The reader for the lines that the others leave over."""
 
 
@@ -144,6 +152,13 @@ _TOOL_ERROR = (
     r"(?:Error|(?:TASK )?ERROR): \S|Call cib_\w{1,20} failed|command '[^']{1,300}' failed: "
     r"|[\w.-]{1,200}: (?:Failure|State change failed): \(-?\d"
 )
-TOOL_ERROR_READERS = (Reader("error messages", _TOOL_ERROR, r"(?!)", read_log_lines),)
+TOOL_ERROR_READERS = (
+    Reader(
+        "error messages",
+        first_line_pattern=_TOOL_ERROR,
+        later_line_pattern=r"(?!)",
+        read=read_log_lines,
+    ),
+)
 """The error messages of pcs, crm, cibadmin, drbdadm and pvecm are read like log lines. More specific readers
 know some of them, and come earlier in `READERS`."""

@@ -89,10 +89,15 @@ def _status_data(state: ClusterState, history: FenceHistory) -> PastedNodeData:
 STATUS_READERS = (
     Reader(
         "Pacemaker's status",
-        f"{FIRST_LINE}|{_NOT_RUNNING}|{_BAD_CONF}",
-        FURTHER_LINE,
-        _read_status,
-        _STATUS_COMMANDS,
+        first_line_pattern=f"{FIRST_LINE}|{_NOT_RUNNING}|{_BAD_CONF}",
+        later_line_pattern=FURTHER_LINE,
+        read=_read_status,
+        command_pattern=_STATUS_COMMANDS,
     ),
-    Reader("Pacemaker's status as XML", _XML, r"\s{0,80}<", _read_status),
+    Reader(
+        "Pacemaker's status as XML",
+        first_line_pattern=_XML,
+        later_line_pattern=r"\s{0,80}<",
+        read=_read_status,
+    ),
 )

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader
-from hadoctor.collect.pasted.readers.corosync import read_tool_errors
+from hadoctor.collect.pasted.readers.corosync_errors import read_tool_errors
 from hadoctor.collect.probe.files.proxmox import read_ha_status
 from hadoctor.facts.node.proxmox_ve import HaStatus
 from hadoctor.facts.node.votequorum import Quorate
@@ -25,10 +25,12 @@ def _read_ha_manager(part: PastedPart) -> Iterator[PastedNodeData]:
 PROXMOX_READERS = (
     Reader(
         "ha-manager status",
-        r"\s{0,40}(?:quorum (?:OK\s*$|No quorum on node)|service (?:vm|ct):\d{1,10} \("
-        r"|(?:lrm|master) [\w.-]{1,64} \((?:active|idle|old timestamp|wait_for|lost_|maintenance|unable))",
-        r"\s{0,40}(?:lrm |master |fencing )",
-        _read_ha_manager,
-        r"ha-manager status",
+        first_line_pattern=(
+            r"\s{0,40}(?:quorum (?:OK\s*$|No quorum on node)|service (?:vm|ct):\d{1,10} \("
+            r"|(?:lrm|master) [\w.-]{1,64} \((?:active|idle|old timestamp|wait_for|lost_|maintenance|unable))"
+        ),
+        later_line_pattern=r"\s{0,40}(?:lrm |master |fencing )",
+        read=_read_ha_manager,
+        command_pattern=r"ha-manager status",
     ),
 )

@@ -55,17 +55,19 @@ def _read_sbd_list(part: PastedPart) -> Iterator[PastedNodeData]:
 SBD_READERS = (
     Reader(
         "sbd dump",
-        r"\s{0,40}(?:==Dumping header on disk |==Header on disk |== disk \S{1,300} unreadable"
-        r"|Header version\s{1,40}:|Timeout \((?:watchdog|allocate|loop|msgwait)\))",
-        r"\s{0,40}(?:(?:UUID|Number of slots|Sector size)\s{1,40}:|sbd failed; )",
-        _read_sbd_dump,
-        f"{_SBD_COMMAND}dump",
+        first_line_pattern=(
+            r"\s{0,40}(?:==Dumping header on disk |==Header on disk |== disk \S{1,300} unreadable"
+            r"|Header version\s{1,40}:|Timeout \((?:watchdog|allocate|loop|msgwait)\))"
+        ),
+        later_line_pattern=r"\s{0,40}(?:(?:UUID|Number of slots|Sector size)\s{1,40}:|sbd failed; )",
+        read=_read_sbd_dump,
+        command_pattern=f"{_SBD_COMMAND}dump",
     ),
     Reader(
         "sbd list",
-        rf"\s{{0,40}}{_SLOT}",
-        r"\s{0,40}sbd failed; ",
-        _read_sbd_list,
-        f"{_SBD_COMMAND}list",
+        first_line_pattern=rf"\s{{0,40}}{_SLOT}",
+        later_line_pattern=r"\s{0,40}sbd failed; ",
+        read=_read_sbd_list,
+        command_pattern=f"{_SBD_COMMAND}list",
     ),
 )

@@ -64,11 +64,13 @@ def _parse_service(name: str, text: str, logged: list[str]) -> Service:
 SYSTEMD_READERS = (
     Reader(
         "systemctl status",
-        rf"{_UNIT_HEADING}|\s{{0,40}}Loaded: (?:loaded|masked|bad-setting) \(",
-        r"\s{0,40}(?:(?:Loaded|Active|Docs|Process|Main PID|Tasks|Memory|Mem peak|CPU|CGroup|Drop-In"
-        r"|Condition|Status|Invocation|Duration|TriggeredBy|Cntrl PID|Control|IO|IP): |man:|https?://\S+$"
-        rf"|[├└│]|[|`]-|Condition\w+=|Hint: Some lines|Warning: )|{_JOURNAL_LINE}",
-        _read_systemctl_status,
-        r"systemctl (?:-\S+ ){0,4}status\b|service \S+ status",
+        first_line_pattern=rf"{_UNIT_HEADING}|\s{{0,40}}Loaded: (?:loaded|masked|bad-setting) \(",
+        later_line_pattern=(
+            r"\s{0,40}(?:(?:Loaded|Active|Docs|Process|Main PID|Tasks|Memory|Mem peak|CPU|CGroup|Drop-In"
+            r"|Condition|Status|Invocation|Duration|TriggeredBy|Cntrl PID|Control|IO|IP): |man:|https?://\S+$"
+            rf"|[├└│]|[|`]-|Condition\w+=|Hint: Some lines|Warning: )|{_JOURNAL_LINE}"
+        ),
+        read=_read_systemctl_status,
+        command_pattern=r"systemctl (?:-\S+ ){0,4}status\b|service \S+ status",
     ),
 )

@@ -3,5 +3,6 @@ serves all releases.
 
 * `paste` is the entry point. It finds out which commands a paste shows.
 * `outline` nests the lines, even if their indentation is lost.
+* `words` parses the items of a line.
 * `builder` adds attributes, lists and rules to the CIB.
 * `resources`, `constraints` and `cluster` read the sections."""

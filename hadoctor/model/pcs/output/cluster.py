@@ -12,6 +12,10 @@ from hadoctor.model.pcs.output.builder import (
     add_description_or_list,
     add_list,
     add_pairs,
+    unexpected_entry,
+)
+from hadoctor.model.pcs.output.outline import OutlineEntry, starts_with_name_and_colon
+from hadoctor.model.pcs.output.words import (
     as_word,
     entry_name,
     join_items,
@@ -19,11 +23,6 @@ from hadoctor.model.pcs.output.builder import (
     parse_options,
     plain_words,
     trim_word,
-    unexpected_entry,
-)
-from hadoctor.model.pcs.output.outline import (
-    OutlineEntry,
-    line_shape,
 )
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import PcsPair, Word
@@ -58,7 +57,7 @@ def add_node_lists(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> Non
     tag = "utilization" if entry.kind == "Node Utilization" else "instance_attributes"
     for row in entry.rows[1:]:
         with cib.skipping_if_not_understood(parent):
-            if line_shape(row.items[:1]) != ":":
+            if not starts_with_name_and_colon(row.items):
                 raise NotUnderstoodError("the node is missing", row.at)
             settings = parse_item_pairs(row.items[1:])
             node = _ensure_node(cib, parent, trim_word(as_word(row.items[0]), ":"))

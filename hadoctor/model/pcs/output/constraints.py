@@ -12,17 +12,15 @@ from itertools import pairwise
 from hadoctor.finding import Unchecked
 from hadoctor.model.pcs.arguments import NotUnderstoodError
 from hadoctor.model.pcs.cib import Attributes
-from hadoctor.model.pcs.output.builder import (
-    CibBuilder,
-    add_rule,
+from hadoctor.model.pcs.output.builder import CibBuilder, add_rule, unexpected_entry
+from hadoctor.model.pcs.output.outline import STATEMENT, OutlineEntry
+from hadoctor.model.pcs.output.words import (
     as_word,
     entry_name,
     parse_options,
     plain_words,
     trim_word,
-    unexpected_entry,
 )
-from hadoctor.model.pcs.output.outline import STATEMENT, OutlineEntry
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Word
 from hadoctor.syntax.pcs_config import Item, Parenthesized

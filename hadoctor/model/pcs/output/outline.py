@@ -124,6 +124,15 @@ def line_shape(items: Sequence[Item]) -> str:
     )
 
 
+def starts_with_word(items: Sequence[Item]) -> bool:
+    """Returns whether the first item is a word, other than `name:`."""
+    return line_shape(items[:1]) == "w"
+
+
+def starts_with_name_and_colon(items: Sequence[Item]) -> bool:
+    return line_shape(items[:1]) == ":"
+
+
 def kind_of(line: PcsOutputLine) -> str:
     """Returns the kind of entry that a line starts, under the same name for all releases."""
     # Remove the variable parts of labels such as `Target (node)`, `Level 1` and `Order Set Constraints`.
@@ -142,7 +151,8 @@ def parse_outline(lines: Sequence[PcsOutputLine]) -> list[OutlineEntry]:
     # From 0.11.3 on, pcs prints the ungrouped resources first, so a resource after a group belongs to it.
     # These releases are recognised by `Attributes: ID` on a line of its own.
     ungrouped_first = any(
-        kind_of(line) == "Attributes" and line_shape(line.items) == "w" for line in lines
+        kind_of(line) == "Attributes" and len(line.items) == 1 and starts_with_word(line.items)
+        for line in lines
     )
     top: list[OutlineEntry] = []
     path: list[OutlineEntry] = []

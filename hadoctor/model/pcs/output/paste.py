@@ -11,10 +11,11 @@ from typing import NamedTuple
 from hadoctor.finding import Unchecked
 from hadoctor.model.pacemaker.pacemaker import HiddenParts
 from hadoctor.model.pcs.output import cluster
-from hadoctor.model.pcs.output.builder import CibBuilder, Reader, plain_words, unexpected_entry
+from hadoctor.model.pcs.output.builder import CibBuilder, Reader, unexpected_entry
 from hadoctor.model.pcs.output.constraints import CONSTRAINT_SECTIONS, add_constraint
 from hadoctor.model.pcs.output.outline import RESOURCES, OutlineEntry, kind_of, parse_outline
 from hadoctor.model.pcs.output.resources import add_resource
+from hadoctor.model.pcs.output.words import plain_words
 from hadoctor.model.refusal import MAX_REFUSALS
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element

@@ -9,14 +9,16 @@ from hadoctor.model.pcs.output.builder import (
     CibBuilder,
     add_description_or_list,
     add_pairs,
+    unexpected_entry,
+)
+from hadoctor.model.pcs.output.outline import CONTAINERS, RESOURCES, OutlineEntry, starts_with_word
+from hadoctor.model.pcs.output.words import (
     entry_name,
     parse_item_pairs,
     parse_options,
     plain_words,
     trim_word,
-    unexpected_entry,
 )
-from hadoctor.model.pcs.output.outline import CONTAINERS, RESOURCES, OutlineEntry, line_shape
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import PcsPair, Word
 from hadoctor.syntax.pcs_config import Item, Parenthesized
@@ -91,7 +93,7 @@ def _add_operations(cib: CibBuilder, parent: Element, entry: OutlineEntry) -> No
                 raise unexpected_entry(entry)
             at = action.at._replace(end=(items or [action])[-1].at.end)
             id_, others = _split_off_id(items)
-            if action.text.endswith(":") and line_shape(others[:1]) == "w":
+            if action.text.endswith(":") and starts_with_word(others):
                 id_, others = plain_words(others)[0], others[1:]
             settings = parse_item_pairs(others)
             if not any(pair.name.text == "interval" for pair in settings):
@@ -116,7 +118,7 @@ def _split_operations(entry: OutlineEntry) -> Iterator[list[Item]]:
     current: list[Item] = []
     for row in entry.rows:
         # A row that starts with a word or with `name:` begins the next operation.
-        if current and line_shape(row.items[:1]) in "w:":
+        if current and (not row.items or isinstance(row.items[0], Word)):
             yield current
             current = []
         current += row.items

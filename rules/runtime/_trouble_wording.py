@@ -1,0 +1,194 @@
+"""Words the finding about a resource in trouble: its failures, their cause, and what to do."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from hadoctor.command import sh
+from hadoctor.facts.logs.agent_output import informative_reason
+from hadoctor.facts.logs.explanations import (
+    MessageExplanation,
+    advice_for_service_error,
+    explain_message,
+)
+from hadoctor.facts.logs.failed_actions import CRASHED, STOPPED
+from hadoctor.facts.logs.quoting import quote_line
+from hadoctor.facts.node.action_failures import (
+    FailedOn,
+    effective_exit_code,
+    explain_exit_code,
+    lacks_agent,
+    merge_failures,
+    summarize_failure,
+)
+from hadoctor.facts.node.cluster import Failure
+from hadoctor.facts.node.wording import evidence
+from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.phrase import listed
+from hadoctor.rule import Condition
+from hadoctor.thing import resources
+
+from ._status_evidence import crm_mon_evidence
+from ._trouble import NO_PERMISSION, ResourceTrouble
+
+PACKAGES = {
+    "ocf:heartbeat": "resource-agents",
+    "ocf:linbit": "drbd-pacemaker or drbd-utils",
+    "ocf:suse": "SAPHanaSR",
+}
+"""The package that contains an agent, by its class and provider."""
+
+
+_CAUSE_BY_SERVICE_ENDING = {
+    STOPPED: "it was stopped outside the cluster, and did not crash",
+    CRASHED: "the service has crashed",
+}
+"""Why a monitor did not find a service, by how the service ended according to the logs (`Failure.ending`)."""
+
+
+def describe_failure(failure: Failure, mentioned_nodes: str = "") -> str:
+    """Returns a failure as a clause about its resource: `its start failed on n1 (result: exit reason)`.
+
+    `mentioned_nodes` is the text with which the sentence has named nodes already. If that is just the node of
+    the failure, the clause says "there" instead of "on n1"."""
+    place = "there" if failure.node == mentioned_nodes else f"on {failure.node}"
+    action = failure.task if failure.task not in ("promote", "demote") else f"{failure.task} action"
+    # The summary ends with the result in Pacemaker's words, such as "not installed".
+    outcome = summarize_failure(failure._replace(reason="")).rpartition(": ")[2]
+    # The exit reason of the agent; empty if it explains nothing.
+    reason = informative_reason(failure.reason)
+    if outcome == "timed out":
+        text, outcome = f"its {action} timed out {place}", ""
+    elif (failure.task, outcome) == ("monitor", "not running"):
+        text, outcome = f"its monitor found it not running {place}", ""
+    else:
+        text = f"its {action} failed {place}"
+    is_general = outcome in ("error", "unknown error", "error occurred")
+    details = ": ".join(filter(None, ("" if is_general else outcome, reason)))
+    return f"{text} ({details})" if details else text
+
+
+def trouble_finding(
+    trouble: ResourceTrouble,
+    message: str,
+    why: str = "",
+    severity: Severity | None = None,
+    describe: Callable[[Failure], str] = summarize_failure,
+) -> Finding:
+    """Returns a finding with the message, the failures, and the command that cleans them up.
+
+    `why` defaults to the meaning of the first failure."""
+    failures = merge_failures(trouble.failures)
+    nodes = dict.fromkeys(
+        record.node
+        for records in (trouble.failures, trouble.instances.fail_counts)
+        for record in records
+    )
+    cleanup = sh("crm_resource --cleanup --resource={}", trouble.instances.id)
+    explanation = _explanation(trouble)
+    cause = (
+        explanation.sentence if explanation else explain_exit_code(failures[0]) if failures else ""
+    )
+    explains_stop = not trouble.instances.nodes and (explanation or any(map(lacks_agent, failures)))
+    shown_failures = failures if trouble.pasted else failures[:1]
+    # An error that the service itself logged outranks the exit code.
+    if shown_failures and shown_failures[0].by_service and not explanation:
+        cause = _CAUSE_BY_SERVICE_ENDING.get(shown_failures[0].ending, "")
+    clauses = "; ".join(map(describe, shown_failures))
+    finding = Finding(
+        f"{message}: {clauses}" if shown_failures else message,
+        at=crm_mon_evidence(f'id="{trouble.instances.id}"'),
+        notes=tuple(
+            Note(crm_mon_evidence("failures"), summarize_failure(failure))
+            for failure in failures[len(shown_failures) :]
+        ),
+        why=why or cause,
+        severity=severity,
+        fix=guided(
+            f"{_correction(trouble)}; then: {cleanup}"
+            + (sh(" --node={}", next(iter(nodes))) if len(nodes) == 1 else "")
+        )
+        if nodes
+        else None,
+        about=resources(trouble.instances.id),
+        data=FailedOn(tuple(nodes), trouble.failures if trouble.pasted else ()),
+        causes=Condition.RESOURCE_STOPPED if explains_stop else Condition.NONE,
+    )
+    for failure in (failure for failure in trouble.failures if failure.logged_before):
+        logged = quote_line(failure.logged_before[0])
+        note = Note(
+            evidence(failure.log or "the logs", " | ".join(failure.logged_before)),
+            f"logged when its monitor failed on {failure.node}",
+        )
+        return finding._replace(
+            message=f"{message}: first its monitor failed on {failure.node} ({logged}); then {clauses}",
+            # Only the node itself has the logs, and `common` is what all nodes report.
+            common=finding.message,
+            notes=(note, *finding.notes),
+        )
+    return finding
+
+
+def _explanation(trouble: ResourceTrouble) -> MessageExplanation | None:
+    """Returns the explanation of the first failure, if hadoctor knows its message.
+
+    What the agent logged comes before its exit reason, because it is closer to the cause. An error of the
+    service itself outranks both."""
+    explanations = (
+        explain_message(line, trouble.instances.id, failure.node)
+        for failure in merge_failures(trouble.failures)[:1]
+        for line in (
+            failure.logged[:1] if failure.by_service else (*failure.logged, failure.reason)
+        )
+        if line
+    )
+    return next(filter(None, explanations), None)
+
+
+def _correction(trouble: ResourceTrouble) -> str:
+    """Returns what to do before the cleanup."""
+    name = trouble.instances.first.agent or trouble.agent
+    agent = name.split(":")
+    usual_advice = explanation.next_step if (explanation := _explanation(trouble)) else ""
+    for failure in (failure for failure in trouble.failures if failure.by_service):
+        advice = advice_for_service_error(
+            failure.logged[0], failure.ending, failure.node, usual_advice
+        )
+        # This node cannot read the logs of the others, so their cause may differ.
+        nodes_failing_alike = dict.fromkeys(
+            other.node
+            for other in trouble.failures
+            if other.node != failure.node and other.task == failure.task != "monitor"
+        )
+        return (
+            f"{advice}, and check the same on {listed(nodes_failing_alike)}"
+            if nodes_failing_alike
+            else advice
+        )
+    if usual_advice:
+        return usual_advice
+    if nodes_without_agent := [
+        failure.node for failure in trouble.failures if lacks_agent(failure)
+    ]:
+        noun = "the unit" if agent[0] == "systemd" else "the agent"
+        package = PACKAGES.get(name.rpartition(":")[0])
+        return (
+            f"install {f'{noun} {name}' if name else 'its agent'}"
+            + (f" (package {package})" if package else "")
+            + f" on {listed([*dict.fromkeys(nodes_without_agent)])}"
+        )
+    if trouble.instances.is_fencing:
+        test = sh("stonith_admin --query={} && echo works", trouble.instances.id)
+        return f"correct the device or its settings, and test it: {test}"
+    if (
+        trouble.failures
+        and effective_exit_code(trouble.failures[0]) == NO_PERMISSION
+        and agent[0] == "ocf"
+    ):
+        path = "/".join(("/usr/lib/ocf/resource.d", *agent[1:]))
+        return f"on {trouble.failures[0].node}, correct the mode and owner of {path} or its files"
+    if trouble.failures and agent[0] == "systemd":
+        return f"correct the cause (on {trouble.failures[0].node}: {sh('journalctl -u {} -n 20', agent[-1])})"
+    if trouble.failures and trouble.failures[0].status.lower() == "timed out":
+        return f"correct the cause, or raise its {trouble.failures[0].task} timeout"
+    return "correct the cause"
