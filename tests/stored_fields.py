@@ -23,7 +23,7 @@ except ImportError:
         return field
 
 
-COMPUTED = {"DataCopy", "Difference", "Flapping", "OnPath", "Replication", "Trail"}
+COMPUTED = {"DataCopy", "Difference", "Flapping", "OnPath", "Replication", "PacketPath"}
 """These kinds are computed from saved facts, and are not saved themselves."""
 
 

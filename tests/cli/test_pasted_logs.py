@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.pasted.log_facts import pasted_log
-from hadoctor.collect.pasted.part import Part
+from hadoctor.collect.pasted.part import PastedPart
 from hadoctor.collect.pasted.readers.log import read_log_lines
 from tests.patience import ends
 
@@ -30,7 +30,7 @@ def roots(findings):
 
 
 def read(text):
-    logs = {one.node: pasted_log(one.log, 1.8e9) for one in read_log_lines(Part(text))}
+    logs = {one.node: pasted_log(one.log, 1.8e9) for one in read_log_lines(PastedPart(text))}
     return {node: [one.kind for one in log.complaints] for node, log in logs.items()}
 
 

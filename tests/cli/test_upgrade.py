@@ -80,7 +80,7 @@ def test_names_do_not_come_from_another_cluster(cli, sles):
 def test_the_own_file_is_converted_only_after_the_upgrade(cli, sles, monkeypatch, version, changed):
     installed = DEFAULT_TARGETS.with_found({"corosync": version}, "installed")
     monkeypatch.setattr("hadoctor.collect.inputs.local_files.LOCAL_CONFS", (str(sles),))
-    monkeypatch.setattr(fix_files, "with_installed", lambda _: installed)
+    monkeypatch.setattr(fix_files, "with_installed_releases", lambda _: installed)
     done = cli(CONVERT)
     assert ("knet" in sles.read_text(), "convert a copy" in done.err) == (changed, not changed)
 

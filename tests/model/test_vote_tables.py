@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.model.qdevice import qnetd_node
+from hadoctor.model.qnetd_host import qnetd_node
 from hadoctor.model.vote_counting import UNKNOWN_NODE_ID, count_votes
 from hadoctor.model.votes import tie_breaker_ids
 from hadoctor.target import COROSYNC_TARGETS

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.absent_nodes import Absent, without_old_answers
 from hadoctor.facts.node.log import LinkDowns, Log
-from hadoctor.facts.node.packet_paths import PacketPaths, Trail
+from hadoctor.facts.node.packet_paths import PacketPath, PacketPaths
 from hadoctor.facts.node.pings import Ping, Pings
 from hadoctor.facts.node.routing import Route, Routes
 from hadoctor.facts.node.running_corosync import RunningMap
@@ -26,7 +26,7 @@ ABSENT = Unknown("not given", Missing.NOT_GIVEN)
 MULTICAST = {"totem.transport": "udp", "totem.interface.0.mcastaddr": "239.1.1.1"}
 COUNTS = st.sampled_from((0, 5))
 TRAILS = st.builds(
-    partial(Trail, "n2", 2, ROUTE, 5405),
+    partial(PacketPath, "n2", 2, ROUTE, 5405),
     arrived=COUNTS,
     passed=st.none() | COUNTS,
     accepted=st.none() | COUNTS,
@@ -69,7 +69,7 @@ def excluded(found):
 @given(GONE, st.none() | TRAILS, st.none() | PINGS, st.sampled_from(({}, MULTICAST)))
 def test_no_guess_contradicts_the_evidence(gone, trail, ping, keys):
     found = reason(gone, trail, ping, keys)
-    seen = trail or Trail("n2", 2, ROUTE, 5405)
+    seen = trail or PacketPath("n2", 2, ROUTE, 5405)
     both_ways = gone.connected or seen.answered
     accepted = both_ways or gone.one_way or seen.accepted
     runs = accepted or seen.arrived
@@ -99,7 +99,10 @@ def test_no_guess_contradicts_the_evidence(gone, trail, ping, keys):
 
 
 def test_the_likeliest_cause_comes_first():
-    gone, trail = Absent("n2", "", "", (ROUTE,), False), Trail("n2", 2, ROUTE, 5405, left_host=5)
+    gone, trail = (
+        Absent("n2", "", "", (ROUTE,), False),
+        PacketPath("n2", 2, ROUTE, 5405, left_host=5),
+    )
     silent = trail._replace(silent=True)
     up = Ping(0, PEER, 1500, answered=True, sent=20, received=20)
     assert reason(gone, silent._replace(refusal=REFUSED)).why.startswith(
@@ -116,7 +119,7 @@ def test_the_likeliest_cause_comes_first():
 def peer(number, neighbour="REACHABLE", *, connected=False, mac="", **trail):
     route = Route(0, "10.0.0.1", f"10.0.0.{number}", "eth0", neighbour_state=neighbour, mac=mac)
     gone = Absent(f"n{number}", "", "", (route,), False, connected)
-    return gone, Trail(gone.name, number, route, 5405, **trail)
+    return gone, PacketPath(gone.name, number, route, 5405, **trail)
 
 
 def of_three(*peers, members=(1,)):
@@ -185,7 +188,7 @@ def test_an_arp_entry_counts_only_if_it_is_newer_than_the_loss(seconds, counts):
     routes = without_old_answers(
         Routes((ROUTE._replace(neighbour_state="REACHABLE"),)), RunningMap(keys), log
     )
-    silent = Trail("n2", 2, ROUTE, 5405, left_host=5, silent=True)
+    silent = PacketPath("n2", 2, ROUTE, 5405, left_host=5, silent=True)
     found = reason(Absent("n2", "", "", routes.routes, False), silent)
     assert found.guess.startswith("ARP replies arrive from n2") == counts
 
@@ -203,7 +206,9 @@ def test_a_host_that_only_answers_arp_is_not_said_to_have_a_firewall():
 
 def test_clean_pings_do_not_rule_out_a_loss_of_udp():
     gone = Absent("n2", "", "", (ROUTE,), False, False)
-    trail = Trail("n2", 2, ROUTE, 5405, arrived=5, passed_firewall=5, accepted=5, answered=True)
+    trail = PacketPath(
+        "n2", 2, ROUTE, 5405, arrived=5, passed_firewall=5, accepted=5, answered=True
+    )
     found = reason(gone, trail, Ping(0, PEER, 1500, True, False, 20, 20))
     assert found.why.startswith("the evidence suggests that a filter or rate limit")
     assert "a stopped corosync" in excluded(found)
@@ -212,7 +217,7 @@ def test_clean_pings_do_not_rule_out_a_loss_of_udp():
 
 
 def test_multicast_through_a_router():
-    trail = Trail("n2", 2, ROUTE._replace(gateway="10.0.0.254"), 5405)
+    trail = PacketPath("n2", 2, ROUTE._replace(gateway="10.0.0.254"), 5405)
     found = reason(Absent("n2", "", "", (), False, False), trail, keys=MULTICAST)
     assert found.why.startswith("the evidence suggests that the router 10.0.0.254 does not forward")
 

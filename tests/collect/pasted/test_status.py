@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.pasted.crm_mon import parse_failure
-from hadoctor.collect.pasted.part import Part
+from hadoctor.collect.pasted.part import PastedPart
 from hadoctor.collect.pasted.readers import pacemaker
 from hadoctor.collect.pasted.readers.hana import HANA_READERS
 from hadoctor.facts.node.action_failures import effective_exit_code
@@ -52,7 +52,7 @@ Daemon Status:
 
 
 def facts(text, reader=pacemaker.STATUS_READERS[0]):
-    return {kind: fact for one in reader.read(Part(text)) for kind, fact in one.facts.items()}
+    return {kind: fact for one in reader.read(PastedPart(text)) for kind, fact in one.facts.items()}
 
 
 def essence(state):

@@ -8,10 +8,13 @@ import pytest
 
 from hadoctor.cli.diagnose_once import run_diagnose
 from hadoctor.cli.options import Options
-from hadoctor.collect.pasted.part import Part
-from hadoctor.collect.pasted.readers import corosync as cmap
-from hadoctor.collect.pasted.readers import corosync as links
-from hadoctor.collect.pasted.readers import corosync as quorum
+from hadoctor.collect.pasted.part import PastedPart
+from hadoctor.collect.pasted.readers import (
+    corosync_cmap,
+    corosync_links,
+    corosync_qdevice,
+    corosync_quorum,
+)
 from hadoctor.collect.probe import corosync
 from hadoctor.facts.node.links import RingAddresses
 from hadoctor.facts.node.votequorum import QdeviceState, QuorumState
@@ -49,22 +52,27 @@ def test_real_output_gives_the_facts_of_the_probes():
         for command, reader, kind, parser in (
             (
                 "corosync-quorumtool -s -i",
-                quorum.QUORUM_READERS[0],
+                corosync_quorum.QUORUM_READERS[0],
                 QuorumState,
                 corosync.read_quorum,
             ),
             (
                 "corosync-qdevice-tool -s",
-                quorum.QUORUM_READERS[2],
+                corosync_qdevice.QDEVICE_READERS[0],
                 QdeviceState,
                 corosync.read_qdevice,
             ),
-            ("corosync-cfgtool -s", links.LINK_READERS[0], RingAddresses, corosync.read_addresses),
-            ("corosync-cmapctl", cmap.CMAP_READERS[0], None, corosync.read_map),
+            (
+                "corosync-cfgtool -s",
+                corosync_links.LINK_READERS[0],
+                RingAddresses,
+                corosync.read_addresses,
+            ),
+            ("corosync-cmapctl", corosync_cmap.CMAP_READERS[0], None, corosync.read_map),
         ):
             answer = ran.get(command.replace(" ", "\0"))
             if isinstance(answer, list) and answer[1].count("\n") > 1:
-                first = next(iter(reader.read(Part(answer[1]))))
+                first = next(iter(reader.read(PastedPart(answer[1]))))
                 found = first.facts[kind] if kind else parser(first.outputs[command])
                 # Corosync ends the addresses of a member with a blank.
                 assert found == parser(answer[1].replace(" \n", "\n")), (path.name, command)

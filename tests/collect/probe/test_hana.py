@@ -9,7 +9,7 @@ from hadoctor.rules.sap.sap007_hana_hook_denied import hana_hook_denied
 from hadoctor.collect.inputs.node_subjects import pacemaker_of
 from hadoctor.collect.inputs.snapshot import NodeText
 from hadoctor.collect.probe.applications.hana import hana_databases
-from hadoctor.collect.probe.watched_world import WatchedWorld
+from hadoctor.collect.probe.failed_queries import FailureRecordingWorld
 from hadoctor.collect.probe.world import COMMAND_TIMEOUT, CommandResult
 from hadoctor.facts.node.hana_hooks import HanaDatabases, HanaHook
 from hadoctor.facts.serialize import dump, load
@@ -102,7 +102,7 @@ def node(tmp_path):
 
 
 def asked(one):
-    found = WatchedWorld(one).run_probe(hana_databases, one)
+    found = FailureRecordingWorld(one).run_probe(hana_databases, one)
     assert load(HanaDatabases, dump(found)) == found
     (database,) = found.databases
     return database

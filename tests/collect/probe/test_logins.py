@@ -18,7 +18,7 @@ from hadoctor.collect.probe.local_cluster import LocalCluster
 from hadoctor.collect.probe.logins import postgresql_login, redis_paths
 from hadoctor.collect.probe.outage import services
 from hadoctor.collect.probe.programs import run_program
-from hadoctor.collect.probe.settled_state import with_settled_state
+from hadoctor.collect.probe.replica_and_controller_state import with_replica_and_controller_state
 from hadoctor.collect.probe.system import System
 from hadoctor.collect.probe.tasks import mysql
 from hadoctor.collect.probe.tasks.redis import query_redis
@@ -124,7 +124,9 @@ def test_only_planned_work_logs_in_to_mysql(node, planned, logins):
         ClusterState: n2.cluster._replace(in_transition=True),
         ReplicaReports: ReplicaReports(node="n2"),
     }
-    settled = with_settled_state(n2, NodeSnapshot("n2", 0, {}, facts), for_planned_work=planned)
+    settled = with_replica_and_controller_state(
+        n2, NodeSnapshot("n2", 0, {}, facts), for_planned_work=planned
+    )
     states = [report.state for report in settled.facts[ReplicaReports].reports]
     assert (len(n2.logins), states) == (logins, [CopyState.FOLLOWS] * logins)
 
@@ -232,7 +234,7 @@ PGSQL, PAF = "ocf:heartbeat:pgsql", "ocf:heartbeat:pgsqlms"
 )
 def test_postgresql_is_asked_as_by_its_agent(node, agent, parameters, words):
     n2 = node(agent, parameters)
-    replicas.with_requirements(ReplicaReports(), n2)
+    replicas.with_required_replicas(ReplicaReports(), n2)
     command, _ = n2.logins[0]
     assert {*words.split()} <= {*command}
     assert is_declared_command(" ".join(command))
@@ -251,7 +253,7 @@ def test_postgresql_is_asked_as_by_its_agent(node, agent, parameters, words):
 )
 def test_no_login_to_postgresql_that_may_fail(node, options, reason):
     n2 = node(**{"agent": PGSQL, "parameters": {}, **options})
-    replicas.with_requirements(ReplicaReports(), n2)
+    replicas.with_required_replicas(ReplicaReports(), n2)
     assert n2.logins == []
     assert reason in postgresql_login(n2.resource, n2.cluster, "n2").why
 

@@ -11,7 +11,7 @@ import pytest
 from hadoctor.collect.inputs.node_subjects import node_subjects
 from hadoctor.collect.inputs.saved_facts import dump_facts, load_facts
 from hadoctor.collect.probe import node
-from hadoctor.collect.probe.watched_world import WatchedWorld
+from hadoctor.collect.probe.failed_queries import FailureRecordingWorld
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Missing, Unknown
@@ -62,7 +62,7 @@ def test_a_fact_is_the_same_or_says_what_is_missing(probe, failure):
     whole = probe.ask(spy)
     for question, about in sorted(spy.asked):
         world = with_answer(question, about, dump_unknown(failure))
-        watched = WatchedWorld(world)
+        watched = FailureRecordingWorld(world)
         fact = watched.run_probe(probe.ask, world)
         # The resolver's silence is a finding of its own.
         if question != "resolve":

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.probe import node
-from hadoctor.collect.probe.watched_world import WatchedWorld
+from hadoctor.collect.probe.failed_queries import FailureRecordingWorld
 from hadoctor.collect.probe.world import COMMAND_TIMEOUT, CommandResult, ProcessInfo
 from hadoctor.facts import Unknown
 from tests.collect.probe.frozen import Frozen
@@ -89,13 +89,13 @@ def test_what_is_run_is_declared(name: str) -> None:
 def test_a_probe_cannot_run_what_writes(line: str) -> None:
     spy = made()
     with pytest.raises(ValueError, match="no READS declares"):
-        WatchedWorld(spy).run(*line.split())
+        FailureRecordingWorld(spy).run(*line.split())
     assert not spy.asked
 
 
 def test_only_a_probe_that_declares_it_can_send() -> None:
     with pytest.raises(ValueError, match="does not declare"):
-        WatchedWorld(made()).send([], [])
+        FailureRecordingWorld(made()).send([], [])
 
 
 def test_probes_reach_the_machine_through_the_world_only() -> None:

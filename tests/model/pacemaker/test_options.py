@@ -12,12 +12,12 @@ import pytest
 from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
 from hadoctor.model.pacemaker.options import (
     OPTIONS,
+    definitions_in_all_releases,
     names,
     option,
     places_with_option,
     property_names,
     replacement_for,
-    rows_of_all_releases,
     suggest_option,
 )
 from hadoctor.model.pacemaker.options.retired import REPLACEMENTS
@@ -59,7 +59,7 @@ def test_renamed() -> None:
     assert named(Place.PROPERTY, "stonith-enabled", NEW).name == "fencing-enabled"
     assert named(Place.PROPERTY, "stonith-enabled", NEW).warns_of_old_names
     assert option(Place.PROPERTY, "fencing-enabled", OLD) is None
-    assert rows_of_all_releases(Place.PROPERTY, "fencing-enabled")
+    assert definitions_in_all_releases(Place.PROPERTY, "fencing-enabled")
     assert named(Place.PROPERTY, "crmd-transition-delay", OLD).name == "transition-delay"
     assert option(Place.PROPERTY, "crmd-transition-delay", NEW) is None
     assert named(Place.CLONE, "master-max", OLD).name == "promoted-max"

@@ -55,7 +55,7 @@ def diagnose(monkeypatch):
             return FakePlanner(cluster, scope)
 
         monkeypatch.setattr(repair_command, "make_planner", make_planner)
-        monkeypatch.setattr(repair_command, "LIVE", cluster.operations)
+        monkeypatch.setattr(repair_command, "REAL_OPERATIONS", cluster.operations)
         monkeypatch.setattr(repair_conclusion, "possible_repairs", lambda _: None)
         return run_command(f"diagnose --no-config --color never {options}", typed, **how)
 
@@ -283,9 +283,9 @@ def undo(monkeypatch):
             return survey
 
         monkeypatch.setattr(undo_command, "poll_all_nodes", poll_all_nodes)
-        monkeypatch.setattr(undo_command, "with_installed", lambda targets: targets)
+        monkeypatch.setattr(undo_command, "with_installed_releases", lambda targets: targets)
         monkeypatch.setattr(undo_command, "Store", lambda: SimpleNamespace(records=dict))
-        monkeypatch.setattr(undo_command, "LIVE", cluster.operations)
+        monkeypatch.setattr(undo_command, "REAL_OPERATIONS", cluster.operations)
         return run_command(f"undo {options}", typed, **how)
 
     return run

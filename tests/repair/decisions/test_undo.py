@@ -352,8 +352,8 @@ def test_an_incomplete_undo_is_not_a_success(answer, why, state):
     outcome = undo(cluster, OLD if isinstance(answer, Status) else MIDDLE)
     assert outcome.state is state
     assert why in outcome.why
-    assert outcome.worse == (() if state is UndoState.LOST else (OUTAGE.text,))
-    assert not outcome._replace(worse=()).succeeded
+    assert outcome.regressions == (() if state is UndoState.LOST else (OUTAGE.text,))
+    assert not outcome._replace(regressions=()).succeeded
 
 
 @table(
@@ -379,13 +379,13 @@ def test_the_node_may_refuse(identity, answer):
 def test_an_undo_that_does_unpredicted_harm_is_not_a_success(change, prediction, loss, succeeded):
     outcome = undo(FakeCluster(**change, prediction=prediction, losses=(loss,)), answers=[True])
     assert (outcome.state, outcome.succeeded) == (UndoState.UNDONE, succeeded)
-    assert outcome.worse == (() if succeeded else (loss.text,))
+    assert outcome.regressions == (() if succeeded else (loss.text,))
 
 
 def test_an_outage_during_the_undo_of_a_rollout_must_end_with_it():
     prediction = Prediction(losses=frozenset([OUTAGE]))
     cluster = FakeCluster(runs=(DONE_RUN,), prediction=prediction, losses=(OUTAGE,))
-    assert undo(cluster, answers=[True]).worse == (OUTAGE.text,)
+    assert undo(cluster, answers=[True]).regressions == (OUTAGE.text,)
 
 
 def test_the_user_learns_of_interrupted_repairs_and_of_lost_nodes():
