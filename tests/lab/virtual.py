@@ -61,6 +61,10 @@ class VirtualNode(Node):
         super().__init__("virtual", Plan(nodes=1, full=True), "n1")
         self._qemu = qemu
 
+    def _can_fork_preloaded(self) -> bool:
+        """A process of this machine cannot enter a virtual one."""
+        return False
+
     def run(self, *argv, timeout=0, check=False, stdin="", env=None) -> Result:
         request = {"args": argv, "input": stdin, "env": ENVIRONMENT | (env or {})}
         print(json.dumps(request), file=self._qemu.stdin, flush=True)
