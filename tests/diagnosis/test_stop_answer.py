@@ -184,7 +184,7 @@ FIVE = cluster(5)
         "it starts": (UNKNOWN, FIVE._replace(starting=True)),
         "it is at work": (UNKNOWN, FIVE._replace(in_transition=True)),
         "it has changed": (UNKNOWN, FIVE._replace(changed_while_probing=True)),
-        "an operation runs": (UNKNOWN, FIVE._replace(pending=("web",))),
+        "an operation runs": (UNKNOWN, FIVE._replace(pending_resources=("web",))),
         "no quorum": (UNKNOWN, FIVE._replace(quorate=False)),
     }
 )

@@ -68,7 +68,7 @@ def test_a_cluster() -> None:
     description = described(script := cluster())
     assert len(script.asked) == 7
     assert [node.name for node in description.nodes] == ["n1", "n2"]
-    (vip,) = description.addresses
+    (vip,) = description.floating_ips
     assert (vip.prefix, vip.services[0].agent) == (22, "systemd:haproxy")
     assert description.fencing.agent == "fence_ipmilan"
     assert dict(description.fencing.parameters_for("n1"))["password"] == "b c"
@@ -102,7 +102,7 @@ def test_addresses_from_this_host(answer: str, addresses: str) -> None:
 )
 def test_the_ports_of_the_service_are_opened(agent: str, port: str, questions: int) -> None:
     script = cluster(Services=[agent], Ports_that=["udp/4711"])
-    assert described(script, firewall="ufw").open == ("tcp/2222", port)
+    assert described(script, firewall="ufw").open_ports == ("tcp/2222", port)
     assert len(script.asked) == questions
     assert f"open=tcp/2222,{port} " in script.asked[-1]
 
@@ -128,7 +128,7 @@ def test_what_does_not_fit_is_asked_again() -> None:
         to_accept="no name transport=udp transport=udpu firewall=ufw open=80 open=tcp/80".split(),
     )
     found = described(script)
-    assert (found.open, found.transport, found.fenced) == (("tcp/80",), "udpu", False)
+    assert (found.open_ports, found.transport, found.has_fencing) == (("tcp/80",), "udpu", False)
     for error in (
         "2 to 32 nodes",
         "Write 'n4' as NAME=ADDRESS",
@@ -147,7 +147,7 @@ def test_earlier_answers_are_the_defaults() -> None:
     first = ask_all(cluster(to_accept=["name=web"]), HOST, answers, {})
     assert ask_all(Script(), HOST, answers, {}) == first
     other = described(Script(Floating=["-"], to_accept=["name=db"]), **answers)
-    assert (other.addresses, other.name) == ((), "db")
+    assert (other.floating_ips, other.name) == ((), "db")
 
 
 def test_old_answers_that_end_in_the_middle_of_a_list() -> None:

@@ -41,7 +41,7 @@ def for_corosync_2(seed):
 def test_no_rule_finds_anything(seed):
     cluster = for_corosync_2(seed)
     made = files(cluster)
-    assert ("rrp_mode: passive" in made["corosync.conf"]) == (cluster.links == 2)
+    assert ("rrp_mode: passive" in made["corosync.conf"]) == (cluster.link_count == 2)
     assert ("crypto_cipher: aes256" in made["corosync.conf"]) == cluster.encrypted
     assert "corosync-cfgtool -n" not in made["README.md"]
 

@@ -116,7 +116,7 @@ def without_fractions(every):
 
 def fits(outage, measured):
     length = seconds(measured[1]) - seconds(measured[0])
-    return outage.end - outage.latest - 2 <= length <= outage.end - outage.earliest + 2
+    return outage.end - outage.latest_start - 2 <= length <= outage.end - outage.earliest_start + 2
 
 
 def assert_right(name, found):
@@ -135,11 +135,11 @@ def assert_not_wrong(name, found):
     assert len(found) <= len(true)
     for incident in found:
         if incident.trigger.value == "unknown":
-            assert incident.unknown or incident.logs_wanted_from
+            assert incident.open_questions or incident.logs_wanted_from
             continue
         alike = [one for one in true if one["trigger"] == incident.trigger.value]
         # The end of a log can be lost, which the report of a silent node says.
-        assert alike or (incident.trigger.value == "went-silent" and incident.unknown), (
+        assert alike or (incident.trigger.value == "went-silent" and incident.open_questions), (
             incident.cause
         )
         assert not alike or incident.node in (None, alike[0]["node"]), incident.cause

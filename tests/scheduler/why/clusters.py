@@ -56,7 +56,7 @@ def ask(path, name, not_on="", shell=Shell.CRM, runs=MAX_RUNS):
 def facts(answer):
     """For each reason, its facts as `kind id` or `kind node`."""
     return [
-        [f"{one.kind.name.lower()} {one.id or one.node}".strip() for one in reason.facts]
+        [f"{one.kind.name.lower()} {one.id or one.node}".strip() for one in reason.factors]
         for topic in answer.topics
         for reason in topic.explanation.reasons
     ]
