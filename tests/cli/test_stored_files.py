@@ -172,5 +172,5 @@ def test_a_description_keeps_the_names(stored):
 
 def test_stored_fields_keep_their_names():
     """A field that is renamed in the code needs `@stored_as`."""
-    released = (RELEASED / "e9fa5d6a" / "stored-fields.txt").read_text().split()
+    released = (RELEASED / "e9fa5d6a" / "stored-fields.txt").read_text().splitlines()
     assert sorted(set(released) - stored_fields()) == []

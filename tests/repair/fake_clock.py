@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import pytest
 
-from hadoctor.collect.probe import outage
+from hadoctor.collect.probe.outage import meter, pollers
 from hadoctor.repair import drill, drill_wait, status, verification, waiting
 
 SHORTEST_SLEEP = 5.0
@@ -38,7 +38,7 @@ class Clock:
 def fake_clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
     """A module that imports this never sleeps. It also polls without threads, which take most of the time."""
     fake = Clock()
-    for module in (waiting, verification, drill, drill_wait, outage):
+    for module in (waiting, verification, drill, drill_wait, meter, pollers):
         monkeypatch.setattr(module, "time", fake)
     monkeypatch.setattr(
         status, "in_parallel", lambda ask, names: {name: ask(name) for name in names}
