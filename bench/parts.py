@@ -331,6 +331,22 @@ def first_release(folder: Path, rounds: int) -> list[Aim]:
     return aims
 
 
+def crm_grammar(folder: Path, rounds: int) -> list[Aim]:
+    """The grammar may cost only a little more than the parser that it replaced."""
+    found = released.compare_crm(folder, rounds)
+    if isinstance(found, str):
+        print(f"\ncompared with {released.BEFORE_CRM_GRAMMAR}: not measured ({found})")
+        return []
+    limits = {10: 1.1, 1000: 1.3}
+    aims = []
+    for count, seconds in found.items():
+        name = f"crm text with {count} resources"
+        table(name, seconds, released.BEFORE_CRM_GRAMMAR)
+        own, old = seconds.values()
+        aims.append(Aim(f"{name} / {released.BEFORE_CRM_GRAMMAR}", own / old, limits[count]))
+    return aims
+
+
 PARTS = {
     "start": cold_start,
     "files": many,
@@ -356,5 +372,6 @@ PARTS = {
     "history-report": incidents,
     "pasted-log": pasted_log,
     "first-release": first_release,
+    "crm-grammar": crm_grammar,
 }
 """Each gets an empty folder and the number of rounds. The slow ones have fewer rounds."""

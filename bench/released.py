@@ -1,4 +1,4 @@
-"""hadoctor compared with its first release, on the same files."""
+"""hadoctor compared with earlier releases, on the same files."""
 
 from __future__ import annotations
 
@@ -10,6 +10,8 @@ from bench import inputs, resources
 from bench.measure import cpu, in_turn
 
 RELEASE = "9e0c8af"
+BEFORE_CRM_GRAMMAR = "e9fa5d6a"
+"""The last release that parsed crm statements by hand."""
 ROOT = Path(__file__).parent.parent
 
 
@@ -36,12 +38,27 @@ def compare(folder: Path, rounds: int) -> dict[str, dict[str, float]] | str:
         "two nodes, with an option": ["--ignore", "COR001", str(conf)],
         "1000 resources": ["--format", "brief", str(many)],
     }
-    return {name: in_turn(_runs(old, task), rounds) for name, task in tasks.items()}
+    return {name: in_turn(_runs(RELEASE, old, task), rounds) for name, task in tasks.items()}
 
 
-def _runs(old: Path, task: list[str]) -> dict:
+def compare_crm(folder: Path, rounds: int) -> dict[int, dict[str, float]] | str:
+    """CPU seconds for crm text by its number of resources, then by version; or why it can't be measured."""
+    old = folder / BEFORE_CRM_GRAMMAR
+    old.mkdir()
+    if error := unpack(BEFORE_CRM_GRAMMAR, old):
+        return error
+    seconds = {}
+    for count in (10, 1000):
+        file = folder / f"{count}.crm"
+        file.write_text(resources.dump(count))
+        runs = _runs(BEFORE_CRM_GRAMMAR, old, ["--format", "brief", str(file)])
+        seconds[count] = in_turn(runs, rounds)
+    return seconds
+
+
+def _runs(release: str, old: Path, task: list[str]) -> dict:
     command = [sys.executable, "-m", "hadoctor", "check", *task]
     return {
         name: lambda tree=tree: cpu(command, folder=tree)  # Python looks there first.
-        for name, tree in {"this version": ROOT, RELEASE: old}.items()
+        for name, tree in {"this version": ROOT, release: old}.items()
     }
