@@ -110,7 +110,7 @@ def test_a_node_that_misses_the_majority_is_the_one_that_dropped_out():
     diagnosis = diagnosed(recorded("healthy"))
     missing = changed(found("RUN029", node("n1"), node("n2")), at=evidence("n3:cmap", "x"))
     # Only whether the nodes were asked just now matters here.
-    snapshots = diagnosis.snapshots._replace(node_results=(None,))
+    snapshots = diagnosis.snapshots._replace(ssh_results=(None,))
     (cause,) = explain_report(diagnosis.report._replace(findings=(missing,)), snapshots).causes
     assert (cause.finding.on, cause.finding.affects) == (("n3",), ("n1", "n2"))
     assert cause.finding.finding.fix.title.startswith("on n3: ")

@@ -42,7 +42,7 @@ def breaker(choice):
 )
 def test_at_the_start(row):
     votes = conf(*row[2:]).votes
-    assert (votes.expected, votes.quorum) == row[:2]
+    assert (votes.expected_at_startup, votes.quorum) == row[:2]
 
 
 @table(
@@ -86,7 +86,7 @@ def test_only_votequorum_counts_votes(provider, counts):
 def test_corosync_2_only_counts_nodes_with_ring0_addr(target, counted):
     text = "nodelist {\nnode {\nring0_addr: a\nquorum_votes: 3\n}\nnode {\nname: b\nring1_addr: c\n}\n}\n"
     votes = read(text, COROSYNC_TARGETS[target]).votes
-    assert (votes.nodes, votes.node_votes) == counted
+    assert (votes.node_count, votes.node_votes) == counted
 
 
 @table(

@@ -213,4 +213,4 @@ def test_cloneopt_gives_options_of_the_clone(options):
 @pytest.mark.parametrize("option", ["bcast0", "cluster_conf", "last_node_standing_window"])
 def test_the_value_of_an_old_option_is_no_argument(option):
     found = loaded(f"cluster setup --name web a b --{option} 1", pcs="0.9")
-    assert len(found.confs[0].nodelist.sections) == 2
+    assert len(found.corosync_confs[0].nodelist.sections) == 2

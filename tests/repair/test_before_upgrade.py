@@ -41,7 +41,7 @@ def look(world):
     return looked._replace(
         report=with_upgrade(looked.report, SLES_16, select_rules(), Settings()),
         snapshots=looked.snapshots._replace(
-            node_results=(NodeResult(asked.name, asked, None, (3, 11)),)
+            ssh_results=(NodeResult(asked.name, asked, None, (3, 11)),)
         ),
     )
 

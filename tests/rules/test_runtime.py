@@ -89,8 +89,8 @@ def test_what_systemd_says_of_a_daemon_is_shown() -> None:
 
     plain = message()
     said = {
-        message(active="failed", result="exit-code"),
-        message(active="failed", result="exit-code", status=203, drop_ins=("/etc/x.conf",)),
+        message(active_state="failed", result="exit-code"),
+        message(active="failed", result="exit-code", exit_status=203, drop_ins=("/etc/x.conf",)),
         message(active="failed", result="start-limit-hit"),
         message(active="activating", sub="auto-restart", result="exit-code"),
         message(active="inactive", state="masked"),

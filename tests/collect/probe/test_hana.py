@@ -131,14 +131,14 @@ def asked(one):
     ],
 )
 def test_what_sudo_refuses(node, sudoers, refused):
-    commands = asked(node(sudoers)).refused
+    commands = asked(node(sudoers)).refused_commands
     assert {" ".join(one.removeprefix(SET).split()[:3:2]) for one in commands} == refused
 
 
 @pytest.mark.real
 @pytest.mark.parametrize(("sudoers", "count"), [(each_command("DC1"), 0), (f"{FREE}/bin/ls", 2)])
 def test_before_the_sites_are_known(node, sudoers, count):
-    assert len(asked(node(sudoers, sites=())).refused) == count
+    assert len(asked(node(sudoers, sites=())).refused_commands) == count
 
 
 @pytest.mark.real
@@ -148,7 +148,7 @@ def test_the_printed_command_allows_the_hook(node):
     pacemaker = pacemaker_of(NodeText("cib", one.text.encode()), DEFAULT_TARGETS)
     (finding,) = hana_hook_denied.check(pacemaker, HanaDatabases((before,)))
     assert one.run("sh", "-c", finding.fix.title.removeprefix("on both sites: ")).ok
-    assert asked(one).refused == ()
+    assert asked(one).refused_commands == ()
 
 
 @pytest.mark.real
@@ -175,7 +175,7 @@ def test_a_node_without_hana(node):
 def test_only_root_asks_sudo(node):
     one = node()
     one.root = False
-    assert asked(one).refused is None
+    assert asked(one).refused_commands is None
     assert "sudo" not in one.ran
 
 
@@ -183,7 +183,7 @@ def test_only_root_asks_sudo(node):
 def test_a_user_that_does_not_exist(node, tmp_path):
     one = node()
     (tmp_path / "etc/passwd").write_text("root:x:0:0::/root:/bin/sh\n")
-    assert asked(one).refused is None
+    assert asked(one).refused_commands is None
 
 
 @pytest.mark.parametrize("options", [{"agent": "Dummy"}, {"sid": "../"}, {"sid": "-rf"}])

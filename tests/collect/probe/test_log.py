@@ -54,13 +54,13 @@ def test_symptoms_are_of_the_last_hour_and_events_of_three_days():
 def test_a_restart_ends_the_symptoms_but_keeps_the_events():
     killed = "Out of memory: Killed process 82 (corosync)"
     found = logged(started=30, journal=[(61, killed), (60, DOWN.format(2, 0)), (29, START)])
-    assert (found.symptoms, found.downs) == ((), ())
+    assert (found.symptoms, found.link_downs) == ((), ())
     assert [one.kind for one in found.events] == ["out-of-memory", "link", "corosync"]
 
 
 def test_two_logs_are_not_added_up():
     found = logged(*[DOWN.format(2, 0)] * 2, started=99, journal=[(60, DOWN.format(2, 0))])
-    assert [(one.times, one.origin) for one in (*found.symptoms, *found.downs)] == [
+    assert [(one.times, one.origin) for one in (*found.symptoms, *found.link_downs)] == [
         (2, PACEMAKER_LOG)
     ] * 2
 
@@ -88,12 +88,12 @@ def test_links_are_counted_apart():
     """A node with two links has left twice, another one once."""
     found = logged(*(DOWN.format(*at) for at in [(2, 0), (2, 1), (3, 0), (3, 1), (2, 0), (2, 1)]))
     assert [(one.kind, one.times) for one in found.symptoms] == [("link-flaps", 2)]
-    assert [one[:3] for one in found.downs] == [(2, 0, 2), (2, 1, 2), (3, 0, 1), (3, 1, 1)]
+    assert [one[:3] for one in found.link_downs] == [(2, 0, 2), (2, 1, 2), (3, 0, 1), (3, 1, 1)]
 
 
 def test_a_message_that_is_sent_again_and_again():
     lists = enumerate(["9", "c d", "c", "c e"])
-    stuck = logged(*((9 - n, f"[TOTEM ] Retransmit List: {one} ") for n, one in lists)).stuck
+    stuck = logged(*((9 - n, f"[TOTEM ] Retransmit List: {one} ") for n, one in lists)).stuck_retransmit
     assert (stuck.message, stuck.times, stuck.first, stuck.last) == ("c", 3, NOW - 8, NOW - 6)
 
 

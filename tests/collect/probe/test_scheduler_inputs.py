@@ -97,7 +97,7 @@ def test_a_bundle_with_only_inputs(tmp_path):
     (folder / "pengine").mkdir()
     (folder / "pengine/pe-input-7.bz2").write_bytes(bz2.compress(before.encode()))
     (node,) = (one.node for one in read_bundle(str(tmp_path)) if one.name == "node1")
-    (change,) = (one for one in node.facts[Changes].changes if one.sort is NodeChangeKind.CIB)
+    (change,) = (one for one in node.facts[Changes].changes if one.kind is NodeChangeKind.CIB)
     assert "'erp'" in change.details[0]
     assert 0 < node.collected_at - change.time < 900
 

@@ -26,7 +26,7 @@ def right(tmp_path_factory):
 def test_a_skew_is_reported_and_changes_nothing(tmp_path, right, node, seconds):
     found = told(tmp_path, CUT_OFF, ahead=lambda where, _: seconds * (where == node))
     assert [one[:2] for one in found.skews] == [(node, seconds)]
-    assert found.clock != node
+    assert found.clock_node != node
     assert times(found) == right
 
 

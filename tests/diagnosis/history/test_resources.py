@@ -237,7 +237,7 @@ def test_a_remote_node_takes_its_resources_with_it(told):
     )
     assert found.cause.startswith("the connection to the remote node far")
     assert (found.node, found.fenced) == ("far", ("far",))
-    assert any(one.resource == "db" and one.earliest < found.start + 0.1 for one in found.outages)
+    assert any(one.resource == "db" and one.earliest_start < found.start + 0.1 for one in found.outages)
 
 
 def test_a_bundle_is_restarted_with_its_container(told):
@@ -289,7 +289,7 @@ def test_a_failback_belongs_to_the_loss_of_the_node(told):
         *moves(201.2),
     )
     assert found.cause.endswith("; 'db' moved from b to a and back")
-    assert [(one.before, one.after) for one in found.outages] == [("b", "a"), ("a", "b")]
+    assert [(one.node_before, one.node_after) for one in found.outages] == [("b", "a"), ("a", "b")]
     assert "resource-stickiness" in found.advice[-1]
 
 
@@ -300,7 +300,7 @@ def test_a_lost_primary_is_down_until_the_promotion(told):
         *plan(5, ["Stop pg:1 ( Promoted b )  due to node availability", "Stop dlm:1 ( b )"]),
         *plan(100, ["Promote pg:0 ( Unpromoted -> Promoted a )"], "promote pg a"),
     )
-    assert [(one.resource, round(one.end - one.earliest)) for one in found.outages] == [("pg", 104)]
+    assert [(one.resource, round(one.end - one.earliest_start)) for one in found.outages] == [("pg", 104)]
     assert found.steps[-1].text == "promoted 'pg'"
 
 
@@ -382,7 +382,7 @@ def test_a_probe_in_the_second_of_a_stop_does_not_end_the_outage(told):
         controld(10, "Initiating start operation db_start_0 on b"),
         result(15, "start", "db", "b"),
     )
-    assert [(one.end - one.earliest, one.after) for one in incident.outages] == [(5, "b")]
+    assert [(one.end - one.earliest_start, one.node_after) for one in incident.outages] == [(5, "b")]
 
 
 @pytest.mark.parametrize(("second", "origins"), [(97, []), (103, ["b"])])
@@ -402,7 +402,7 @@ def test_only_a_start_after_a_loss_is_a_takeover(told, second, origins):
         (101.2, "a", f"{totem}Failed to receive the leave message. failed: 2"),
         controld(101.3, "Node b state is now lost | nodeid=2 previous=member"),
     )
-    assert [outage.before for incident in incidents for outage in incident.outages] == origins
+    assert [outage.node_before for incident in incidents for outage in incident.outages] == origins
 
 
 def test_a_change_that_was_undone_is_not_blamed_for_a_failed_start(tmp_path):

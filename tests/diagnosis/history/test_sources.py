@@ -68,7 +68,7 @@ def test_the_modes_of_journalctl(mode, tmp_path):
     (log,) = read(tmp_path, {"out.gz": data}).nodes
     first = log.events[0]
     assert (log.node, int(first.time)) == ("node1", at("2026-12-25 22:16:23"))
-    assert (first.kind, first.number, first.program, first.pid) == ("link", 1, "corosync", "98")
+    assert (first.kind, first.line_number, first.program, first.pid) == ("link", 1, "corosync", "98")
 
 
 @pytest.mark.parametrize(
@@ -95,7 +95,7 @@ def test_the_line_that_a_reset_cut_off(torn, tmp_path):
     text = f"Dec 25 10:00:00 n1 cron[1]: a\nDec 25 10:00:01 n1 cron[1]: b{torn}Dec 25 10:03:00 n1 {BOOT}\n"
     (log,) = read(tmp_path, {"syslog": text}).nodes
     boot = at("2026-12-25 10:03")
-    assert [(one.kind, one.time, one.number) for one in log.events] == [("boot", boot, 2)]
+    assert [(one.kind, one.time, one.line_number) for one in log.events] == [("boot", boot, 2)]
     assert [one[1:] for one in log.covered_periods] == [(boot - 180, boot - 179), (boot, boot)]
 
 
@@ -214,7 +214,7 @@ def test_an_incident_outlasts_any_number_of_common_messages(tmp_path, monkeypatc
     )
     logs = read(tmp_path, {"node2/syslog": "".join(lines)})
     assert len(logs.nodes[1].events) < 8000
-    assert list(logs.skipped) == ["node2"]
+    assert list(logs.skipped_periods) == ["node2"]
     assert causes(logs) == [("cut-off", "node2")]
 
 
@@ -273,5 +273,5 @@ def test_damaged_logs(tmp_path):
             place = chance.randrange(len(data))
             data[place : place + chance.choice([0, 1, 1, 20])] = chance.choice(pieces)
         for log in read(tmp_path, {"syslog": bytes(data)}).nodes:
-            assert all(0 < one.number <= data.count(b"\n") + 1 for one in log.events)
+            assert all(0 < one.line_number <= data.count(b"\n") + 1 for one in log.events)
             assert all(one.first <= one.last for one in log.covered_periods)
