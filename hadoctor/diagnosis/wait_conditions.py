@@ -71,7 +71,7 @@ def _unmet_invariants(diagnosis: Diagnosis) -> Iterator[Unmet]:
     for item in health.problems:
         if item.gap is not IN_TRANSITION:
             unmet = Unmet(item.invariant.name.lower(), item.text, item.status is Status.BROKEN)
-            observers.setdefault(unmet, {})[names.get(item.input_path, item.input_path)] = None
+            observers.setdefault(unmet, {})[names.get(item.node, item.node)] = None
     for unmet, nodes in observers.items():
         where = f"on {listed(nodes)}: " if len(nodes) < len(names) else ""
         yield unmet._replace(text=where + unmet.text)

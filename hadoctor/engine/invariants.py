@@ -23,7 +23,7 @@ def health_of(groups: Sequence[Group]) -> Health:
     """Returns the state of the invariants on all nodes, and between them."""
     health = Health(
         tuple(
-            observation._replace(input_path=group.name)
+            observation._replace(node=group.name)
             for group in groups
             if group.scope == NODE and isinstance(group.facts, Facts)
             if isinstance(own := group.facts.get(Health), Health)

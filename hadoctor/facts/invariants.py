@@ -81,7 +81,7 @@ class Observation(NamedTuple):
     text: str
     """What is broken, or why the invariant was not seen or is off; empty if it holds."""
     layer: str
-    input_path: str = ""
+    node: str = ""
     """The path of the input with the facts of the node."""
     breach: Breach | None = None
     gap: Unknown | None = None
@@ -128,7 +128,7 @@ class Health(NamedTuple):
 
     def of_node(self, prefix: str) -> Health:
         return Health(
-            tuple(item for item in self.observations if item.input_path.startswith(prefix))
+            tuple(item for item in self.observations if item.node.startswith(prefix))
         )
 
     def with_stopped(self, names: Iterable[str]) -> Health:

@@ -76,7 +76,7 @@ def with_cross_node_observations(health: Health, peers: Peers) -> Health:
     prefixes = tuple(f"{peer.file}:" for peer in peers.members)
     observations = (
         item._replace(status=Status.HOLDS, text="", gap=None)
-        if all_seen and item.gap is OTHER_PARTITION and item.input_path.startswith(prefixes)
+        if all_seen and item.gap is OTHER_PARTITION and item.node.startswith(prefixes)
         else item
         for item in health.observations
     )

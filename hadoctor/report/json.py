@@ -265,7 +265,7 @@ def _invariants_field(report: Report) -> dict[str, Any]:
             "claim": invariant.value,
             "status": word(health.status(invariant)),
             "details": [
-                {"path": item.input_path, "status": word(item.status), "text": item.text}
+                {"path": item.node, "status": word(item.status), "text": item.text}
                 for item in health.observations
                 if item.invariant is invariant and item.text
             ],

@@ -34,7 +34,7 @@ def _cluster_gauges(
             tuple(
                 item
                 for item in health.observations
-                if item.status is not Status.NOT_SEEN or not item.input_path.endswith(stopped)
+                if item.status is not Status.NOT_SEEN or not item.node.endswith(stopped)
             )
         )
         statuses = {_labels(invariant=item.name.lower()): seen.status(item) for item in Invariant}
