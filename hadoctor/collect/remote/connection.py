@@ -64,6 +64,8 @@ class Connection:
         """The data to write to the process. None closes its input."""
         self._ready = threading.Event()
         """Set when Python runs on the node, or when the connection has ended."""
+        self._started = threading.Event()
+        """Set when the agent has sent its first output, or when the connection has ended."""
         self._exited = threading.Event()
         self._lock = threading.Lock()
         self._printed = bytearray()
@@ -102,7 +104,7 @@ class Connection:
         """Calls a function of the agent, and returns its unvalidated result. Raises ConnectionLostError or
         RemoteCallError.
 
-        `limit` is the timeout in seconds."""
+        `limit` is the timeout in seconds. It does not include the start of the agent."""
         answers: SimpleQueue[tuple[bool, Any] | ConnectionLostError] = SimpleQueue()
         with self._lock:
             if self.lost is not None:
@@ -110,6 +112,7 @@ class Connection:
             number = next(self._numbers)
             self._waiting[number] = answers
         self._outbox.put(encode([number, name, arguments]))
+        self._started.wait()
         try:
             answer = answers.get(timeout=limit)
         except Empty:
@@ -147,6 +150,7 @@ class Connection:
         for answers in waiting:
             answers.put(error)
         self._ready.set()
+        self._started.set()
 
     def _write(self, stream: IO[bytes]) -> None:
         with suppress(OSError), stream:
@@ -213,11 +217,13 @@ class Connection:
                     elif key.fileobj is self._process.stderr:
                         self._record_output(data)
                     else:
-                        is_from_agent = self._ready.is_set()
-                        yield data
                         if self._ready.is_set():
-                            timeout = HEARTBEAT_TIMEOUT if is_from_agent else START_TIMEOUT
-                            deadline = time.monotonic() + timeout
+                            self._started.set()
+                        yield data
+                        if self._started.is_set():
+                            deadline = time.monotonic() + HEARTBEAT_TIMEOUT
+                        elif self._ready.is_set():
+                            deadline = time.monotonic() + START_TIMEOUT
 
     def _record_output(self, data: bytes) -> None:
         """Records output that is not an answer, to explain a failure. Replies to sudo's prompt, but only

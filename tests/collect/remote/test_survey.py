@@ -105,7 +105,7 @@ def test_the_start_of_an_agent_may_take_longer_than_a_heartbeat(ssh, monkeypatch
     monkeypatch.setattr(connection, "HEARTBEAT_TIMEOUT", 1)
     ssh.script("slow", f"echo {READY}; sleep 2; echo '[0,true,42]'; sleep 99")
     with connection.connect(SshRoute("slow"), PROBE_AGENT) as agent:
-        assert agent.ask("first") == 42
+        assert agent.ask("first", limit=1) == 42
         with pytest.raises(ConnectionLostError, match="stopped answering"):
             agent.ask("second")
 
