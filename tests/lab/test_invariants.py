@@ -116,15 +116,18 @@ def test_resources(lab: Lab) -> None:
         assert "Failed" not in status, "Pacemaker has forgotten the failures"
         for node in (one, three):
             diagnosed(node, lambda report: "RUN416" in causes(report))
+        # The agent sets its score when it is demoted, so the primary has to be on n1 first.
+        one.run("crm_attribute", "-l", "reboot", "-n", "master-db", "-v", "1000", check=True)
+        locate = partial(one.run, "crm_resource", "--locate", "-r", "db-clone")
+        assert "n1 Promoted" in until(lambda: locate().out, lambda out: "n1 Promoted" in out)
         for node in (two, three):
             node.run("crm_attribute", "-l", "reboot", "-n", "master-db", "-v", "-1", check=True)
-        one.run("crm_attribute", "-l", "reboot", "-n", "master-db", "-v", "10", check=True)
         # The scores reach the CIB later. With an old one, the scheduler would promote a second instance.
         refusals = "//nvpair[@name='master-db'][@value='-1']"
         query = partial(one.run, "cibadmin", "--query", "--xpath", refusals)
         assert until(lambda: query().out.count("<nvpair"), lambda count: count == 2) == 2
         configure(one, "clone db-clone db meta promotable=true promoted-max=2")
-        assert one.run("crm_resource", "--locate", "-r", "db-clone").out.count("Promoted") == 1
+        assert locate().out.count("Promoted") == 1
         diagnosed(one, lambda report: "RUN415" in causes(report))
 
 
