@@ -11,7 +11,7 @@ from hadoctor.cli.generate_questions import SavedAnswers
 from hadoctor.collect.inputs import saved_facts
 from hadoctor.collect.inputs.saved_facts import dump_facts, load_facts
 from hadoctor.engine.site_trust import trust_list_path
-from hadoctor.facts import Missing
+from hadoctor.facts import Missing, stored_names
 from tests.cli.test_settings import CONF, put
 from tests.cli.test_site_rules import FILE, RULE
 from tests.facts.test_released import lost
@@ -59,7 +59,8 @@ def with_new_fields(kept, value):
     if isinstance(value, list):
         return [with_new_fields(*pair) for pair in zip(kept, value, strict=True)]
     if hasattr(kept, "_fields") and isinstance(value, dict):
-        known = {name: with_new_fields(getattr(kept, name, None), v) for name, v in value.items()}
+        fields = stored_names.stored_fields(kept)
+        known = {name: with_new_fields(fields.get(name), v) for name, v in value.items()}
         return {**known, "added_later": {"x": 1}}
     return value
 

@@ -52,8 +52,8 @@ def test_at_the_start(row):
         "unless that is off": ("two_node two_node_in_force", 2, TWO_NODE, "wait_for_all: 0"),
         "wait_for_all": ("wait_for_all", 3, WAIT),
         "last_man_standing": ("last_man_standing", 3, "last_man_standing: 1"),
-        "tracking": ("tracking", 3, TRACKING),
-        "allow_downscale implies tracking": ("allow_downscale tracking", 3, DOWNSCALE),
+        "tracking": ("tracks_expected_votes", 3, TRACKING),
+        "allow_downscale implies tracking": ("allow_downscale tracks_expected_votes", 3, DOWNSCALE),
         "a tie breaker, even": ("auto_tie_breaker tie_breaking", 4, TIE_BREAKER),
         "a tie breaker, odd": ("auto_tie_breaker tie_breaker_dropped", 3, TIE_BREAKER),
         "odd votes count": ("auto_tie_breaker tie_breaker_dropped", [2, 3], TIE_BREAKER),
@@ -68,7 +68,7 @@ def test_at_the_start(row):
 def test_the_options_in_force(row):
     votes = conf(*row[1:]).votes
     names = (
-        "two_node two_node_in_force wait_for_all last_man_standing tracking allow_downscale"
+        "two_node two_node_in_force wait_for_all last_man_standing tracks_expected_votes allow_downscale"
         " auto_tie_breaker tie_breaking tie_breaker_dropped"
     )
     found = {name: getattr(votes, name) for name in names.split()}

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.collect.probe import changes as run
 from hadoctor.collect.probe import node, trouble
+from hadoctor.collect.probe.changes import search
 from hadoctor.facts.node.changes import Changes, Origin
 from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.step import Disruption, Repair, Run
@@ -147,7 +147,7 @@ def set_for(monkeypatch: pytest.MonkeyPatch, hours: float) -> None:
     """Gives the setting with the id o9 an age."""
     changes = Changes(now=hours * 3600, origins=(Origin("o9", 0.0),))
     for name in ("find_changes", "find_setting_origins"):
-        monkeypatch.setattr(run, name, lambda *_: changes)
+        monkeypatch.setattr(search, name, lambda *_: changes)
     for module in (node, trouble):
         monkeypatch.setattr(module, "shows_trouble", lambda _: True)
 

@@ -146,7 +146,7 @@ def test_what_cannot_be_waited_for(more):
 
 
 @pytest.mark.parametrize(
-    ("reason", "planned"), [({}, 1), ({"pending": True}, 0), ({"on_fail": True}, 0)]
+    ("reason", "planned"), [({}, 1), ({"pending": True}, 0), ({"standby_on_fail": True}, 0)]
 )
 def test_a_standby_that_pacemaker_imposes_is_not_planned(reason, planned):
     assert len(diagnosis(with_n3(standby=True, **reason)).report.planned) == planned

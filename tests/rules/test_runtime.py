@@ -90,25 +90,27 @@ def test_what_systemd_says_of_a_daemon_is_shown() -> None:
     plain = message()
     said = {
         message(active_state="failed", result="exit-code"),
-        message(active="failed", result="exit-code", exit_status=203, drop_ins=("/etc/x.conf",)),
-        message(active="failed", result="start-limit-hit"),
-        message(active="activating", sub="auto-restart", result="exit-code"),
-        message(active="inactive", state="masked"),
-        message(active="inactive", refused=True),
+        message(
+            active_state="failed", result="exit-code", exit_status=203, drop_ins=("/etc/x.conf",)
+        ),
+        message(active_state="failed", result="start-limit-hit"),
+        message(active_state="activating", sub_state="auto-restart", result="exit-code"),
+        message(active_state="inactive", unit_file_state="masked"),
+        message(active_state="inactive", has_bad_setting=True),
     }
     assert len(said) == 6
     assert all(one.startswith(plain) and one != plain for one in said)
 
 
 def test_a_file_that_is_gone() -> None:
-    nothing = stack(configured=False)
+    nothing = stack(has_corosync_conf=False)
     boots = Services((Service("pacemaker", enabled=True),))
     (lost,) = found(nothing, boots)
     assert (lost.code, lost.severity.word) == ("RUN027", "error")
     # A node that is not started at boot may have been taken out of its cluster.
     assert [one.severity.word for one in found(nothing)] == ["warning"]
     assert codes(nothing._replace(pacemaker_used=False), boots) == []
-    assert codes(stack("corosync", configured=False)) == ["RUN027"]
+    assert codes(stack("corosync", has_corosync_conf=False)) == ["RUN027"]
     elsewhere = Process("corosync", 7, "/etc/other.conf")
     assert codes(nothing._replace(processes=(elsewhere,))) == []
 
@@ -255,10 +257,10 @@ def test_a_resource_that_is_not_started() -> None:
     failed, failure = db._replace(target_role=""), Failure("db", "start", "a", 5)
     assert still(order, failed, failures=(failure,)) == []
     assert still("", failed, failures=(failure,)) == ["web: error"]
-    assert still(pending=("web",)) == []
-    assert still(at_work=True) == []
+    assert still(pending_resources=("web",)) == []
+    assert still(in_transition=True) == []
     lost = (ONLINE[0], ONLINE[1]._replace(online=False, unclean=True))
-    assert still(at_work=True, nodes=lost) == ["web: error"]
+    assert still(in_transition=True, nodes=lost) == ["web: error"]
     assert still(maintenance=True) == []
     assert still(quorate=False) == []
     assert still(nodes=(ONLINE[0]._replace(standby=True),)) == []
