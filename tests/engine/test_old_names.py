@@ -3,7 +3,7 @@
 import sys
 from collections import Counter
 from importlib import import_module, invalidate_caches
-from inspect import signature
+from inspect import signature, unwrap
 from pkgutil import iter_modules
 
 import pytest
@@ -32,7 +32,8 @@ def mistake(rename):
     if old.name in [submodule.name for submodule in submodules]:
         return "the old name is in use for a submodule"
     value = new.load()
-    if old.load() is not value:
+    # Another line may have wrapped the function, to accept the old names of its parameters.
+    if unwrap(old.load()) is not unwrap(value):
         return "the left side stands for something else"
     if new.member:
         is_attribute = new.member in members(value) and new.member not in vars(value)

@@ -40,7 +40,7 @@ EACH_CHANGE = pytest.mark.parametrize("job", [repair(), rollout()], ids=["repair
 def job_run(cluster, job, operator=None, scope=Scope.CLUSTER):
     planner = cluster.planner = FakePlanner(cluster, scope)
     here = cluster.access if scope is Scope.NODE else None
-    sessions = FakeSessions(cluster, planner.diagnosis.snapshots.node_results, here)
+    sessions = FakeSessions(cluster, planner.diagnosis.snapshots.ssh_results, here)
     return JobRun(job, sessions, planner, operator or FakeOperator(), cluster.operations)
 
 

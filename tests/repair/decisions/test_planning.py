@@ -151,7 +151,7 @@ class FakeCollector:
         return self._collect("first" if progress else "anew")
 
     def poll_again(self, earlier):
-        assert earlier.snapshots.node_results
+        assert earlier.snapshots.ssh_results
         return self._collect(f"by known routes from {self.on}")
 
     def _collect(self, how):
