@@ -80,9 +80,7 @@ def _unmet_invariants(diagnosis: Diagnosis) -> Iterator[Unmet]:
 def _unusable_services(diagnosis: Diagnosis) -> Iterator[Unmet]:
     for reported in diagnosis.report.findings:
         rule = rule_of(reported.code)
-        is_observed = (
-            rule and rule.when is When.NOW and RunningServices in rule.needs.values()
-        )
+        is_observed = rule and rule.when is When.NOW and RunningServices in rule.needs.values()
         if is_observed and reported.severity > Severity.INFO:
             yield Unmet("resources", f"{reported.finding.message} ({reported.code})")
 

@@ -127,9 +127,7 @@ class Health(NamedTuple):
         )
 
     def of_node(self, prefix: str) -> Health:
-        return Health(
-            tuple(item for item in self.observations if item.node.startswith(prefix))
-        )
+        return Health(tuple(item for item in self.observations if item.node.startswith(prefix)))
 
     def with_stopped(self, names: Iterable[str]) -> Health:
         """Returns the observations with the links to these nodes switched off instead of broken."""

@@ -167,7 +167,10 @@ def test_a_later_success_ends_a_failed_fencing():
     (event,) = facts(line.format(" (No route)"))[FenceHistory].events
     assert (event.delegate, event.reason) == ("a", "No route")
     superseded = facts(line.format(" (a later attempt succeeded)"))
-    assert (FenceHistory in superseded, len(superseded[ClusterState].unparsed_failures)) == (False, 1)
+    assert (FenceHistory in superseded, len(superseded[ClusterState].unparsed_failures)) == (
+        False,
+        1,
+    )
 
 
 @pytest.mark.parametrize(

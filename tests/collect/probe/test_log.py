@@ -93,7 +93,9 @@ def test_links_are_counted_apart():
 
 def test_a_message_that_is_sent_again_and_again():
     lists = enumerate(["9", "c d", "c", "c e"])
-    stuck = logged(*((9 - n, f"[TOTEM ] Retransmit List: {one} ") for n, one in lists)).stuck_retransmit
+    stuck = logged(
+        *((9 - n, f"[TOTEM ] Retransmit List: {one} ") for n, one in lists)
+    ).stuck_retransmit
     assert (stuck.message, stuck.times, stuck.first, stuck.last) == ("c", 3, NOW - 8, NOW - 6)
 
 

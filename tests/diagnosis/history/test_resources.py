@@ -237,7 +237,9 @@ def test_a_remote_node_takes_its_resources_with_it(told):
     )
     assert found.cause.startswith("the connection to the remote node far")
     assert (found.node, found.fenced) == ("far", ("far",))
-    assert any(one.resource == "db" and one.earliest_start < found.start + 0.1 for one in found.outages)
+    assert any(
+        one.resource == "db" and one.earliest_start < found.start + 0.1 for one in found.outages
+    )
 
 
 def test_a_bundle_is_restarted_with_its_container(told):
@@ -300,7 +302,9 @@ def test_a_lost_primary_is_down_until_the_promotion(told):
         *plan(5, ["Stop pg:1 ( Promoted b )  due to node availability", "Stop dlm:1 ( b )"]),
         *plan(100, ["Promote pg:0 ( Unpromoted -> Promoted a )"], "promote pg a"),
     )
-    assert [(one.resource, round(one.end - one.earliest_start)) for one in found.outages] == [("pg", 104)]
+    assert [(one.resource, round(one.end - one.earliest_start)) for one in found.outages] == [
+        ("pg", 104)
+    ]
     assert found.steps[-1].text == "promoted 'pg'"
 
 
@@ -382,7 +386,9 @@ def test_a_probe_in_the_second_of_a_stop_does_not_end_the_outage(told):
         controld(10, "Initiating start operation db_start_0 on b"),
         result(15, "start", "db", "b"),
     )
-    assert [(one.end - one.earliest_start, one.node_after) for one in incident.outages] == [(5, "b")]
+    assert [(one.end - one.earliest_start, one.node_after) for one in incident.outages] == [
+        (5, "b")
+    ]
 
 
 @pytest.mark.parametrize(("second", "origins"), [(97, []), (103, ["b"])])

@@ -68,7 +68,12 @@ def test_the_modes_of_journalctl(mode, tmp_path):
     (log,) = read(tmp_path, {"out.gz": data}).nodes
     first = log.events[0]
     assert (log.node, int(first.time)) == ("node1", at("2026-12-25 22:16:23"))
-    assert (first.kind, first.line_number, first.program, first.pid) == ("link", 1, "corosync", "98")
+    assert (first.kind, first.line_number, first.program, first.pid) == (
+        "link",
+        1,
+        "corosync",
+        "98",
+    )
 
 
 @pytest.mark.parametrize(
