@@ -24,16 +24,13 @@ from hadoctor.collect.remote.errors import (
     invalid_data_error,
     printable_last_line,
 )
-from hadoctor.collect.remote.route import PROMPT, READY, SshRoute
+from hadoctor.collect.remote.route import PROMPT, READY, START_TIMEOUT, SshRoute
 from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.facts.wire import HEARTBEAT_SECONDS, LINE_MAX, decode, encode
 from hadoctor.util.processes import ask_to_end
 
 LOGIN_TIMEOUT = 12.0
 """Seconds for the whole login; ssh has no limit for a login shell that hangs."""
-START_TIMEOUT = 20.0
-"""Seconds from the login to the agent's first heartbeat. The node compiles the agent's source in this
-time, which takes many seconds if the node is overloaded."""
 HEARTBEAT_TIMEOUT = 6.0
 """Seconds without a heartbeat until the connection counts as lost."""
 MAX_ANSWER_BYTES = 192 * 1024 * 1024

@@ -16,6 +16,9 @@ PROMPT = "hadoctor-needs-sudo"
 NO_PYTHON = "hadoctor-found-no-python"
 """Printed on a node that has no Python 3.6 or newer."""
 CONNECT_TIMEOUT = 5
+START_TIMEOUT = 20
+"""Seconds from the login to the agent's first heartbeat. The node compiles the agent's source in this
+time, which takes many seconds if the node is overloaded."""
 PYTHONS = "/usr/bin/python3 /usr/libexec/platform-python /usr/local/bin/python3"
 """The interpreters to try. RHEL 8 may have only the second one."""
 PROXMOX_KEYS = "/etc/pve/nodes/{}/ssh_known_hosts"
@@ -38,9 +41,11 @@ _OPTIONS = (
 _READ_ONLY_KEYS = ("StrictHostKeyChecking=yes", "UpdateHostKeys=no", "CheckHostIP=no")
 """Options that keep ssh from writing to the file with the host keys."""
 # Checks for Python 3.6, prints READY, and runs the line that then arrives on standard input. Its arguments
-# are READY and NO_PYTHON. The alarm ends Python if the line never arrives.
+# are READY and NO_PYTHON. The alarm ends Python if the line never arrives. It also covers the start of the
+# agent, so it must ring only after hadoctor has given up.
 _BOOTSTRAP = (
-    "import signal,sys;signal.alarm(10);sys.hexversion<0x3060000 and sys.exit(sys.argv[2]);"
+    f"import signal,sys;signal.alarm({START_TIMEOUT + 10});"
+    "sys.hexversion<0x3060000 and sys.exit(sys.argv[2]);"
     "print(sys.argv[1],flush=True);exec(sys.stdin.buffer.readline())"
 )
 

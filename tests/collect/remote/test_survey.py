@@ -110,6 +110,14 @@ def test_the_start_of_an_agent_may_take_longer_than_a_heartbeat(ssh, monkeypatch
             agent.ask("second")
 
 
+def test_a_node_does_not_give_up_a_slow_start_before_hadoctor_does():
+    """The bootstrap runs this line instead of the agent. It prints the seconds that are left."""
+    ran = subprocess.run(
+        SshRoute().command(), input=b"print(signal.alarm(0))\n", capture_output=True, check=True
+    )
+    assert int(ran.stdout.split()[-1]) > connection.START_TIMEOUT
+
+
 def test_no_node_waits_for_another(ssh, tmp_path):
     """n2 stalls in the middle of its probes until n1 is done, and is then lost."""
     ssh.node(1, files(2))
