@@ -402,14 +402,15 @@ class Pgsql(Postgresql):
 
 
 class Paf(Postgresql):
-    """As in the quick start of PostgreSQL Automatic Failover."""
+    """As in the quick start of PostgreSQL Automatic Failover, but for the timeout of the monitor. The
+    quick start's 10 s run out on an overloaded machine."""
 
     name, resource, agent = "paf", "pgsqld", "pgsqlms"
     timeouts: Mapping[str, int] = {
         **dict.fromkeys(("start", "stop", "notify"), 60),
         "promote": 30,
         "demote": 120,
-        "monitor": 10,
+        "monitor": 60,
     }
     intervals: Mapping[str, int] = {"Promoted": 5, "Unpromoted": 16}
     first_primary: Mapping[str, str] = {"master-pgsqld": "1001"}

@@ -82,11 +82,13 @@ def waited(node: Node, *arguments: str) -> tuple[int, list[tuple[str, str | None
 
 @pytest.mark.exhaustive
 def test_all_nodes_reboot_and_no_write_is_lost(database: Cluster) -> None:
+    # A node that booted too slowly for the first election was fenced then.
+    database["n1"].sh("stonith_admin --cleanup --history '*'", check=True)
     before = {node.pid for node in database.nodes}
     with writing(database) as confirmed:
         assert until(lambda: confirmed, bool)
         assert play(database, "n1,n2,n3", update="touch /etc/updated").code == 0
-        assert database.sound() == []
+        assert database.sound() == [], database.logs(lines=150)
         during = len(confirmed)
         assert until(lambda: confirmed[during:], bool)
     print(f"{len(confirmed)} of {int(confirmed[-1]) + 1} writes were confirmed")
