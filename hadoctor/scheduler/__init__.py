@@ -1,9 +1,8 @@
 """Asks Pacemaker's scheduler what a cluster would do.
 
-* `simulate` runs crm_simulate on a copy of a CIB. `transition` reads its output, which `text_output`
-  converts for Pacemaker 2.0.
-* `graph` reads its transition graph. `outcome` derives the next placement from that, and `recording` the
-  next status.
+* `simulate` runs crm_simulate on a copy of a CIB. `transition` reads the states that it prints.
+* `graph` reads its transition graph, and `graph_summary` says what that does. `outcome` derives the next
+  placement from the graph, and `recording` the next status.
 * `situation` is the input of a question. `initial_cib` builds a status for a configuration that has none,
   `cib_xml` edits an existing one, and `without_monitors` makes a simulation faster.
 * `preview` repeats the simulation until the cluster has settled. `moves` and `stopped` compare two states,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from typing import NamedTuple
-from xml.etree.ElementTree import Element
+from xml.etree.ElementTree import Element, ParseError, fromstring
 
 
 class GraphAction(NamedTuple):
@@ -33,8 +33,21 @@ class GraphAction(NamedTuple):
 
     @property
     def is_fencing(self) -> bool:
-        """Returns whether the action fences its node. Unfencing does not count."""
-        return self.operation == "stonith" and self.stonith_action != "on"
+        """Returns whether the action fences its node. For a guest, that is a pseudo-action: the stop of its
+        machine or container does the work."""
+        return self.operation == "stonith" and not self.is_unfencing
+
+    @property
+    def is_unfencing(self) -> bool:
+        return self.operation == "stonith" and self.stonith_action == "on"
+
+
+def parse_graph(text: bytes) -> list[GraphAction]:
+    """Returns the actions in the file that crm_simulate has saved. Raises ValueError if it is damaged."""
+    try:
+        return read_graph(fromstring(text))
+    except ParseError:
+        raise ValueError("crm_simulate did not save its actions") from None
 
 
 def read_graph(graph: Element) -> list[GraphAction]:

@@ -8,13 +8,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
-from xml.etree.ElementTree import ParseError, fromstring
 
 from hadoctor.collect.probe.crm_mon_xml import read_cluster
 from hadoctor.collect.probe.xml_output import parse_xml_output
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
-from hadoctor.scheduler.graph import read_graph
+from hadoctor.scheduler.graph import parse_graph
+from hadoctor.scheduler.graph_summary import fenced_nodes
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError
 from hadoctor.scheduler.transition import SummaryEntry, read_summary
 
@@ -52,12 +52,12 @@ def predict_transition(scheduler: Scheduler, cib: bytes) -> TransitionOutcome:
     root = parse_xml_output(CRM_SIMULATE, output.decode("utf-8", "replace"))
     state = read_cluster(root.first("cluster_status") or root) if root else None
     try:
-        actions = read_graph(fromstring(graph))
-    except ParseError:
+        actions = parse_graph(graph)
+    except ValueError:
         state = None
     if root is None or state is None:
         raise SchedulerError(f"{CRM_SIMULATE} did not print the state of the cluster")
-    fenced = frozenset(action.node for action in actions if action.is_fencing)
+    fenced = fenced_nodes(actions)
     steps = [
         (_PHASES.index(action.operation), action.resource, action.node)
         for action in actions

@@ -6,12 +6,13 @@ result. Transitions with anything unusual are left to crm_simulate."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from graphlib import CycleError, TopologicalSorter
 from hashlib import md5
 from typing import NamedTuple
 from xml.etree.ElementTree import Element, ParseError, SubElement, fromstring, tostring
 
-from hadoctor.scheduler.cib_xml import mark_fenced, node_states
+from hadoctor.scheduler.cib_xml import mark_fenced, node_states, set_transient
 from hadoctor.scheduler.graph import GraphAction, read_graph
 
 RECORDED_OPERATIONS = ("start", "stop", "promote", "demote")
@@ -27,6 +28,13 @@ EXCLUDED_FROM_DIGEST = (
 XML_ESCAPES = str.maketrans({"&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;", "'": "&apos;"})
 TRANSITION_KEY = "1:-1:0:xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
 """A transition key like those of crm_simulate; the third field is the expected exit code."""
+UNFENCING_ATTRIBUTES = {
+    "#node-unfenced": "",
+    "#digests-all": "CRM_meta_digests_all",
+    "#digests-secure": "CRM_meta_digests_secure",
+}
+"""The node attributes that the controller sets after unfencing, each with the action's attribute that has
+its value. The first one is a time."""
 
 
 class RecordedTransition(NamedTuple):
@@ -54,12 +62,28 @@ def record_transition(cib: bytes, graph: bytes) -> RecordedTransition | None:
             return None
         if action.operation in RECORDED_OPERATIONS and action.primitive:
             _record_success(nodes[name], action)
-        elif action.stonith_action in ("reboot", "off"):
+        elif action.is_fencing:
             mark_fenced(nodes[name])
             fenced.add(name)
         else:
             return None
     return RecordedTransition(tostring(root), frozenset(fenced))
+
+
+def record_unfencing(cib: bytes, graph: Iterable[GraphAction]) -> bytes:
+    """Returns the CIB with the attributes of the nodes that the graph unfences.
+
+    crm_simulate does not set them. Every transition would then unfence these nodes again, and restart their
+    resources."""
+    actions = [action for action in graph if action.is_unfencing]
+    if not actions:
+        return cib
+    root = fromstring(cib)
+    for action in actions:
+        for name, source in UNFENCING_ATTRIBUTES.items():
+            value = action.attributes.get(source) if source else "1"
+            set_transient(node_states(root, [action.node]), action.node, name, value)
+    return tostring(root)
 
 
 def _sort_by_inputs(actions: list[GraphAction]) -> list[GraphAction]:

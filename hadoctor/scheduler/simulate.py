@@ -4,8 +4,8 @@ crm_simulate only gets a file: it contacts no cluster, runs no agent and fences 
 would do in a copy of the CIB. tests/scheduler/verdict traces it, to verify that it starts no program and
 opens no connection. Program, arguments and environment are fixed. It runs locally, or on a node over ssh.
 
-Callers get the same XML from every release, although 2.0 has no XML output and 3.0.0 truncates it. These two
-cases are recognised by behaviour and not by version, as distributions backport features and bugs."""
+Callers get the same results from every release, although 2.0 has no XML output and 3.0.0 truncates it. These
+two cases are recognised by behaviour and not by version, as distributions backport features and bugs."""
 
 from __future__ import annotations
 
@@ -17,14 +17,19 @@ from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from typing import TYPE_CHECKING, Protocol, TypeVar
 
+from hadoctor.collect.probe.crm_mon_xml import read_cluster
 from hadoctor.collect.probe.world import ENVIRONMENT, PROGRAM_FOLDERS, SCRATCH_VARIABLES
+from hadoctor.collect.probe.xml_output import parse_xml_output
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.scheduler.text_output import FINAL_STATE_HEADING, text_to_xml
+from hadoctor.scheduler.graph import GraphAction, parse_graph
+from hadoctor.scheduler.graph_summary import summarize_graph
+from hadoctor.scheduler.recording import record_unfencing
 from hadoctor.scheduler.transition import (
     ClusterAction,
     Transition,
-    read_initial_state,
-    read_transition,
+    placement_in,
+    read_final_state,
+    read_state,
 )
 from hadoctor.util.sandbox import Sandbox, SandboxJob, SandboxResult
 from hadoctor.util.signals import cleanup_on_signals
@@ -41,6 +46,7 @@ MAX_WORKERS = 8
 T = TypeVar("T")
 _INPUT, _OUTPUT, _GRAPH = "--save-input", "--save-output", "--save-graph"
 _FINAL_STATE = b"<revised_cluster_status"
+_FINAL_STATE_AS_TEXT = b"\nRevised cluster status:"
 _NO_XML = rb"(?:Unknown|unrecognized) option '?--output-as"
 """Matches the error message of a crm_simulate that has no XML output."""
 
@@ -125,21 +131,28 @@ class Scheduler:
 
     def run(self, cib: bytes, *options: str) -> Transition:
         """Simulates the next transition of the cluster in this CIB, with all its actions."""
-        try:
-            output, saved, code = self._as_xml(cib, options)
-            return read_transition(output, saved, finished=not code)
-        except ValueError as error:
-            raise SchedulerError(str(error)) from None
+        result = self._simulate(cib, options)
+        graph, saved = _saved_graph(result), _saved_file(result, _OUTPUT)
+        # The text lists clones and bundles without their members, so the states then come from crm_mon.
+        state = self._state_in(saved) if self._text_only else read_final_state(result.out)
+        if state is None:
+            raise SchedulerError(f"{CRM_SIMULATE} did not print the final state")
+        summary = summarize_graph(
+            graph, lambda: placement_in(read_state(result.out) or self._state_in(cib))
+        )
+        saved = record_unfencing(saved, graph)
+        return Transition(state, saved, summary.actions, summary.fenced, finished=not result.code)
 
     def current_state(self, cib: bytes) -> tuple[ClusterState, tuple[ClusterAction, ...]]:
         """Returns the nodes and resources in this CIB, and the actions that the cluster takes next.
 
         It simulates no action, so it also reads a CIB of a later release. With Pacemaker 2.0 it raises
         SchedulerError."""
-        result = self._run(cib, ("--run", "--output-as=xml"))
-        if answer := read_initial_state(result.out):
-            return answer
-        raise _rejection_error(result)
+        result = self._run(cib, ("--run", "--output-as=xml"), (_GRAPH,))
+        state = read_state(result.out)
+        if state is None:
+            raise _rejection_error(result)
+        return state, summarize_graph(_saved_graph(result), lambda: placement_in(state)).actions
 
     def next_transition(self, cib: bytes) -> tuple[bytes, bytes]:
         """Returns the XML with the state and the summary of the next transition, and the transition graph.
@@ -160,12 +173,13 @@ class Scheduler:
         result = self._run(cib, ("--run", *options), (_INPUT, _GRAPH))
         return _saved_file(result, _INPUT), _saved_file(result, _GRAPH)
 
-    def plan_and_record(self, cib: bytes) -> tuple[bytes | None, bytes]:
+    def plan_and_record(self, cib: bytes) -> tuple[bytes | None, list[GraphAction]]:
         """Returns the CIB after its next transition, and the graph of that transition, from a single run.
 
         The CIB is None if the simulation did not succeed; `run` then gives the result or the reason."""
         result = self._run(cib, ("--simulate",), (_OUTPUT, _GRAPH))
-        return None if result.code else result.written.get(_OUTPUT), _saved_file(result, _GRAPH)
+        graph, saved = _saved_graph(result), None if result.code else result.written.get(_OUTPUT)
+        return saved and record_unfencing(saved, graph), graph
 
     def in_parallel(self, ask: Callable[[str], T], names: Sequence[str]) -> list[T]:
         """Calls `ask` for each name in threads, and returns the results in order. The calls share the time
@@ -183,16 +197,19 @@ class Scheduler:
                 self._runner.close()
                 raise
 
-    def _as_xml(self, cib: bytes, options: Sequence[str]) -> tuple[bytes, bytes, int]:
-        """Runs a simulation, and returns its output as XML, the resulting CIB and the exit code."""
+    def _simulate(self, cib: bytes, options: Sequence[str]) -> SandboxResult:
+        """Runs a simulation that saves its graph and the resulting CIB."""
         if self._text_only:
-            return self._from_text(cib, options)
+            result = self._run(cib, ("--simulate", *options), (_OUTPUT, _GRAPH))
+            if _FINAL_STATE_AS_TEXT not in result.out:
+                raise _rejection_error(result)
+            return result
         if self._truncates_xml and options:
             # Apply the options in a run of their own, so that the simulation needs none.
             cib, options = _saved_file(self._run(cib, ("--run", *options), (_INPUT,)), _INPUT), ()
-        result = self._run(cib, ("--simulate", "--output-as=xml", *options), (_OUTPUT,))
+        result = self._run(cib, ("--simulate", "--output-as=xml", *options), (_OUTPUT, _GRAPH))
         if _FINAL_STATE in result.out:
-            return result.out, _saved_file(result, _OUTPUT), result.code
+            return result
         if re.search(_NO_XML, result.err):
             self._text_only = True
         elif result.code:
@@ -202,14 +219,14 @@ class Scheduler:
             self._truncates_xml = True
         else:
             raise SchedulerError(f"{CRM_SIMULATE} did not print the final state")
-        return self._as_xml(cib, options)
+        return self._simulate(cib, options)
 
-    def _from_text(self, cib: bytes, options: Sequence[str]) -> tuple[bytes, bytes, int]:
-        result = self._run(cib, ("--simulate", *options), (_OUTPUT,))
-        if FINAL_STATE_HEADING not in result.out:
-            raise _rejection_error(result)
-        saved = _saved_file(result, _OUTPUT)
-        return text_to_xml(result.out, self._status(saved)), saved, result.code
+    def _state_in(self, cib: bytes) -> ClusterState:
+        root = parse_xml_output(CRM_MON, self._status(cib).decode("utf-8", "replace"))
+        state = read_cluster(root) if root else None
+        if state is None:
+            raise SchedulerError(f"{CRM_MON} cannot read the result of {CRM_SIMULATE}")
+        return state
 
     def _status(self, cib: bytes) -> bytes:
         """Returns the XML that crm_mon prints for a CIB."""
@@ -239,6 +256,13 @@ def _saved_file(result: SandboxResult, option: str) -> bytes:
     if option not in result.written:
         raise _rejection_error(result)
     return result.written[option]
+
+
+def _saved_graph(result: SandboxResult) -> list[GraphAction]:
+    try:
+        return parse_graph(_saved_file(result, _GRAPH))
+    except ValueError as error:
+        raise SchedulerError(str(error)) from None
 
 
 def _rejection_error(result: SandboxResult) -> SchedulerError:

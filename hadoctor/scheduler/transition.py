@@ -1,8 +1,8 @@
-"""Reads the output of crm_simulate: the actions of the cluster, and its state afterwards."""
+"""Reads the output of crm_simulate: the states of the cluster, and the scheduler's reasons."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
 from hadoctor.collect.probe.crm_mon_xml import read_cluster
@@ -10,27 +10,15 @@ from hadoctor.collect.probe.xml_output import parse_xml_output
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.syntax.element import Element as SyntaxElement
 
-
-class SummaryEntry(NamedTuple):
-    """An action in the scheduler's summary."""
-
-    task: str
-    """start, stop, move, restart, recover, fence …"""
-    resource: str
-    """Empty for an action on a whole node."""
-    node: str
-    destination: str
-    cause: str
-    """The reason in the scheduler's words; often empty."""
-    blocked: bool
-    """Whether the scheduler wants the action, but it cannot run."""
+Placement = Mapping[str, Collection[str]]
+"""The nodes on which each primitive is active."""
 
 
 class ClusterAction(NamedTuple):
     """An action that the cluster can run, in the form in which messages name it."""
 
     task: str
-    """start, move, promote, fence …"""
+    """start, stop, restart, move, migrate, demote, promote or reload; for a node, fence or shutdown."""
     resource: str
     """Empty for an action on a whole node."""
     node: str
@@ -42,6 +30,21 @@ class ClusterAction(NamedTuple):
             return f"{self.task} node '{self.node}'"
         where = f"from {self.origin} to" if self.origin else "on"
         return f"{self.task} {self.resource} {where} {self.node}"
+
+
+class SummaryEntry(NamedTuple):
+    """An action in the scheduler's summary. It explains a transition; `graph_summary` says what happens."""
+
+    task: str
+    """start, stop, move, restart, recover, fence …"""
+    resource: str
+    """Empty for an action on a whole node."""
+    node: str
+    destination: str
+    cause: str
+    """The reason in the scheduler's words; often empty."""
+    blocked: bool
+    """Whether the scheduler wants the action, but it cannot run."""
 
 
 class Transition(NamedTuple):
@@ -63,30 +66,25 @@ class Transition(NamedTuple):
         )
 
 
-def read_transition(output: bytes, cib: bytes, *, finished: bool) -> Transition:
-    """Reads the XML output of a simulation whose resulting CIB is `cib`. Raises ValueError if it is
-    incomplete."""
+def read_final_state(output: bytes) -> ClusterState | None:
+    """Returns the state after the transition, from the XML output of a simulation."""
     # The initial state is half of the output, so it is cut out before parsing.
     head, _, tail = output.partition(b"<cluster_status>")
-    text = (head + tail.partition(b"</cluster_status>")[2]).decode("utf-8", "replace")
-    root = parse_xml_output("crm_simulate", text)
-    end = root and root.first("revised_cluster_status")
-    if root is None or end is None or (state := read_cluster(end)) is None:
-        raise ValueError("crm_simulate did not print the final state")
-    fencing = (element for part in root.all("transition") for element in part.all("fencing_action"))
-    fenced = [element.get("target") or "?" for element in fencing]
-    actions = [ClusterAction("fence", "", node) for node in fenced]
-    actions += (action for action in _runnable_actions(root) if action.task.lower() != "leave")
-    return Transition(state, cib, tuple(actions), frozenset(fenced), finished)
+    return read_state(head + tail.partition(b"</cluster_status>")[2], "revised_cluster_status")
 
 
-def read_initial_state(output: bytes) -> tuple[ClusterState, tuple[ClusterAction, ...]] | None:
-    """Returns the state before the transition, and the actions that can run."""
+def read_state(output: bytes, section: str = "cluster_status") -> ClusterState | None:
+    """Returns a state from the XML of crm_simulate, by default that before the transition."""
     root = parse_xml_output("crm_simulate", output.decode("utf-8", "replace"))
-    start = root and root.first("cluster_status")
-    if root is None or start is None or (state := read_cluster(start)) is None:
-        return None
-    return state, tuple(_runnable_actions(root))
+    part = root and root.first(section)
+    return None if part is None else read_cluster(part)
+
+
+def placement_in(state: ClusterState) -> Placement:
+    placement: dict[str, list[str]] = {}
+    for resource in state.resources:
+        placement.setdefault(resource.id, []).extend(resource.nodes)
+    return placement
 
 
 def read_summary(root: SyntaxElement) -> Iterator[SummaryEntry]:
@@ -100,11 +98,3 @@ def read_summary(root: SyntaxElement) -> Iterator[SummaryEntry]:
             element.get("reason") or "",
             element.get("blocked") == "true",
         )
-
-
-def _runnable_actions(root: SyntaxElement) -> Iterator[ClusterAction]:
-    for task, resource, node, destination, _, blocked in read_summary(root):
-        if not blocked:
-            verb = task if resource else task.lower().partition(" ")[0]
-            origin = node if destination and destination != node else ""
-            yield ClusterAction(verb or "?", resource, destination or node or "?", origin)

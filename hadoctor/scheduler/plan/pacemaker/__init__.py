@@ -6,8 +6,8 @@
   `harmless_commands`.
 * `crm`, `pcs` and `pacemaker_tools` apply each command to a `draft`, which is the configuration before it is
   committed. `object_edits` and `operations` have the changes that they make.
-* `simulated_cluster` takes each commit. `reaction` simulates it, with the actions that `graph_summary` reads,
-  and `action_causes` finds the edits that cause each action.
+* `simulated_cluster` takes each commit. `reaction` simulates it, and `action_causes` finds the edits that
+  cause each action.
 * `simulated_status` does what agents and the controller would do between two transitions."""
 
 from __future__ import annotations

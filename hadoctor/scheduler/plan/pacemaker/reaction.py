@@ -11,13 +11,14 @@ from hadoctor.model.pacemaker.node_attributes import marker_attributes, ping_res
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.scheduler.graph import read_graph
+from hadoctor.scheduler.graph_summary import summarize_graph
 from hadoctor.scheduler.initial_cib import full_ping_score
 from hadoctor.scheduler.outcome import NodesByResource, predict_transition
 from hadoctor.scheduler.plan.pacemaker import ActionKind, PredictedAction
-from hadoctor.scheduler.plan.pacemaker.graph_summary import summarize_graph
 from hadoctor.scheduler.plan.pacemaker.simulated_status import SimulatedStatus, parse_xml
 from hadoctor.scheduler.preview import MAX_TRANSITIONS
 from hadoctor.scheduler.simulate import Scheduler
+from hadoctor.scheduler.transition import ClusterAction
 
 NEW_PROMOTION_SCORE = "1"
 """The promotion score of an instance that starts. It is low, so as not to take the role from a running
@@ -68,28 +69,38 @@ def simulate_reaction(
         if is_new and transitions > 1 and len(cib) <= SMALL_CIB_SIZE:
             recorded, graph = scheduler.plan_and_record(cib)
         else:
-            recorded, graph = None, scheduler.plan(cib)[1]
-        planned = summarize_graph(
-            read_graph(parse_xml(graph)), partial(_current_placement, scheduler, cib)
-        )
-        actions |= {action: number for action in planned.actions if action not in actions}
+            recorded, graph = None, read_graph(parse_xml(scheduler.plan(cib)[1]))
+        summary = summarize_graph(graph, partial(_current_placement, scheduler, cib))
+        planned = _predicted_actions(summary.actions)
+        actions |= {action: number for action in planned if action not in actions}
         # The cluster is idle if nothing is planned. Probes count as work only in the first transition.
-        if not planned.actions and not planned.cleared and (number or not planned.probes):
+        if not planned and not summary.cleared and (number or not summary.probes):
             return Reaction(actions, status, True, tuple(assumed))
         if number + 1 < transitions:
             status = status.after(recorded or scheduler.run(status.cib(new)).cib)
-            for resource, node in planned.cleared:
+            for resource, node in summary.cleared:
                 status.clean_up({without_instance_number(resource)}, node)
             started = {
                 without_instance_number(action.resource)
-                for action in planned.actions
+                for action in planned
                 if action.kind in _STARTING_KINDS
             }
             status.record_agents(
                 primitive for primitive in new.primitives if primitive.id in started
             )
-            assumed += _imitate_agents(status, planned.actions, old, new)
+            assumed += _imitate_agents(status, planned, old, new)
     return Reaction(actions, status, False, tuple(assumed))
+
+
+def _predicted_actions(actions: Iterable[ClusterAction]) -> list[PredictedAction]:
+    """Returns the actions in the order of their kinds. No change of the configuration causes a shutdown."""
+    predicted = (
+        PredictedAction(ActionKind(task), resource, origin or node, node if origin else "")
+        for task, resource, node, origin in actions
+        if task != "shutdown"
+    )
+    order = list(ActionKind)
+    return sorted(predicted, key=lambda action: order.index(action.kind))
 
 
 def _current_placement(scheduler: Scheduler, cib: bytes) -> NodesByResource:
