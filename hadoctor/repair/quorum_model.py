@@ -3,18 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
-from typing import NamedTuple
 
 from hadoctor.collect.probe.corosync import running_map
 from hadoctor.collect.probe.network.udp import sockets
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.config_drift import running_configuration
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.facts.node.votequorum import QuorumState, running_votes
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.encryption import Crypto
 from hadoctor.model.reload import NODE_PATH, Requires, find_changes, intact_links
-from hadoctor.model.vote_counting import count_votes
+from hadoctor.model.vote_counting import (
+    ClusterVotes,
+    Quorum,
+    VotingMember,
+    configured_votes,
+    listed_member,
+    quorum_without,
+)
 from hadoctor.phrase import listed
 from hadoctor.repair.file_versions import why_rejected
 from hadoctor.repair.health import node_health
@@ -24,22 +30,14 @@ from hadoctor.repair.rollout.file_source import file_version
 from hadoctor.repair.status import SBD, ClusterStatus, NodeAccess
 
 TWO_NODE = "2Node"
-
-
-class NodeVotes(NamedTuple):
-    """The votes as one running corosync counts them: its own, the device's, and those needed for quorum."""
-
-    local: int
-    device: int
-    needed: int
-    waits_for: int = 0
-    """With wait_for_all after a start: how many nodes it must see first."""
+NO_VOTEQUORUM = ClusterVotes((), expected=0)
+"""Without votequorum, any member has quorum."""
 
 
 class QuorumModel:
     """Predicts members and quorum as daemons stop, start or reload, or links fail; yields objections.
 
-    last_man_standing and auto_tie_breaker are ignored: they can only keep quorum, never take it away."""
+    `model.vote_counting` counts the votes. No step is assumed to wait for last_man_standing to lower them."""
 
     def __init__(self, access: NodeAccess, polled: ClusterStatus) -> None:
         self._access, self._status = access, polled
@@ -50,19 +48,21 @@ class QuorumModel:
         """By node and path: the files that will have changed."""
         self._started_with: dict[str, Corosync] = {}
         self._crypto: dict[str, Crypto] = {}  # of the nodes that have started or reloaded
-        self._votes = {
-            name: _vote_count(node.quorum)
-            for name, node in polled.nodes.items()
-            if isinstance(node.quorum, QuorumState)
-        }
+        self._votes: dict[str, ClusterVotes] = {}
+        """By node: the options that its corosync counts with. `_quorum` fills in the members."""
+        self._own_votes: dict[str, VotingMember] = {}
+        for name, node in polled.nodes.items():
+            if isinstance(node.quorum, QuorumState):
+                self._read_votes(name, node.quorum)
 
     def stop(self, names: Collection[str], units: Collection[str]) -> Iterator[str]:
         staying = [name for name in self._status.running(COROSYNC) if name not in names]
         if COROSYNC not in units:
             if DEVICE not in units:
                 return
-            for name, votes in self._votes.items():
-                if self.nodes[name].quorate and self._total(self.partitions[name]) < votes.needed:
+            for name in self._votes:
+                votes = self._votes_of(name, self.partitions[name])._replace(device=None)
+                if self.nodes[name].quorate and not quorum_without(votes).quorate:
                     yield f"without the quorum device, {name} would lose quorum"
             return
         for name in staying:
@@ -74,9 +74,9 @@ class QuorumModel:
             # `members` also counts nodes whose corosync hangs, which `partition` lacks. They may stop too.
             if len(remaining) < self.nodes[name].members:
                 had_quorum = self.nodes[name].quorate
-                self._assign(name, remaining)
+                quorum = self._shrink(name, remaining)
                 if remaining and had_quorum:
-                    yield from self._quorum_objections(listed(names), name)
+                    yield from self._quorum_objections(listed(names), name, quorum)
 
     def start(self, names: Collection[str], units: Collection[str]) -> Iterator[str]:
         for name in names:
@@ -95,12 +95,9 @@ class QuorumModel:
             for other in [other for other, partition in self.partitions.items() if partition]:
                 if other not in self.partitions[name] and self._can_join(name, other):
                     merged = self.partitions[name] | self.partitions[other]
-                    if any(self.nodes[member].quorate for member in merged):
-                        self._votes |= {
-                            member: self._votes[member]._replace(waits_for=0) for member in merged
-                        }
+                    joins_quorum = any(self.nodes[member].quorate for member in merged)
                     for member in merged:
-                        self._assign(member, merged)
+                        self._assign(member, merged, joins_quorum=joins_quorum)
         for name in starting:
             for other in self.partitions[name] - {name}:
                 self._connect(name, other)
@@ -124,14 +121,14 @@ class QuorumModel:
 
     def set_expected_votes(self, name: str, votes: int) -> None:
         """Simulates `corosync-quorumtool -e`."""
-        for member in self.partitions[name]:
-            if votes > self._total(self.partitions[name]):
-                self._votes[member] = self._votes[member]._replace(needed=votes // 2 + 1)
+        if votes > sum(self._own_votes[member].votes or 0 for member in self.partitions[name]):
+            for member in self.partitions[name]:
+                self._votes[member] = self._votes[member]._replace(expected=votes, needed=None)
         self._recount(self.partitions[name])
 
     def lose_device(self, name: str) -> None:
         if name in self._votes:
-            self._votes[name] = self._votes[name]._replace(device=0)
+            self._own_votes[name] = self._own_votes[name]._replace(has_device_vote=False)
             self._recount(self.partitions[name])
 
     def cut_links(self, name: str, links: Collection[int]) -> None:
@@ -141,20 +138,52 @@ class QuorumModel:
         self.nodes[name] = node._replace(links=states)
         if partition and not any(states.values()):
             for member in partition:
-                self._assign(member, frozenset([name]) if member == name else partition - {name})
+                self._shrink(member, frozenset([name]) if member == name else partition - {name})
 
-    def _quorum_objections(self, leaving: str, name: str) -> Iterator[str]:
-        node, votes = self._status.nodes[name], self._votes[name]
-        if not self.nodes[name].quorate:
-            remaining = self._total(self.partitions[name]) + votes.device
-            yield (
-                f"without {leaving}, {name} would lose quorum: {remaining} of {votes.needed} required votes"
-            )
+    def _quorum_objections(self, leaving: str, name: str, quorum: Quorum) -> Iterator[str]:
+        node = self._status.nodes[name]
+        if quorum.quorate is None:
+            yield f"cannot check quorum on {name} without {leaving}: {quorum.why_unknown}"
+        elif not quorum.quorate:
+            counted = f"{quorum.votes} of {quorum.needed} required votes"
+            yield f"without {leaving}, {name} would lose quorum: {counted}"
         elif SBD in node.running and not node.sbd_disks and has_two_node(node.quorum):
             yield f"without {leaving}, the watchdog would reset {name}: its SBD has no disk"
 
-    def _total(self, partition: Collection[str]) -> int:
-        return sum(self._votes[member].local for member in partition)
+    def _read_votes(self, name: str, state: QuorumState) -> None:
+        names = {self._status.nodes[member].nodeid: member for member in self.partitions[name]}
+        votes = running_votes(state, names)
+        if votes.auto_tie_breaker or votes.device:
+            world = self._access.world(name)
+            text, cmap = file_version(world, CONF), running_map(world)
+            conf = parse_conf(text, self._access.targets[name]) if isinstance(text, bytes) else None
+            votes = running_votes(state, names, conf, None if isinstance(cmap, Unknown) else cmap)
+        own = [member for member in votes.members if member.nodeid == state.nodeid]
+        self._own_votes[name] = own[0]._replace(name=name) if own else VotingMember(name, votes=0)
+        self._votes[name] = votes
+
+    def _votes_of(self, name: str, partition: Collection[str]) -> ClusterVotes:
+        """Returns the votes of a partition as one node counts them: only its own device votes for it."""
+        if name not in self._votes:
+            return NO_VOTEQUORUM
+        has_device_vote = self._own_votes[name].has_device_vote
+        members = tuple(
+            self._own_votes[member]._replace(has_device_vote=has_device_vote)
+            for member in partition
+        )
+        return self._votes[name]._replace(members=members, quorate=self.nodes[name].quorate or None)
+
+    def _shrink(self, name: str, remaining: frozenset[str]) -> Quorum:
+        """Leaves a node with these members, and returns their count."""
+        votes = self._votes_of(name, self.partitions[name])
+        if 0 < len(votes.members) < self.nodes[name].members:
+            # Members that were not asked may stop too, and one of them may be the tie breaker.
+            asked = {member.nodeid for member in votes.members}
+            others = (member for member in self._votes[name].members if member.nodeid not in asked)
+            votes = votes._replace(members=(*votes.members, *others))
+        quorum = quorum_without(votes, {member.name for member in votes.members} - remaining)
+        self._record(name, remaining, quorum)
+        return quorum
 
     def _recount(self, partition: frozenset[str]) -> None:
         # The votes of members that were not asked are unknown.
@@ -162,14 +191,17 @@ class QuorumModel:
             if len(partition) == self.nodes[name].members:
                 self._assign(name, partition)
 
-    def _assign(self, name: str, partition: frozenset[str]) -> None:
-        votes = self._votes.get(name, NodeVotes(0, 0, 1))
-        if len(partition) >= votes.waits_for:
-            votes = self._votes[name] = votes._replace(waits_for=0)
-        enough = bool(partition) and self._total(partition) + votes.device >= votes.needed
+    def _assign(self, name: str, partition: frozenset[str], *, joins_quorum: bool = False) -> None:
+        votes = self._votes_of(name, partition)
+        votes = self._votes[name] = votes.with_members(votes.members)
+        if joins_quorum:
+            votes = votes._replace(quorate=True)
+        self._record(name, partition, quorum_without(votes))
+
+    def _record(self, name: str, partition: frozenset[str], quorum: Quorum) -> None:
         self.partitions[name] = partition
         self.nodes[name] = self.nodes[name]._replace(
-            members=len(partition), quorate=enough and not votes.waits_for
+            members=len(partition), quorate=quorum.quorate is True
         )
 
     def _file(self, name: str, path: str) -> object:
@@ -187,13 +219,27 @@ class QuorumModel:
         return conf or f"corosync on {name} would reject {CONF}: {why or 'its braces do not match'}"
 
     def _load(self, name: str, conf: Corosync, *, started: bool) -> None:
-        votes = conf.votes
-        self._votes[name] = NodeVotes(
-            next((node.votes for node in conf.nodes if node.label == name), 1),
-            self._votes[name].device if name in self._votes and votes.device else 0,
-            count_votes(conf).needed if votes.uses_votequorum else 0,
-            len(conf.nodes) if votes.wait_for_all and started else 0,
+        entries = [listed_member(node) for node in conf.nodes if node.label == name]
+        has_device_vote = name in self._own_votes and self._own_votes[name].has_device_vote
+        self._own_votes[name] = (entries[0] if entries else VotingMember(name))._replace(
+            has_device_vote=bool(conf.votes.device and has_device_vote)
         )
+        votes = configured_votes(conf)
+        if not conf.votes.uses_votequorum:
+            votes = NO_VOTEQUORUM
+        elif not started and (running := self._votes.get(name)):
+            # Of the options, a reload changes only two_node, and the wait_for_all that it implies.
+            in_force = conf.votes._replace(
+                wait_for_all=running.wait_for_all or (conf.votes.two_node and votes.wait_for_all),
+                auto_tie_breaker=bool(running.auto_tie_breaker),
+            )
+            votes = votes._replace(
+                two_node=in_force.two_node_in_force,
+                wait_for_all=in_force.wait_for_all,
+                auto_tie_breaker=in_force.tie_breaking,
+                tie_breaker_node=running.tie_breaker_node,
+            )
+        self._votes[name] = votes
         self._crypto[name] = conf.crypto
         if started:
             self._started_with[name] = conf
@@ -254,9 +300,3 @@ class QuorumModel:
 
 def has_two_node(state: QuorumState | Unknown) -> bool:
     return isinstance(state, QuorumState) and TWO_NODE in state.flags
-
-
-def _vote_count(state: QuorumState) -> NodeVotes:
-    local = [voter for voter in state.voters if voter.nodeid == state.nodeid]
-    device = state.device_votes_for(state.nodeid)
-    return NodeVotes(sum(voter.votes for voter in local), device, state.quorum)

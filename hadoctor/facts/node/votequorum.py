@@ -3,10 +3,22 @@ the quorum device."""
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import NOT_COMPARED, STATE, Field, Nature, SymptomTopic, compared
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.vote_counting import (
+    HIGHEST,
+    LOWEST,
+    ClusterVotes,
+    QuorumDevice,
+    VotingMember,
+    configured_device,
+    configured_tie_breaker,
+)
 
 
 class Quorate(NamedTuple):
@@ -90,6 +102,52 @@ class QuorumState(NamedTuple):
         # listed, it is unknown whose votes are missing.
         node_votes = sum(voter.votes for voter in self.voters)
         return missing - 1 if node_votes and missing > max(1, node_votes - 1) else 0
+
+
+def running_votes(
+    state: QuorumState,
+    names: Mapping[int, str],
+    conf: Corosync | None = None,
+    cmap: RunningMap | None = None,
+) -> ClusterVotes:
+    """Returns the votes as the running corosync counts them. `names` are those of the nodes, by their ids.
+
+    `conf` and `cmap` add what corosync-quorumtool does not show: the node of the tie breaker, and the
+    algorithm and server of the quorum device."""
+    members = tuple(
+        VotingMember(
+            names.get(voter.nodeid, f"node {voter.nodeid}"),
+            voter.nodeid,
+            voter.votes,
+            state.device_votes_for(voter.nodeid) > 0,
+        )
+        for voter in state.voters
+        if voter.nodeid
+    )
+    device = configured_device(conf, names) if conf else None
+    if device_votes := sum(voter.votes for voter in state.voters if not voter.nodeid):
+        device = (device or QuorumDevice(0))._replace(votes=device_votes)
+    return ClusterVotes(
+        members,
+        state.expected,
+        state.quorum,
+        node_count=len(conf.nodes) if conf and conf.nodes else None,
+        quorate=state.quorate,
+        two_node="2Node" in state.flags,
+        wait_for_all="WaitForAll" in state.flags,
+        auto_tie_breaker="AutoTieBreaker" in state.flags,
+        tie_breaker_node=_running_tie_breaker(conf, cmap),
+        allow_downscale="AllowDownscale" in state.flags,
+        device=device,
+    )
+
+
+def _running_tie_breaker(conf: Corosync | None, cmap: RunningMap | None) -> str | None:
+    """Returns the choice that corosync started with; the file may have changed since."""
+    configured = configured_tie_breaker(conf) if conf else None
+    kind = cmap.keys.get("runtime.votequorum.atb_type", "") if cmap else ""
+    listed = None if configured in (LOWEST, HIGHEST) else configured
+    return {"1": LOWEST, "2": HIGHEST, "3": listed}.get(kind, configured)
 
 
 class Voters(NamedTuple):

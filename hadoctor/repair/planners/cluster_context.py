@@ -16,11 +16,12 @@ from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF, Proxmox
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.shell import Shell, shell_of
-from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.facts.node.votequorum import QuorumState, running_votes
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import DISTRIBUTIONS, Distribution
 from hadoctor.model.nodelist import NodelistNode
+from hadoctor.model.vote_counting import quorum_without
 from hadoctor.repair.rollout.actions import CONF
 
 COROSYNC_AGENTS = ("controld", "gfs2", "lvmlockd")
@@ -91,9 +92,9 @@ class ClusterContext(NamedTuple):
         """Returns whether the members keep quorum without any one of them, as far as is known."""
         if self.quorum is None:
             return False
-        votes = max((voter.votes for voter in self.quorum.voters if voter.nodeid), default=1)
-        remaining = self.quorum.total - votes
-        return remaining >= self.quorum.quorum or ("2Node" in self.quorum.flags and remaining > 0)
+        votes = running_votes(self.quorum, {})
+        spared = [quorum_without(votes, [member.name]).quorate for member in votes.members]
+        return bool(spared) and all(spared)
 
     @staticmethod
     def derived(facts: Facts) -> ClusterContext:  # called for a planner that asks for this type

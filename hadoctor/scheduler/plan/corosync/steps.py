@@ -14,7 +14,7 @@ from hadoctor.model.reload import (
     Requires,
     match_nodes,
 )
-from hadoctor.model.vote_counting import count_votes
+from hadoctor.model.vote_counting import configured_votes, listed_member, quorum_without
 from hadoctor.scheduler.plan.corosync import CorosyncAction, CorosyncStep, StepQuorum
 from hadoctor.scheduler.plan.corosync.current_state import ClusterBeforeChange
 
@@ -64,7 +64,7 @@ def plan_steps(
         yield CorosyncStep(
             CorosyncAction.STOP,
             _node_names(leaving),
-            _step_quorum(old, old, staying_old, device_votes),
+            _step_quorum(old, old, before.members, device_votes, leaving),
         )
     restarts_device = any(edit.required_action is Requires.DEVICE_RESTART for edit in changes)
     if restarts_device and old.votes.device:
@@ -98,7 +98,7 @@ def plan_steps(
         # While one node is down, the others may have been restarted already, or not yet. Count the votes
         # for both cases and for each node, and keep the worst result.
         quorums = (
-            _step_quorum(file, started, [node for node in nodes if node is not down], device_votes)
+            _step_quorum(file, started, nodes, device_votes, [down])
             for file, started, nodes in (
                 (new, new, all_members),
                 (new, old, all_members) if reloads else (old, old, staying_old),
@@ -116,20 +116,19 @@ def _node_names(nodes: Iterable[NodelistNode]) -> tuple[str, ...]:
 
 
 def _step_quorum(
-    file: Corosync, started_with: Corosync, members: Sequence[NodelistNode], device_votes: bool
+    file: Corosync,
+    started_with: Corosync,
+    members: Sequence[NodelistNode],
+    device_votes: bool,
+    leaving: Sequence[NodelistNode] = (),
 ) -> StepQuorum | None:
-    """Returns the quorum of `members`, whose daemons have reloaded `file` since their start.
+    """Returns the quorum of `members` without `leaving`. Their daemons have reloaded `file` since their
+    start.
 
     Returns None if there are no votes to count."""
     if not file.votes.uses_votequorum or not file.nodes:
         return None
-    node_votes, device_votes = sum(node.votes for node in members), device_votes and bool(members)
-    count = count_votes(
-        file,
-        node_votes,
-        has_device_vote=device_votes,
-        members=len(members),
-        started_with=started_with,
-    )
-    wins_tie = count.tie_breaker in {node.nodeid for node in members if node.nodeid is not None}
-    return StepQuorum(count.votes, count.needed, count.votes >= count.needed or wins_tie)
+    voting = (listed_member(node, device_votes) for node in members)
+    votes = configured_votes(file, started_with).with_members(voting)
+    quorum = quorum_without(votes, _node_names(leaving))
+    return StepQuorum(quorum.votes, quorum.needed, quorum.quorate is True)
