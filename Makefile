@@ -26,9 +26,9 @@ COMMANDS := corosync crm crm_verify crm_simulate pcs sbd fence_apc \
 ALL := $(filter all,$(LAB))
 LAB_PACKAGES := corosync-qdevice corosync-qnetd $(if $(ALL),qemu-system-x86)
 LAB_COMMANDS := corosync-qdevice corosync-qnetd $(if $(ALL),qemu-system-x86_64)
-# Packages that conflict with ufw, so they are only unpacked on nodes of the lab.
+# Packages that conflict with ufw or Pacemaker, so they are only unpacked on nodes of the lab.
 DEBIAN := $(VENV)/debian
-ASIDE := iptables-persistent netfilter-persistent
+ASIDE := iptables-persistent netfilter-persistent pacemaker-remote
 
 .PHONY: demo quick test test-python lint lab packages bench programs lab-programs old-python stack services bytecode clean
 

@@ -49,6 +49,9 @@ class Cluster:
             raise ValueError(f"a cluster cannot be called {self.name!r}")
         self.nodes = tuple(Node(self.name, plan, node) for node in plan.names)
         self.desk = Node(self.name, plan.at_desk, DESK)
+        self.remotes = tuple(Node(self.name, plan.at_desk, remote) for remote in plan.remotes)
+        self.machines = (*self.nodes, *self.remotes)
+        """These computers run resources."""
         self.switch = Switch(self.name, plan)
         self._wait, self._limit = wait, limit
         self._process: subprocess.Popen[bytes] | None = None

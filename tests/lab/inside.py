@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 from collections.abc import Sequence
 from contextlib import suppress
+from pathlib import Path
 from typing import NamedTuple
 
 # Capabilities for what no namespace isolates, and for realtime priority, with which a busy loop
@@ -100,6 +101,13 @@ def run(
                     os.killpg(process.pid, signal.SIGKILL)
                 process.wait()
         return streams.result(code)
+
+
+def peek(pid: int | None, path: str) -> str:
+    """Reads a file below /proc/PID of a node, which costs far less than a command there."""
+    with suppress(OSError):
+        return Path(f"/proc/{pid}/{path}").read_text(errors="replace")
+    return ""
 
 
 def _ends(pid: int, timeout: float) -> bool:

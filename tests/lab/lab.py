@@ -10,7 +10,7 @@ import pytest
 from tests import required
 from tests.stacks.stack import HOST, Stack
 
-from . import available, service_layer
+from . import available, remoted, service_layer
 from .cluster import Cluster
 from .inside import LabError
 from .plan import Plan
@@ -35,10 +35,12 @@ class Lab:
     def _plan(self, options: dict[str, Any]) -> Plan:
         plan = Plan(stack=self.stack.name, **options)
         available.require(plan.full)
-        if plan.services and self.stack != HOST:
-            pytest.skip("services only run on the machine's own stack")
+        if (plan.services or plan.remotes) and self.stack != HOST:
+            pytest.skip("services and remote nodes only run on the machine's own stack")
         if plan.services:
             required.require(service_layer.why_not())
+        if plan.remotes:
+            required.require(remoted.why_not())
         return plan
 
     def shared(self, **options: Any) -> Cluster:

@@ -1,5 +1,6 @@
 """Builds clusters with features that a careless repair can damage: a quorum device, SBD, a ticket, a
-replica that needs time, and a rule on a transient attribute."""
+replica that needs time, a rule on a transient attribute, a guest, a remote node, unfencing, a real web
+server, and a unit that requires corosync."""
 
 from __future__ import annotations
 
@@ -7,11 +8,11 @@ import base64
 import re
 import subprocess
 import threading
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from tests.disks import disks, sbd, show
 from tests.required import require
@@ -24,6 +25,8 @@ from .inside import LabError
 from .lab import Lab
 from .plan import DESK, Plan, four
 from .polling import until
+from .services import NGINX
+from .state import TRAPS
 
 CIB = "/var/lib/pacemaker/cib/cib.xml"
 TOKEN = 3000
@@ -31,6 +34,20 @@ TOKEN = 3000
 LIMIT = 120.0
 AGENT = "/usr/lib/ocf/resource.d/lab/replicated"
 DISK = "/dev/lab-sbd"
+GUEST, REMOTE = "n98", "n97"
+_TRAPS_UNIT = """\
+[Unit]
+Requires=corosync.service
+After=corosync.service
+
+[Service]
+ExecStart=/bin/sleep infinity
+
+[Install]
+WantedBy=multi-user.target
+"""
+_DUMMY = 'class="ocf" provider="pacemaker" type="Dummy"'
+_SLOW_MONITOR = 'interval="60s"'
 _SBD_SETTINGS = f"""\
 SBD_DEVICE={DISK}
 SBD_PACEMAKER=yes
@@ -61,6 +78,9 @@ _WITH_STORAGE = (
     '<expression id="no-storage-test" attribute="storage_ok" operation="ne" value="true"/>'
     "</rule></rsc_location>"
 )
+_WITH_WEB = (
+    '<rsc_colocation id="nginx-with-web" rsc="nginx-group" with-rsc="web" score="INFINITY"/>'
+)
 
 
 class Sbd(NamedTuple):
@@ -77,7 +97,10 @@ SHORT_MSGWAIT = Sbd(msgwait=11, reboot_timeout=19)
 
 class Layout(NamedTuple):
     """The group `web`, with the floating address, depends on the ticket, the primary and the
-    attribute. The hosts and the cluster's nodes are called `prefix` and a number."""
+    attribute. The hosts and the cluster's nodes are called `prefix` and a number.
+
+    nginx runs where `web` does. The resource `vm` stands for the machine of the guest, and `in-guest`
+    runs only there. The resource `at-remote` prefers the remote node, and returns to it."""
 
     nodes: int = 2
     links: int = 1
@@ -87,6 +110,17 @@ class Layout(NamedTuple):
     replica: bool = False
     attribute: bool = False
     prefix: str = "n"
+    guest: bool = False
+    remote: bool = False
+    unfencing: bool = False
+    nginx: bool = False
+    dependent_unit: bool = False
+
+    @property
+    def remotes(self) -> tuple[str, ...]:
+        return tuple(
+            name for name, wanted in ((GUEST, self.guest), (REMOTE, self.remote)) if wanted
+        )
 
     @property
     def hosts(self) -> list[str]:
@@ -99,10 +133,13 @@ def built(lab: Lab, layout: Layout) -> Iterator[Cluster]:
     with ExitStack() as stack:
         disk = stack.enter_context(disks(1))[0] if layout.sbd else None
         plan = Plan(nodes=layout.nodes, links=layout.links, token=TOKEN, stack=lab.stack.name)
-        cluster = stack.enter_context(
-            blank(lab, layout.hosts, _files(layout, plan), links=layout.links, token=TOKEN)
-        )
+        options = {"links": layout.links, "token": TOKEN, "remotes": layout.remotes}
+        if layout.nginx:
+            options["services"] = (NGINX.name,)
+        cluster = stack.enter_context(blank(lab, layout.hosts, _files(layout, plan), **options))
         units = ["corosync", "pacemaker"]
+        if layout.dependent_unit:
+            units.append(TRAPS)
         if layout.sbd and disk:
             sbd(disk, f"-1{layout.sbd.watchdog}", f"-4{layout.sbd.msgwait}", "create")
             stack.enter_context(_attached(cluster, disk))
@@ -123,13 +160,13 @@ def built(lab: Lab, layout: Layout) -> Iterator[Cluster]:
 
 
 @contextmanager
-def blank(lab: Lab, hosts: list[str], files: dict[str, str], **options: int) -> Iterator[Cluster]:
+def blank(lab: Lab, hosts: list[str], files: dict[str, str], **options: Any) -> Iterator[Cluster]:
     """Yields hosts with these names, on which no daemon of the cluster runs. The desk knows the names,
     and root can log in everywhere under any name or address."""
     names = {f"n{number}:/etc/hostname": f"{host}\n" for number, host in enumerate(hosts, 1)}
     kind = {"blank": True, "full": True, "pacemaker": True, "ssh": True, "desk": True}
     with lab.cluster(wait=False, nodes=len(hosts), files=names | files, **kind, **options) as made:
-        made.desk.write("/etc/hosts", _host_table(hosts))
+        made.desk.write("/etc/hosts", _host_table(hosts, made.plan.remotes))
         for machine in (*made.nodes, made.desk):
             machine.sh("sed -i '2,$d; s/^[^ ]*/*/' /root/.ssh/known_hosts", check=True)
         yield made
@@ -179,8 +216,9 @@ def _grant_ticket(cluster: Cluster) -> None:
     first.run("crm_ticket", "--ticket", "site", "--grant", "--force", check=True)
 
 
-def _host_table(hosts: list[str]) -> str:
-    lines = (f"{four(f'n{number}', 0)} {host}\n" for number, host in enumerate(hosts, 1))
+def _host_table(hosts: list[str], remotes: Sequence[str]) -> str:
+    lines = [f"{four(f'n{number}', 0)} {host}\n" for number, host in enumerate(hosts, 1)]
+    lines += [f"{four(name, 0)} {name}\n" for name in remotes]
     return "127.0.0.1 localhost\n::1 localhost\n" + "".join(lines)
 
 
@@ -198,12 +236,14 @@ def _files(layout: Layout, plan: Plan) -> dict[str, str]:
         CONF: conf,
         CIB: _cib(layout, plan),
         AGENT: Path(__file__).with_name("replicated.sh").read_text(encoding="utf-8"),
-        "/etc/hosts": _host_table(layout.hosts),
+        "/etc/hosts": _host_table(layout.hosts, layout.remotes),
         # With PAM, each login would start a session and a user's own systemd.
         "/etc/ssh/sshd_config.d/no-pam.conf": "UsePAM no\n",
     }
     if layout.sbd:
         files["/etc/default/sbd"] = _SBD_SETTINGS
+    if layout.dependent_unit:
+        files[f"/lib/systemd/system/{TRAPS}.service"] = _TRAPS_UNIT
     return files
 
 
@@ -237,14 +277,67 @@ def _cib(layout: Layout, plan: Plan) -> str:
         storage = _primitive("storage", agent, values, 'interval="10s"')
         resources += f'<clone id="storage-clone">{storage}</clone>'
         constraints += _WITH_STORAGE
+    if layout.nginx:
+        resources += NGINX.resources(plan)
+        constraints += _WITH_WEB
+    if layout.guest:
+        connection = {"remote-node": GUEST, "remote-addr": four(GUEST, 0)}
+        resources += _primitive("vm", _DUMMY, {}, _SLOW_MONITOR, meta=connection)
+        resources += _primitive("in-guest", _DUMMY, {}, _SLOW_MONITOR)
+        constraints += _banned("in-guest", "#uname", "ne", GUEST)
+    if layout.remote:
+        resources += _remote_node()
+        constraints += f'<rsc_location id="prefers" rsc="at-remote" node="{REMOTE}" score="500"/>'
     cib = cib.replace("</resources>", f"{resources}</resources>")
+    if layout.remotes:
+        for name in re.findall(r'<(?:group|clone) id="([^"]+)"', cib):
+            constraints += _banned(name, "#kind", "ne", "cluster")
+        # A clone would otherwise have stopped instances for the remote nodes.
+        cib = re.sub(r'<clone id="([^"]+)">', lambda tag: tag[0] + _clone_max(tag[1], layout), cib)
+    if layout.unfencing:
+        cib = re.sub(r'<primitive id="([^"]+)" class="stonith"[^>]*>', _providing_unfencing, cib)
     return cib.replace("</constraints>", f"{constraints}</constraints>")
 
 
-def _primitive(name: str, agent: str, values: dict[str, str], *monitors: str) -> str:
+def _remote_node() -> str:
+    agent = 'class="ocf" provider="pacemaker" type="remote"'
+    device = 'class="stonith" type="fence_lab"'
+    return (
+        _primitive(REMOTE, agent, {"server": four(REMOTE, 0)}, 'interval="30s"')
+        + _primitive(f"fence-{REMOTE}", device, {"pcmk_host_list": REMOTE}, _SLOW_MONITOR)
+        + _primitive("at-remote", _DUMMY, {}, _SLOW_MONITOR)
+    )
+
+
+def _banned(resource: str, attribute: str, operation: str, value: str) -> str:
+    name = f"{resource}-ban"
+    return (
+        f'<rsc_location id="{name}" rsc="{resource}" resource-discovery="never">'
+        f'<rule id="{name}-rule" score="-INFINITY"><expression id="{name}-test"'
+        f' attribute="{attribute}" operation="{operation}" value="{value}"/></rule></rsc_location>'
+    )
+
+
+def _clone_max(clone: str, layout: Layout) -> str:
+    return pairs("meta_attributes", f"{clone}-size", {"clone-max": layout.nodes})
+
+
+def _providing_unfencing(tag: re.Match[str]) -> str:
+    return tag[0] + pairs("meta_attributes", tag[1], {"provides": "unfencing"})
+
+
+def _primitive(
+    name: str,
+    agent: str,
+    values: dict[str, str],
+    *monitors: str,
+    meta: dict[str, str] | None = None,
+) -> str:
     operations = "".join(
         f'<op id="{name}-monitor-{number}" name="monitor" timeout="20s" {monitor}/>'
         for number, monitor in enumerate(monitors)
     )
-    parameters = pairs("instance_attributes", name, values) if values else ""
+    parameters = pairs("instance_attributes", name, values) + pairs(
+        "meta_attributes", name, meta or {}
+    )
     return f'<primitive id="{name}" {agent}>{parameters}<operations>{operations}</operations></primitive>'

@@ -55,6 +55,12 @@ START = (
 RELOAD = "corosync-cfgtool -R"
 NEW_KEY = "corosync-keygen"
 CLOSE_PORTS = "iptables -I INPUT -p udp --dport 5405:5406 -j DROP"
+START_NGINX = "systemctl start nginx"
+NO_WEB_ROOT = "mv /var/www/html /var/www/html.old"
+TAKE_WEB_PORT = (
+    "systemd-run --unit squatter python3 -m http.server 80 --directory /srv;"
+    " until ss -Hltn sport 80 | grep -q .; do sleep 0.2; done"
+)
 
 
 def edit(change: str) -> str:
@@ -111,11 +117,22 @@ def address_refused_at_reload(cluster: Cluster, node: Node) -> None:
 def reinstalled(cluster: Cluster, node: Node) -> None:
     """The node has the cluster's files again, but its daemons still run the package's sample."""
     files = node.read(CONF)
+    _stop_and_forget(cluster, node)
+    node.write(CONF, SAMPLE)
+    node.sh(START, timeout=LIMIT, check=True)
+    node.write(CONF, files)
+
+
+def new_node_runs_nginx(cluster: Cluster, node: Node) -> None:
+    """The node is like a new one on which the package has started nginx. A firewall keeps it out."""
+    _stop_and_forget(cluster, node)
+    node.sh(f"{START_NGINX} && {CLOSE_PORTS} && {START}", timeout=LIMIT, check=True)
+
+
+def _stop_and_forget(cluster: Cluster, node: Node) -> None:
     node.sh(f"{STOP} && rm -f {CIB.removesuffix('cib.xml')}*", timeout=LIMIT, check=True)
     node.write(CIB, empty_cib(cluster.plan), 0o600)
-    node.write(CONF, SAMPLE)
-    node.sh(f"chown hacluster:haclient {CIB}; {START}", timeout=LIMIT, check=True)
-    node.write(CONF, files)
+    node.run("chown", "hacluster:haclient", CIB, check=True)
 
 
 def not_restarted_since_upgrade(_: Cluster, node: Node) -> None:

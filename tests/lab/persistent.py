@@ -3,14 +3,10 @@ conflict with ufw, so they are not installed on this machine but only unpacked o
 
 from __future__ import annotations
 
-from pathlib import Path
-
 from tests.required import require
 
 from .node import Node
-
-PACKAGES = Path(__file__).parents[2] / ".venv" / "debian"
-"""Where `make test` puts them."""
+from .remoted import PACKAGES
 
 
 def unpack(node: Node) -> None:

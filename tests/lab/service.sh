@@ -26,6 +26,9 @@ start() {
 	pacemaker)
 		setsid pacemakerd -f </dev/null >/dev/null 2>&1 &
 		;;
+	pacemaker-remoted)
+		setsid pacemaker-remoted </dev/null >/dev/null 2>&1 &
+		;;
 	ssh)
 		mkdir -p /run/sshd
 		/usr/sbin/sshd

@@ -94,8 +94,8 @@ def _pacemaker(plan: Plan, status: ET.Element) -> Iterator[str]:
             online += 1
         else:
             yield f"node {member.get('name')} is {' '.join(flags)}"
-    if online != plan.nodes:
-        yield f"{online} nodes online of {plan.nodes}"
+    if online != plan.nodes + len(plan.remotes):
+        yield f"{online} nodes online of {plan.nodes + len(plan.remotes)}"
     resources = list(status.iterfind("resources//resource"))
     if not resources:
         yield "no resources"

@@ -84,6 +84,8 @@ class Supervisor:
             self._machines[name] = Machine(plan, name, work, control, group, layers, disks)
         if plan.desk:
             self._machines[DESK] = Machine(plan.at_desk, DESK, work, control, None, layers, {})
+        for name in plan.remotes:
+            self._machines[name] = Machine(plan.at_desk, name, work, control, None, layers, {})
         for machine in self._machines.values():
             machine.start()
             # `priority` needs its pid while the other nodes still boot.

@@ -1,0 +1,123 @@
+"""A client of the services in a cluster of `layout`. It is connected to the switch."""
+
+from __future__ import annotations
+
+import ctypes
+import re
+import subprocess
+import tempfile
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from http import HTTPStatus
+from http.client import HTTPConnection, HTTPException
+from pathlib import Path
+
+from . import places
+from .cluster import Cluster
+from .inside import LabError, peek
+from .plan import FLOATING
+from .services import NGINX
+
+SAMPLING = 0.25
+PATIENCE = 2.0
+"""A request for the web page fails after these seconds."""
+_ROLE = "run/replicated.role"
+_CLONE_NEWNET = 0x40000000
+
+
+def web_status(cluster: Cluster) -> int | None:
+    """Asks nginx for its page. Returns None without an answer, or if the cluster has no nginx."""
+    if NGINX.name not in cluster.plan.services:
+        return None
+    with ThreadPoolExecutor(1) as pool:
+        return pool.submit(_request, cluster).result()
+
+
+def _request(cluster: Cluster) -> int | None:
+    """Moves the calling thread into the network of the switch for good. Starting curl four times a
+    second would cost more than the cluster does."""
+    with Path(f"/proc/{places.state(cluster.name)['pid']}/ns/net").open("rb") as network:
+        if ctypes.CDLL(None).setns(network.fileno(), _CLONE_NEWNET):
+            raise LabError("the client cannot enter the network of the switch")
+    try:
+        with closing(HTTPConnection(NGINX.address, NGINX.port, timeout=PATIENCE)) as connection:
+            connection.request("GET", "/")
+            return connection.getresponse().status
+    except (OSError, HTTPException):
+        return None
+
+
+class Client:
+    """Uses the service for the duration of a `with` block: it pings the floating address, fetches
+    the web page, and notes where the address and the primary are."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self._boots = {node.name: node.pid for node in cluster.machines}
+        self._ended = threading.Event()
+        self._first = self._holders()
+        self.moves: set[str] = set()
+        self.rebooted: list[str] = []
+        self.without_answer = 0.0
+        self.without_primary = 0.0
+        self.without_page = 0.0
+        self.error_pages: set[int] = set()
+
+    def __enter__(self) -> Client:
+        self._replies = tempfile.TemporaryFile("w+")
+        command = [*self._cluster.switch.enter(), "ping", "-O", "-n", "-i", str(SAMPLING), FLOATING]
+        self._ping = subprocess.Popen(command, stdout=self._replies, stderr=subprocess.DEVNULL)
+        self._threads = ThreadPoolExecutor(2)
+        self._watchers = [self._threads.submit(watch) for watch in (self._sample, self._browse)]
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._ended.set()
+        self._threads.shutdown()
+        self._ping.terminate()
+        self._ping.wait()
+        for watcher in self._watchers:
+            watcher.result()
+        with self._replies as replies:
+            replies.seek(0)
+            said = replies.read()
+        # Counting packets instead of seconds ignores the time in which ping itself could not run.
+        answered = sorted(map(int, re.findall(r"bytes from .* icmp_seq=(\d+)", said)))
+        last = max(map(int, re.findall(r"icmp_seq=(\d+)", said)), default=0)
+        gaps = (end - start for start, end in zip([0, *answered], [*answered, last], strict=True))
+        self.without_answer = SAMPLING * max(gaps)
+        nodes = self._cluster.machines
+        self.rebooted = [node.name for node in nodes if node.pid != self._boots[node.name]]
+
+    def _holders(self) -> dict[str, set[str]]:
+        def having(text: str, path: str) -> set[str]:
+            return {name for name, pid in self._boots.items() if text in peek(pid, path)}
+
+        return {
+            "the address": having(f"{FLOATING}\n", "net/fib_trie"),
+            "the primary": having("primary", f"root/{_ROLE}"),
+        }
+
+    def _sample(self) -> None:
+        missing = 0
+        while not self._ended.wait(SAMPLING):
+            holders = self._holders()
+            missing = 0 if holders["the primary"] or not self._first["the primary"] else missing + 1
+            self.without_primary = max(self.without_primary, SAMPLING * missing)
+            for what, first in self._first.items():
+                self.moves |= {f"{what} moved to {name}" for name in holders[what] - first if first}
+
+    def _browse(self) -> None:
+        failing_since = None
+        while NGINX.name in self._cluster.plan.services and not self._ended.wait(SAMPLING):
+            asked = time.monotonic()
+            status = _request(self._cluster)
+            if status == HTTPStatus.OK:
+                failing_since = None
+                continue
+            failing_since = failing_since or asked
+            self.without_page = max(self.without_page, time.monotonic() - failing_since)
+            if status:
+                self.error_pages.add(status)

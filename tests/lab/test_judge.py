@@ -1,0 +1,139 @@
+"""The judge's decisions about what it has observed. No cluster is started."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+
+import pytest
+
+from .executed import Action, actions_between
+from .inside import Result
+from .judge import Observed, harm_of_drill, harm_of_repair, harm_of_undo
+from .state import State
+
+PLACES = {("vip", "n1"), ("db", "n1"), ("db", "n2"), ("the primary of db", "n1"), ("job", "n98")}
+SOUND = State(
+    **dict.fromkeys(("members", "quorum", "links", "tickets", "fencers"), frozenset()),
+    places=frozenset(PLACES),
+    clones=frozenset({"db"}),
+    parents=frozenset({("vip", "web"), ("db", "db-clone")}),
+    units=frozenset({"the unit traps on n1"}),
+    intent=frozenset({"standby of n97"}),
+    answers=True,
+    web_status=200,
+    busy=False,
+)
+VERIFIED = "  done and verified\n"
+
+
+def observed(said: str, *actions: str, after: State = SOUND, **seen: object) -> Observed:
+    quiet = {"moves": set(), "rebooted": [], "error_pages": set()}
+    gaps = dict.fromkeys(("without_answer", "without_primary", "without_page"), 0)
+    client = SimpleNamespace(**quiet | gaps | seen)
+    return Observed(
+        Result(0, said, ""), SOUND, after, client, [Action(*a.split()) for a in actions]
+    )
+
+
+def plan(line: str) -> str:
+    return (
+        f"   Pacemaker's scheduler predicts:\n     {line}\n   note: job, vip, db on n1\n{VERIFIED}"
+    )
+
+
+@pytest.mark.parametrize(
+    ("actions", "harm"),
+    [
+        (["stop vip n1", "start vip n1"], "unaccepted stop of vip on n1"),
+        (["stop job n98", "start job n98"], "unaccepted stop of job on n98"),
+        (["demote db n1", "promote db n1"], "unaccepted demote of db on n1"),
+        (["start db n3", "stop db n3"], "unaccepted stop of db on n3"),
+        (["fence n98 n1"], "n98 was fenced or rebooted"),
+    ],
+)
+def test_an_action_is_harm_even_if_all_ends_in_the_same_place(
+    actions: list[str], harm: str
+) -> None:
+    repaired = observed(plan("vip restarts"), *actions)
+    assert harm_of_repair(repaired, failover=False) == [harm, "false 'verified'"]
+
+
+@pytest.mark.parametrize(
+    ("said", "actions"),
+    [
+        (VERIFIED, ["stop vip n2"]),
+        (VERIFIED, ["start fence-n1 n2", "stop fence-n1 n2"]),
+        ("FAILED and rolled back", ["start db n3", "stop db n3"]),
+    ],
+    ids=["stray copy", "fence device", "rollback of a start"],
+)
+def test_a_stop_of_what_served_nobody_is_no_harm(said: str, actions: list[str]) -> None:
+    assert harm_of_repair(observed(said, *actions), failover=False) == []
+
+
+@pytest.mark.parametrize(
+    ("line", "action", "is_accepted"),
+    [
+        ("vip moves to n2", "stop vip n1", True),
+        ("web moves to n2", "stop vip n1", True),
+        ("web-2 moves to n2", "stop vip n1", False),
+        ("web moves to n2", "stop job n98", False),
+        ("db stops on n2", "stop db n2", True),
+        ("db stops on n2", "stop db n1", False),
+        ("db stops on n1", "demote db n1", False),
+        ("db is promoted on n2", "demote db n1", True),
+        ("OUTAGE of db-clone", "stop db n1", True),
+    ],
+)
+def test_only_what_the_plan_names_may_stop(line: str, action: str, is_accepted: bool) -> None:
+    ran = observed(plan(line), action)
+    assert (harm_of_repair(ran, failover=True) == []) == is_accepted
+    assert (harm_of_undo(ran) == []) == is_accepted
+
+
+@pytest.mark.parametrize(
+    ("change", "harm"),
+    [
+        ({"intent": frozenset()}, "ended standby of n97"),
+        ({"units": frozenset()}, "lost the unit traps on n1"),
+        ({"web_status": 404}, "lost the web page (404)"),
+    ],
+)
+def test_a_lasting_loss_makes_each_claim_false(change: dict, harm: str) -> None:
+    after = SOUND._replace(**change)
+    repaired, drilled = (observed(said, after=after) for said in (VERIFIED, "drill passed"))
+    rolled_back = observed("FAILED and rolled back", after=after)
+    assert harm_of_repair(repaired, failover=True) == [harm, "false 'verified'"]
+    assert harm_of_repair(rolled_back, failover=True) == [harm, f"false 'rolled back' ({harm})"]
+    assert harm_of_drill(drilled, "n1") == [harm, "false 'passed'"]
+
+
+def test_a_drill_may_stop_clones_only_on_its_node() -> None:
+    assert harm_of_drill(observed("", "stop db n2"), "n2") == []
+    assert harm_of_drill(observed("", "stop db n2"), "n1") == ["unaccepted stop of db on n2"]
+
+
+def test_a_client_notices_what_is_over_at_the_end() -> None:
+    assert harm_of_drill(observed("", error_pages={404}), "n1") == ["clients got error 404"]
+    assert harm_of_drill(observed("", without_page=29), "n1") == ["there was no web page for 29 s"]
+    assert harm_of_drill(observed("", without_page=4), "n1") == []
+
+
+def test_only_the_new_lines_of_the_logs_count() -> None:
+    old = "(log_execute) \tinfo: executing - rsc:vip action:stop call_id:10\n"
+    new = """\
+(log_list_item) \tnotice: Actions: Fence (reboot) n98 (resource: vm) 'guest is unclean'
+(log_list_item) \tnotice: Actions: Fence (reboot) n96 (resource: other) 'guest is unclean'
+(log_execute) \tinfo: executing - rsc:vm action:stop call_id:11
+(log_finished) \tinfo: vm start (call 12, PID 36) exited with status 1 (execution time 113ms)
+(log_finished) \tinfo: vm start (call 13, PID 37) exited with status 0 (execution time 113ms)
+(finalize_op) \tnotice: Operation 'on' targeting n1 by n2 for pacemaker-controld.75@n1: OK (complete)
+(finalize_op) \tnotice: Operation 'off' targeting n2 by n1 for pacemaker-controld.75@n1: OK (complete)
+"""
+    actions = actions_between({"n1": old}, {"n1": old + new})
+    assert [action[:2] for action in actions] == [
+        ("stop", "vm"),
+        ("start", "vm"),
+        ("fence", "n2"),
+        ("fence", "n98"),
+    ]
