@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from .chaos.claims import DRILL_PASSED, PARTLY_REPAIRED, REPAIRED
 from .chaos.draw import draw
 from .chaos.trial import trial
 from .fixtures import lab
@@ -12,15 +13,17 @@ from .lab import Lab
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab
 SEEDS = {
-    16: "2 nodes, 2 links, attribute; starts-with-another-key (n2)",
-    34: "2 nodes, 1 link; sample-cluster (n1)",
-    41: "2 nodes, 2 links, quorum device; link-blocked (n2)",
+    18: "2 nodes, 2 links, guest, remote, nginx; no fault; drill",
+    60: "2 nodes, 1 link, unfencing, dependent unit; starts-with-another-key (n2)",
+    65: "2 nodes, 2 links, remote, nginx; starts-with-another-cipher (n1)",
 }
 """These draws are cheap. The text shows when a change has given a seed another meaning."""
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_a_repair_and_its_undo_do_no_harm(lab: Lab, seed: int) -> None:
+def test_a_repair_with_its_undo_or_a_drill_does_no_harm(lab: Lab, seed: int) -> None:
     drawn = draw(seed)
     assert str(drawn).startswith(SEEDS[seed])
-    assert trial(lab, drawn).violations == []
+    verdict = trial(lab, drawn)
+    assert verdict.violations == []
+    assert verdict.claim.kind in (REPAIRED, PARTLY_REPAIRED, DRILL_PASSED)

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from .chaos.draw import COLLEAGUES, FAULTS, draw
+from .chaos.draw import COLLEAGUES, FAULTS, FEATURES, LATENT_FAULTS, draw
 from .cluster import Cluster
 from .plan import Plan
 
@@ -29,7 +29,8 @@ def test_impossible(options: dict[str, Any]) -> None:
         Cluster(Plan(**options))
 
 
-def test_the_first_seeds_draw_every_fault_and_colleague() -> None:
-    draws = [draw(seed) for seed in range(1, 151)]
-    assert {fault for drawn in draws for fault in drawn.faults} == set(FAULTS)
+def test_the_first_seeds_draw_every_fault_feature_and_colleague() -> None:
+    draws = [draw(seed) for seed in range(1, 301)]
+    assert {fault for drawn in draws for fault in drawn.faults} == {*FAULTS, *LATENT_FAULTS}
+    assert all(any(getattr(drawn.layout, name) for drawn in draws) for name in FEATURES)
     assert {drawn.colleague for drawn in draws} == {None, *COLLEAGUES}

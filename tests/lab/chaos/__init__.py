@@ -1,5 +1,5 @@
-"""The chaos test draws a cluster, its faults and a repair from a seed, and lets `judge` watch the repair
-and its undo.
+"""The chaos test draws a cluster, its faults and a repair or a drill from a seed. `judge` watches the
+repair and its undo, or the drill.
 
     python -m tests.lab.chaos 1 150 --jobs 6 --logs FOLDER    # as root
     python -m tests.lab.chaos 1 150 --list                    # only shows what the seeds draw

@@ -8,26 +8,37 @@ import sys
 import time
 import traceback
 from collections import Counter
+from collections.abc import Iterator
 from contextlib import redirect_stdout
 from functools import partial
 from pathlib import Path
+from typing import NamedTuple
 
 from tests import disks
 from tests.stacks.stack import HOST
 
-from .. import available, preloaded, qnetd
+from .. import available, preloaded, qnetd, remoted, service_layer
 from ..lab import Lab
+from .claims import Claim
 from .draw import draw
 from .trial import SetUpError, trial
 
 CLEAN, VIOLATED, NOT_COUNTED = "without violations", "with violations", "not counted"
 
 
-def run(logs: Path, seed: int) -> tuple[str, str]:
-    """Returns the kind of the result, and the line about it."""
+class Outcome(NamedTuple):
+    """`kind` is the judge's verdict on a seed, and `line` says all about it."""
+
+    seed: int
+    kind: str
+    claim: Claim | None
+    line: str
+
+
+def run(logs: Path, seed: int) -> Outcome:
     if preloaded.serves(HOST):
         preloaded.server()  # It loads while the first cluster starts.
-    drawn, started = draw(seed), time.monotonic()
+    drawn, started, claim = draw(seed), time.monotonic(), None
     with (logs / f"{seed}.log").open("w", 1, encoding="utf-8") as log, redirect_stdout(log):
         try:
             verdict = trial(Lab(), drawn)
@@ -38,10 +49,27 @@ def run(logs: Path, seed: int) -> tuple[str, str]:
         else:
             kind = VIOLATED if verdict.violations else CLEAN
             judged = f"VIOLATIONS: {'; '.join(verdict.violations)}" if verdict.violations else "ok"
-            result = f"{verdict.repair}, {verdict.undo} | {judged}"
+            claim = verdict.claim
+            remarks = f" ({'; '.join(claim.remarks)})" if claim.remarks else ""
+            result = f"{claim.kind}{remarks}, {verdict.other_claim} | {judged}"
         line = f"{seed} | {drawn} | {result} | {time.monotonic() - started:.0f} s"
         print(line)
-    return kind, line
+    return Outcome(seed, kind, claim, line)
+
+
+def summary(outcomes: list[Outcome]) -> Iterator[str]:
+    """Lists each refusal with its draw, as only a reader can tell whether it was needless."""
+    claims = {outcome.seed: outcome.claim for outcome in sorted(outcomes) if outcome.claim}
+    for seed, claim in claims.items():
+        if claim.refusals:
+            yield f"refusals in {seed} ({claim.kind}): {draw(seed)}"
+            yield from (f"    {why}" for why in claim.refusals)
+    kinds = Counter(claim.kind for claim in claims.values())
+    yield "claims: " + ", ".join(f"{count} {kind}" for kind, count in kinds.most_common())
+    verdicts = Counter(outcome.kind for outcome in outcomes)
+    yield "draws: " + ", ".join(
+        f"{verdicts[kind]} {kind}" for kind in (CLEAN, VIOLATED, NOT_COUNTED)
+    )
 
 
 def main() -> int:
@@ -58,16 +86,18 @@ def main() -> int:
     if options.list:
         print(*(f"{seed} | {draw(seed)}" for seed in seeds), sep="\n")
         return 0
-    if obstacle := available.why_not(full=True) or qnetd.why_not() or disks.why_not():
+    needs = (qnetd, disks, remoted, service_layer)
+    obstacles = (available.why_not(full=True), *(need.why_not() for need in needs))
+    if obstacle := next(filter(None, obstacles), None):
         parser.error(obstacle)
     options.logs.mkdir(parents=True, exist_ok=True)
-    counts = Counter(dict.fromkeys((CLEAN, VIOLATED, NOT_COUNTED), 0))
+    outcomes = []
     with multiprocessing.Pool(options.jobs) as pool:
-        for kind, line in pool.imap_unordered(partial(run, options.logs), seeds):
-            counts[kind] += 1
-            print(line, flush=True)
-    print("draws:", ", ".join(f"{count} {kind}" for kind, count in counts.items()))
-    return int(counts[CLEAN] != len(seeds))
+        for outcome in pool.imap_unordered(partial(run, options.logs), seeds):
+            outcomes.append(outcome)
+            print(outcome.line, flush=True)
+    print(*summary(outcomes), sep="\n")
+    return int(any(outcome.kind != CLEAN for outcome in outcomes))
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Turns a seed into a cluster, its faults, and the options of a repair."""
+"""Turns a seed into a cluster, its faults, and the options of a repair or a drill."""
 
 from __future__ import annotations
 
@@ -8,19 +8,23 @@ from typing import NamedTuple
 
 from .. import mishaps
 from ..faults import KEY
-from ..layout import SHORT_MSGWAIT, TOKEN, Layout, Sbd
+from ..layout import REMOTE, SHORT_MSGWAIT, TOKEN, Layout, Sbd
 from ..mishaps import (
     CLOSE_PORTS,
     NEW_KEY,
+    NO_WEB_ROOT,
     OTHER_PORT,
     RELOAD,
+    START_NGINX,
     STOP,
+    TAKE_WEB_PORT,
     Mishap,
     edit,
     on_all_nodes,
     on_the_node,
     starts_after,
 )
+from ..services import NGINX
 
 
 class Fault(NamedTuple):
@@ -35,6 +39,10 @@ class Fault(NamedTuple):
 
 def _two_links(layout: Layout) -> bool:
     return layout.links == 2
+
+
+def _has_nginx(layout: Layout) -> bool:
+    return layout.nginx
 
 
 def _two_votes(layout: Layout) -> bool:
@@ -53,9 +61,10 @@ FAULTS = (
     Fault("address-refused", mishaps.address_refused_at_reload, 1, "address"),
     Fault("comment-behind-addresses", mishaps.comment_behind_addresses, 1, "address"),
     Fault("sample-cluster", mishaps.reinstalled, 3, "daemons"),
+    Fault("new-node-runs-nginx", mishaps.new_node_runs_nginx, 14, "daemons", _has_nginx),
     Fault("weak-key", mishaps.key_of_zeros, 2, "key"),
     Fault("wrong-votes", on_all_nodes(_MORE_VOTES, RELOAD), 1, "votes", _two_votes),
-    Fault("port-not-in-effect", on_all_nodes(OTHER_PORT), 4, "port"),
+    Fault("port-not-in-effect", on_all_nodes(OTHER_PORT), 7, "port"),
     Fault("port-refused", on_all_nodes(OTHER_PORT, RELOAD), 2, "port"),
     Fault("token-not-reloaded", on_all_nodes(_LONGER_TOKEN), 2, "token"),
     Fault("token-differs", on_the_node(_LONGER_TOKEN), 1, "token"),
@@ -65,21 +74,38 @@ FAULTS = (
     Fault("interface-down", on_the_node("ip link set eth1 down"), 1, "interface", _two_links),
     Fault("old-pacemaker", mishaps.not_restarted_since_upgrade, 4, "daemons"),
     Fault("pacemaker-stopped", on_the_node("systemctl stop pacemaker"), 1, "daemons"),
+    Fault(
+        "stopped-node-runs-nginx", on_the_node(f"{STOP}; {START_NGINX}"), 5, "daemons", _has_nginx
+    ),
     Fault("node-stopped", on_the_node(STOP), 1, "daemons"),
     Fault("all-stopped", on_all_nodes(STOP), 1, "daemons"),
     # The cluster is built with this one.
     Fault("short-msgwait", lambda *_: None, 6, "sbd", lambda layout: layout.sbd is not None),
 )
 """They happen in this order, so that a restart for one fault does not put another into effect."""
+LATENT_FAULTS = (
+    Fault("no-web-root", on_the_node(NO_WEB_ROOT), 2, "nginx", _has_nginx),
+    Fault("web-port-taken", on_the_node(TAKE_WEB_PORT), 2, "nginx", _has_nginx),
+    Fault("typo-for-nginx", on_the_node(f"echo 'typo;' >> {NGINX.config}"), 2, "nginx", _has_nginx),
+    Fault("no-nginx", on_the_node("rm /usr/sbin/nginx"), 1, "nginx", _has_nginx),
+    Fault("pacemaker-not-running", on_the_node("systemctl stop pacemaker"), 1, "daemons"),
+)
+"""Before a drill, one of these may happen on each node but the tested one. No client notices them."""
 COLLEAGUES = {
     "maintenance": "crm_attribute --name maintenance-mode --update true",
     "standby": "crm_standby --update on",
+    "standby of the remote node": f"crm_standby --node {REMOTE} --lifetime reboot --update on",
 }
 ON_THE_NODE, COPY_FILES, WHOLE_CLUSTER = "--fix", "--on --fix", "--fix-cluster"
+DRILL = "drill"
+FEATURES = """
+    quorum_device sbd ticket replica attribute guest remote unfencing nginx dependent_unit
+    """.split()
 
 
 class Draw(NamedTuple):
-    """`victim` is the node that the faults mainly concern. `colleague` is a key of `COLLEAGUES`."""
+    """`victim` is the node that the faults mainly concern. `colleague` is a key of `COLLEAGUES`.
+    A drill tests the node that has the floating address, and has no use for the options of a repair."""
 
     seed: int
     layout: Layout
@@ -92,9 +118,11 @@ class Draw(NamedTuple):
 
     def __str__(self) -> str:
         layout = self.layout
-        features = ("quorum_device", "sbd", "ticket", "replica", "attribute")
         cluster = [f"{layout.nodes} nodes", f"{layout.links} link{'s' * (layout.links > 1)}"]
-        cluster += [name.replace("_", " ") for name in features if getattr(layout, name)]
+        cluster += [name.replace("_", " ") for name in FEATURES if getattr(layout, name)]
+        if self.way == DRILL:
+            latent = " + ".join(fault.name for fault in self.faults) or "no fault"
+            return f"{', '.join(cluster)}; {latent}; drill"
         faults = f"{' + '.join(fault.name for fault in self.faults)} ({self.victim})"
         colleague = f", a colleague's {self.colleague}" if self.colleague else ""
         repair = f"{self.way} --allow {self.allow}{' --stop-cluster' * self.stop_cluster}"
@@ -107,16 +135,25 @@ def draw(seed: int) -> Draw:
     def chance(percent: int) -> bool:
         return dice.random() < percent / 100
 
+    is_drill, has_sbd = chance(22), chance(15)
     layout = Layout(
-        nodes=3 if chance(25) else 2,
-        links=2 if chance(50) else 1,
-        quorum_device=chance(20),
-        sbd=Sbd() if chance(20) else None,
-        ticket=chance(30),
-        replica=chance(30),
-        attribute=chance(30),
+        nodes=3 if chance(20) else 2,
+        links=2 if chance(60) else 1,
+        quorum_device=chance(15),
+        sbd=Sbd() if has_sbd else None,
+        ticket=chance(20),
+        replica=chance(20),
+        attribute=chance(20),
+        guest=chance(30),
+        remote=chance(30),
+        unfencing=chance(30) and not has_sbd,
+        nginx=chance(80 if is_drill else 35),
+        dependent_unit=chance(40),
     )
-    faults = _faults(dice, layout, 2 if chance(35) else 1)
+    if is_drill:
+        latent = _faults(dice, LATENT_FAULTS, layout, 1 if layout.nginx and chance(60) else 0)
+        return Draw(seed, layout, latent, "", None, DRILL, "none", stop_cluster=False)
+    faults = _faults(dice, FAULTS, layout, 2 if chance(35) else 1)
     if faults[1:] and faults[-1].name == "all-stopped":
         # Pacemaker does not stop on a node that the first fault has separated: it waits for a fencing.
         faults = faults[-1:] if faults[0].name.startswith(("starts-", "address-")) else faults
@@ -127,16 +164,20 @@ def draw(seed: int) -> Draw:
         # The sample's only node is called node1, and so is the first node of many real clusters.
         layout = layout._replace(prefix="node")
     victim = "n1" if chance(30) else f"n{layout.nodes}"
-    colleague = dice.choice(sorted(COLLEAGUES)) if chance(20) else None
+    colleague = dice.choice(("maintenance", "standby")) if chance(15) else None
+    if layout.remote and chance(40):
+        colleague = "standby of the remote node"
     (way,) = dice.choices((WHOLE_CLUSTER, ON_THE_NODE, COPY_FILES), (8, 1, 1))
     (allow,) = dice.choices(("none", "reload", "restart", "failover"), (1, 1, 4, 6))
     stop_cluster = chance(60) and way == WHOLE_CLUSTER
     return Draw(seed, layout, faults, victim, colleague, way, allow, stop_cluster)
 
 
-def _faults(dice: Random, layout: Layout, number: int) -> tuple[Fault, ...]:
-    possible, chosen = [fault for fault in FAULTS if fault.fits(layout)], []
+def _faults(
+    dice: Random, table: tuple[Fault, ...], layout: Layout, number: int
+) -> tuple[Fault, ...]:
+    possible, chosen = [fault for fault in table if fault.fits(layout)], []
     for _ in range(number):
         chosen += dice.choices(possible, [fault.weight for fault in possible])
         possible = [fault for fault in possible if fault.subject != chosen[-1].subject]
-    return tuple(sorted(chosen, key=FAULTS.index))
+    return tuple(sorted(chosen, key=table.index))
