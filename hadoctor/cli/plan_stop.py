@@ -41,7 +41,8 @@ def answer_stop(
 ) -> StopPlan:
     """Returns whether the named nodes may be stopped. `configurations` are the subjects of `against` if
     those are plain files. Ends the program if the cluster cannot be read."""
-    from hadoctor.diagnosis.stop import ExaminedCluster, plan_stop
+    from hadoctor.diagnosis.stop import ExaminedCluster
+    from hadoctor.diagnosis.stop.plan import plan_stop
 
     diagnosis = None if configurations else _diagnose(options, on, against)
     cluster = (

@@ -15,7 +15,7 @@ which has the steps of `hadoctor check`.
 * `hints/` adds recent changes to the causes, and `comparison/` differences from healthy nodes or saved
   facts. `correlation` says which changes can lead to which failures, for these two and for `history/`.
 * `planned_states` lists the nodes that are out of service on purpose.
-* `takeover` says whether the remaining nodes can serve the resources of others, by what `examined_nodes`
-  knows of them. `stop` says whether nodes may be stopped, and `reboot` whether they would come back.
+* `stop/` says what the standby, stop or loss of nodes does, by what `examined_nodes` knows of them. It asks
+  `takeover` whether the others can serve the resources, and `reboot` whether the nodes would come back.
 * `wait_conditions` says whether the cluster is ready after planned work, and `survival` whether it would
   survive the loss of a node. Both use the member that `member_view` chooses."""

@@ -5,20 +5,23 @@ those about a service that clients could not use after a failover."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
-from hadoctor.diagnosis.examined_nodes import ExaminedNode, examined_nodes
+from hadoctor.diagnosis.examined_nodes import examined_nodes
 from hadoctor.diagnosis.member_view import MemberView, best_member_view
-from hadoctor.diagnosis.takeover import TakeoverJudge
+from hadoctor.diagnosis.stop import ExaminedCluster, StopPlan
+from hadoctor.diagnosis.stop.judge import judge_stop
 from hadoctor.diagnosis.wait_conditions import why_not_current
 from hadoctor.facts.invariants import Health, Invariant, Status
 from hadoctor.facts.node.failover import Failover, Takeovers
 from hadoctor.facts.node.readiness import Readiness
 from hadoctor.facts.node.replication import Replications
-from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.scheduler.moves import ActiveNodes, active_nodes
+from hadoctor.scheduler.objection import StopKind
+from hadoctor.scheduler.plan.stop import Handover
+from hadoctor.scheduler.situation import Situation
 from hadoctor.thing import node as node_thing
 
 if TYPE_CHECKING:
@@ -42,20 +45,24 @@ def survival(diagnosis: Diagnosis) -> dict[str, bool | None]:
         takeovers = check_takeovers(scheduler, view.facts, readiness)
     failovers = takeovers.failovers if isinstance(takeovers, Takeovers) else ()
     nodes = examined_nodes(diagnosis, view.state)
-    answers = {
-        # A certain outage outweighs a doubt, and a doubt outweighs a yes.
-        failover.lost_node: min(
-            _survives(failover, view, health),
-            _can_serve(failover, view, nodes),
-            key=(False, None, True).index,
-        )
-        for failover in failovers
-    }
+    pacemaker, file = view.facts.get(Pacemaker), view.facts.get(PacemakerFile)
+    answers = {}
+    if isinstance(pacemaker, Pacemaker) and isinstance(file, PacemakerFile):
+        situation = Situation(pacemaker, file.source.data.lstrip())
+        cluster = ExaminedCluster(situation, view.state, view.facts, nodes)
+        for failover in failovers:
+            plan = _judge_loss(failover, cluster)
+            # A certain outage outweighs a doubt, and a doubt outweighs a yes.
+            answers[failover.lost_node] = min(
+                _survives(failover, plan, view, health),
+                _can_serve(plan, view),
+                key=(False, None, True).index,
+            )
     online = (node.name for node in view.state.nodes if node.type == "member" and node.online)
     return {name: answers.get(name) for name in online}
 
 
-def _survives(failover: Failover, view: MemberView, health: Health) -> bool | None:
+def _survives(failover: Failover, plan: StopPlan, view: MemberView, health: Health) -> bool | None:
     """Returns the result of a simulated loss, corrected by what the running cluster shows: the simulation
     takes votes and fencing from the configuration."""
     broken = {item.invariant for item in health.observations if item.status is Status.BROKEN}
@@ -68,7 +75,8 @@ def _survives(failover: Failover, view: MemberView, health: Health) -> bool | No
     if failover.works is False or cannot_be_fenced:
         return False
     if Invariant.QUORUM in broken:
-        return False if _loses_quorum(failover.lost_node, view) else None
+        is_lost = plan.quorum is not None and not plan.quorum.quorate
+        return False if is_lost and view.state.no_quorum_policy != "ignore" else None
     own = health.of_node(view.member.subject.input.path)
     assumed = Invariant.QUORUM, Invariant.FENCING, Invariant.RESOURCES
     replications = view.facts.get(Replications)
@@ -83,31 +91,23 @@ def _survives(failover: Failover, view: MemberView, health: Health) -> bool | No
     return None if promotes_unknown_copy else failover.works
 
 
-def _can_serve(
-    failover: Failover, view: MemberView, nodes: Mapping[str, ExaminedNode]
-) -> bool | None:
-    """Returns whether the remaining nodes pass the checks that `plan --stop` makes of them."""
-    pacemaker = view.facts.get(Pacemaker)
-    if not (failover.works and isinstance(pacemaker, Pacemaker)):
-        return None
-    before = active_nodes(view.state, pacemaker)
+def _judge_loss(failover: Failover, cluster: ExaminedCluster) -> StopPlan:
+    before = active_nodes(cluster.state, cluster.situation.pacemaker) if failover.works else {}
     after = {id_: _place_after(failover, id_, place) for id_, place in before.items()}
-    judge = TakeoverJudge(
-        pacemaker, view.state, view.facts, nodes, [failover.lost_node], before, after
-    )
-    serving = (
-        id_ for id_ in before if after[id_].nodes and not pacemaker.resources[id_].is_fencing
-    )
-    changes = [*filter(None, map(judge.change, serving))]
-    if any(change.obstacles for change in changes):
+    handover = Handover({id_: place for id_, place in before.items() if after[id_].nodes}, after)
+    return judge_stop(cluster, [failover.lost_node], StopKind.LOSS, lambda quorate: handover)
+
+
+def _can_serve(plan: StopPlan, view: MemberView) -> bool | None:
+    """Returns whether the remaining nodes pass the checks that `plan --stop` makes of them."""
+    if plan.objections:
         return False
     # For an agent that hadoctor does not know, the promotion score is all the evidence that there can be.
-    by_score = {id_ for id_, replication in judge.replications.items() if not replication.kind}
-    is_open = any(
-        change.doubts or change.unknown or (change.unchecked and change.resource not in by_score)
-        for change in changes
-    )
-    return None if is_open or any(judge.lost_servers()) else True
+    replications = view.facts.get(Replications)
+    by_id = replications.by_id if isinstance(replications, Replications) else {}
+    by_score = {id_ for id_, replication in by_id.items() if not replication.kind}
+    is_open = any(change.unchecked and change.resource not in by_score for change in plan.changes)
+    return None if is_open or plan.unknown else True
 
 
 def _place_after(failover: Failover, id_: str, place: ActiveNodes) -> ActiveNodes:
@@ -120,12 +120,3 @@ def _place_after(failover: Failover, id_: str, place: ActiveNodes) -> ActiveNode
             for names in (nodes, promoted)
         )
     )
-
-
-def _loses_quorum(lost: str, view: MemberView) -> bool:
-    """Returns whether the votes that are cast now would be too few without those of a node."""
-    quorum = view.facts.get(QuorumState)
-    if not isinstance(quorum, QuorumState) or view.state.no_quorum_policy == "ignore":
-        return False
-    votes = sum(voter.votes for voter in quorum.voters if view.state.name_of(voter.nodeid) == lost)
-    return quorum.total - votes < quorum.quorum

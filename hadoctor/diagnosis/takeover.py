@@ -1,12 +1,12 @@
 """Checks whether the remaining nodes can serve the resources when others stop or are lost.
 
 The scheduler only says where each resource would go. The facts and findings of those nodes say whether it
-would work there. `plan --stop` and the gauges for the loss of a node both use this."""
+would work there. This is a part of the answer of `stop.judge`."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from typing import NamedTuple, TypeVar
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from hadoctor.condition import Condition
 from hadoctor.defect import DifferingSettings, NeedsNode
@@ -24,10 +24,14 @@ from hadoctor.facts.node.start_obstacles import start_obstacles
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.address import IpLiteral
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import setting_text
-from hadoctor.scheduler.moves import ActiveNodes
+from hadoctor.scheduler.moves import ActiveNodes, active_nodes
+from hadoctor.scheduler.objection import Objection, Risk
+from hadoctor.scheduler.plan.stop import Handover
 from hadoctor.thing import ThingKind
+
+if TYPE_CHECKING:
+    from hadoctor.diagnosis.stop import ExaminedCluster
 
 FindingData = TypeVar("FindingData")
 
@@ -40,7 +44,7 @@ class ResourceChange(NamedTuple):
     """move, promote, restart, down, unmanaged, or continue for a clone that only loses an instance."""
     nodes: tuple[str, ...] = ()
     """The nodes that take over, or on which it goes on running."""
-    obstacles: tuple[str, ...] = ()
+    obstacles: tuple[Objection, ...] = ()
     """Why it would not work there."""
     unknown: tuple[str, ...] = ()
     """Why that cannot be told."""
@@ -58,27 +62,33 @@ class ResourceChange(NamedTuple):
 
 
 class TakeoverJudge:
-    """Compares a new placement of the resources with what the nodes have. `facts` are those of a member, and
-    `before` and `after` give the nodes of each resource with and without the `leaving` ones."""
+    """Compares a new placement of the resources with what the nodes have. If the cluster `is_broken`, errors
+    are expected, and only count if they name the resource."""
 
     def __init__(
         self,
-        pacemaker: Pacemaker,
-        state: ClusterState,
-        facts: Facts,
-        nodes: Mapping[str, ExaminedNode],
+        cluster: ExaminedCluster,
         leaving: Sequence[str],
-        before: Mapping[str, ActiveNodes],
-        after: Mapping[str, ActiveNodes],
+        handover: Handover,
+        *,
+        is_broken: bool = False,
     ) -> None:
-        self.pacemaker, self.nodes, self.leaving = pacemaker, nodes, leaving
-        self.before, self.after = before, after
+        self.pacemaker, self.nodes = cluster.situation.pacemaker, cluster.nodes
+        self.leaving, self.is_broken = leaving, is_broken
+        self.before, self.after = handover.before, handover.after
+        state, facts = cluster.state, cluster.facts
+        seen = facts.get(ClusterState)
+        self.examined_on = active_nodes(
+            seen if isinstance(seen, ClusterState) else state, self.pacemaker
+        )
+        """Where the resources ran when the nodes were examined. Earlier steps of a repair may move them."""
         self.members = [node.name for node in state.nodes if node.type == "member"]
         self.staying = [
             name for name in self.members if name in state.online_names and name not in leaving
         ]
         replications = facts.get(Replications)
         self.replications = replications.by_id if isinstance(replications, Replications) else {}
+        self.unfit_replicas = cluster.unfit_replicas or Replications(self.replications).objections()
 
     def node(self, name: str) -> ExaminedNode:
         return self.nodes.get(name) or ExaminedNode(name, Facts({}))
@@ -117,7 +127,8 @@ class TakeoverJudge:
 
     def _check_nodes(self, change: ResourceChange) -> ResourceChange:
         """Returns a change with what keeps its nodes from running the resource."""
-        id_, running = change.resource, self.before[change.resource].nodes
+        id_ = change.resource
+        running = self.examined_on.get(id_, ActiveNodes()).nodes or self.before[id_].nodes
         working = self.before[id_].promoted or running
         obstacles, unknown, unchecked, doubts = [], [], [], []
         for name in change.nodes:
@@ -145,7 +156,8 @@ class TakeoverJudge:
                     elif need.why_unchecked and is_started:
                         unchecked.append(f"the test of '{id_}' on {name}: {need.why_unchecked}")
                     elif need.problem and (is_started or need.kind is NeedKind.AGENT):
-                        obstacles.append(f"{name} cannot take over '{id_}': {need.description}")
+                        why = f"{name} cannot take over '{id_}': {need.description}"
+                        obstacles.append(Objection(Risk.TAKEOVER, id_, why))
                         break
             obstacles = obstacles or [*self._faults(id_, name)]
             doubts += self._dead_networks(id_, name)
@@ -226,7 +238,7 @@ class TakeoverJudge:
             if id_ in difference.resources and difference.separates(*names):
                 yield message_with_ignore_hint(reported)
 
-    def _faults(self, id_: str, name: str) -> Iterator[str]:
+    def _faults(self, id_: str, name: str) -> Iterator[Objection]:
         """Yields the findings that keep a resource from working on a node. A finding that the stopping
         nodes have too makes nothing worse."""
         for reported in self._findings_about(id_, name):
@@ -234,16 +246,17 @@ class TakeoverJudge:
                 continue
             conditions = conditions_of(reported)
             is_down = reported.severity is Severity.ERROR and conditions & Condition.RESOURCE_DOWN
+            if self.is_broken and not _named_resources(reported):
+                is_down = False
             is_shared = any(reported in self.node(other).findings for other in self.leaving)
             if conditions & Condition.STANDBY_UNREACHABLE or (is_down and not is_shared):
-                yield self.node(name).quote(reported)
+                yield Objection(Risk.TAKEOVER, id_, self.node(name).quote(reported))
 
     def _findings_about(self, id_: str, name: str) -> Iterator[Reported]:
         """Yields the findings of a node that are about a resource, or about no particular one."""
         ids = {owner.id for owner in self.pacemaker.resources[id_].self_and_ancestors}
         for reported in self.node(name).findings:
-            about = reported.finding.about
-            named = {thing.name for thing in about if thing.kind is ThingKind.RESOURCE}
+            named = _named_resources(reported)
             if not named or named & ids:
                 yield reported
 
@@ -283,18 +296,21 @@ class TakeoverJudge:
         if required.is_met_by({*replication.current} & ({*place.nodes} - {primary.name})):
             return change
         why = f"'{id_}' on {primary.name} would accept no writes: too few replicas for {required.setting}"
-        return change._replace(obstacles=(*change.obstacles, why))
+        return change._replace(obstacles=(*change.obstacles, Objection(Risk.TAKEOVER, id_, why)))
 
     def agent_switches_mode(self, id_: str) -> bool:
         """Returns whether the agent turns synchronous replication off when the last replica is gone."""
         return setting_text(self.pacemaker.resources[id_].param("rep_mode")) == "sync"
 
-    def stale_replicas(self, id_: str, nodes: Sequence[str] = ()) -> Iterator[str]:
-        if id_ not in self.replications:
-            return
+    def stale_replicas(self, id_: str, nodes: Sequence[str] = ()) -> Iterator[Objection]:
         for name in nodes or self.staying:
-            if why := self.replications[id_].why_not_promotable(name):
-                yield f"the replica of '{id_}' on {name} cannot take over: {why}"
+            if why := self.unfit_replicas.get((id_, name)):
+                text = f"the replica of '{id_}' on {name} cannot take over: {why}"
+                yield Objection(Risk.REPLICA, id_, text)
+
+
+def _named_resources(reported: Reported) -> set[str]:
+    return {thing.name for thing in reported.finding.about if thing.kind is ThingKind.RESOURCE}
 
 
 def _is_rejected(need: Need, id_: str, active: Readiness) -> bool:

@@ -7,9 +7,10 @@ import pytest
 from hadoctor.collect.inputs.pacemaker import from_crm
 from hadoctor.condition import Condition
 from hadoctor.defect import ShortStopTimeout
-from hadoctor.diagnosis import stop
 from hadoctor.diagnosis.examined_nodes import ExaminedNode
-from hadoctor.diagnosis.stop import ExaminedCluster, StopAnswer, StopPlan, plan_stop
+from hadoctor.diagnosis.stop import ExaminedCluster, StopAnswer, StopPlan
+from hadoctor.diagnosis.stop import plan as stop
+from hadoctor.diagnosis.stop.plan import plan_stop
 from hadoctor.diagnosis.takeover import ResourceChange
 from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import ResourceState

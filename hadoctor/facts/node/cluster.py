@@ -40,6 +40,19 @@ class NodeState(NamedTuple):
         """Returns whether it is a member that is neither joining nor leaving."""
         return self.online and not (self.pending or self.unclean or self.leaving)
 
+    @property
+    def fault(self) -> str:
+        """Returns what prevents it from running resources; empty if nothing does."""
+        if self.unclean:
+            return "unclean"
+        if self.pending:
+            return "pending"
+        if not self.online:
+            return "offline"
+        if self.standby:
+            return "on standby"
+        return "in maintenance" if self.maintenance else ""
+
 
 @stored_as(parent_kind="around")
 class ResourceState(NamedTuple):

@@ -30,7 +30,7 @@ _STYLES = {True: "good", False: "error", None: "warning"}
 def lines(plan: StopPlan, verbose: bool) -> Iterator[list[Piece]]:
     style = {StopAnswer.UNSAFE: "error", StopAnswer.UNKNOWN: "warning"}.get(plan.answer, "good")
     yield [HANG, (style, printable(_headline(plan)))]
-    reasons = plan.objections or plan.unknown
+    reasons = _reasons(plan)
     for reason in reasons if verbose else reasons[:MAX_LISTED]:
         yield [("", "  - "), HANG, ("", printable(reason))]
     if reasons[MAX_LISTED:] and not verbose:
@@ -47,7 +47,7 @@ def lines(plan: StopPlan, verbose: bool) -> Iterator[list[Piece]]:
 
 def markdown(plan: StopPlan) -> Iterator[str]:
     yield from (code_span(_headline(plan)), "")
-    yield from (f"* {code_span(reason)}" for reason in plan.objections or plan.unknown)
+    yield from (f"* {code_span(reason)}" for reason in _reasons(plan))
     if rows := [(label, code_span(text)) for label, _, text in _rows(plan, verbose=True)]:
         yield from ("", *table(("", "prediction"), rows))
     for title, commands in _procedures(plan):
@@ -61,7 +61,7 @@ def document(plan: StopPlan) -> dict[str, object]:
         "answer": plan.answer.name.lower(),
         "nodes": plan.nodes,
         "live": plan.live,
-        "objections": plan.objections,
+        "objections": [objection.text for objection in plan.objections],
         "unknown": plan.unknown,
         "quorum": plan.quorum.quorate if plan.quorum else None,
         "fencing": plan.can_fence,
@@ -97,6 +97,10 @@ def document(plan: StopPlan) -> dict[str, object]:
     }
 
 
+def _reasons(plan: StopPlan) -> Sequence[str]:
+    return [objection.text for objection in plan.objections] or plan.unknown
+
+
 def _headline(plan: StopPlan) -> str:
     nodes = listed(plan.nodes)
     if plan.answer is StopAnswer.UNSAFE:
@@ -127,18 +131,19 @@ def _rows(plan: StopPlan, verbose: bool) -> Iterator[Row]:
     else:
         quorate, votes = plan.quorum
         text = "holds" if quorate else "is lost"
-        yield "quorum", _STYLES[quorate], f"{text}: {votes}" if votes else text
+        if not quorate and plan.answer <= StopAnswer.MOVES:
+            yield "quorum", _STYLES[None], f"is not needed, as no-quorum-policy is ignore: {votes}"
+        else:
+            yield "quorum", _STYLES[quorate], f"{text}: {votes}" if votes else text
     yield "fencing", _STYLES[plan.can_fence], plan.fencing
     yield from _resource_rows(plan.changes, len(plan.changes) if verbose else MAX_LISTED)
     for reboot in plan.reboots:
         yield from _reboot_rows(reboot)
     if plan.answer is not StopAnswer.UNSAFE:
         if names := [move.resource for move in plan.moves_back]:
-            yield (
-                "on return",
-                "warning",
-                f"{quoted(names)} will move back, with another short outage",
-            )
+            moved = plan.answer is StopAnswer.MOVES
+            how = "back, with another" if moved else "then, with a"
+            yield "on return", "warning", f"{quoted(names)} will move {how} short outage"
         if restarted := plan.restarted_on_return:
             yield "on return", "warning", f"{quoted(restarted)} will restart on the other nodes"
         yield from (("note", "note", note) for note in _notes(plan))

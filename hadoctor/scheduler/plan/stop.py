@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import re
 import xml.etree.ElementTree as ET
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
@@ -22,7 +22,7 @@ from hadoctor.scheduler.moves import ActiveNodes, Move, active_nodes, find_moves
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
 from hadoctor.scheduler.situation import Situation
-from hadoctor.scheduler.stopped import DownResource, StoppedResources, explain_stopped, find_stopped
+from hadoctor.scheduler.stopped import DownResource, explain_stopped, find_stopped
 from hadoctor.scheduler.transition import Transition
 from hadoctor.scheduler.why.down_reasons import find_reasons
 
@@ -34,21 +34,44 @@ class Handover(NamedTuple):
 
     before: dict[str, ActiveNodes]
     after: dict[str, ActiveNodes]
-    stopped: StoppedResources
-    down: tuple[DownResource, ...]
+    stopped: Mapping[str, bool] = {}
+    """The resources that go down; True if one still runs, but is no longer promoted."""
+    down: tuple[DownResource, ...] = ()
     """The resources of `stopped` with the reasons. A group stands for its members."""
-    unmoved: frozenset[str]
+    unmoved: frozenset[str] = frozenset()
     """The resources that the cluster leaves on the nodes, as it does not manage them."""
-    restarted: frozenset[str]
+    restarted: frozenset[str] = frozenset()
     """The resources that are interrupted on other nodes, because they depend on one that moves."""
-    fenced: frozenset[str]
-    settles: bool
-    moves_back: tuple[Move, ...]
+    fenced: frozenset[str] = frozenset()
+    settles: bool = True
+    moves_back: tuple[Move, ...] = ()
     """The moves that follow when the nodes return."""
-    restarted_on_return: tuple[str, ...]
+    restarted_on_return: tuple[str, ...] = ()
     """The resources that are then interrupted on the other nodes without moving."""
-    unpredicted_attributes: tuple[str, ...]
+    unpredicted_attributes: tuple[str, ...] = ()
     """The node attributes that rules read, and that an agent or a script may change after a move."""
+    moves: tuple[Move, ...] = ()
+    affected: frozenset[str] = frozenset()
+    """The resources that have an action on another node, now or at the return. They include those that
+    Pacemaker adds itself, such as containers and connections."""
+
+
+def handover_between(
+    before: ClusterState, after: ClusterState, pacemaker: Pacemaker, nodes: Sequence[str]
+) -> Handover:
+    """Returns the handover between two states, if `nodes` are on standby in the second one."""
+    places, stopped = active_nodes(after, pacemaker), find_stopped(before, after, pacemaker)
+    return Handover(
+        active_nodes(before, pacemaker),
+        places,
+        stopped,
+        explain_stopped(stopped, after, pacemaker, cause="no other node can run it"),
+        _still_on(nodes, places),
+    )
+
+
+def _still_on(nodes: Sequence[str], places: dict[str, ActiveNodes]) -> frozenset[str]:
+    return frozenset(id_ for id_, place in places.items() if {*place.nodes} & {*nodes})
 
 
 def with_stopped_offline(cluster: ClusterState, cib: bytes) -> ClusterState:
@@ -89,7 +112,6 @@ def predict_handover(
         cib = cib_xml.with_standby(cib, node)
     emptied = after = settle(scheduler, cib)
     before, left = (active_nodes(state, pacemaker) for state in (cluster, emptied.state))
-    unmoved = frozenset(id_ for id_, place in left.items() if {*place.nodes} & {*nodes})
     offline = _with_nodes_offline(emptied.cib, nodes, quorate=quorate)
     if not quorate:
         after = settle(scheduler, offline)
@@ -103,7 +125,7 @@ def predict_handover(
         ),
         "" if quorate else "the cluster has no quorum",
     )
-    has_moved = not stopped and find_moves(cluster, emptied.state, pacemaker)
+    moves = find_moves(cluster, emptied.state, pacemaker)
     # An instance of a clone that starts again can restart others, even if nothing has moved.
     returned = (
         _simulate_return(scheduler, pacemaker, emptied, nodes)
@@ -119,7 +141,7 @@ def predict_handover(
         active_nodes(after.state, pacemaker),
         stopped,
         down,
-        unmoved,
+        _still_on(nodes, left),
         frozenset(_interrupted(emptied, nodes)),
         emptied.fenced | after.fenced,
         emptied.finished,
@@ -129,7 +151,13 @@ def predict_handover(
             for id_ in dict.fromkeys(_interrupted(returned, nodes))
             if id_ in left and {*left[id_].nodes} <= {*back[id_].nodes}
         ),
-        _unpredicted_attributes(pacemaker, cluster) if has_moved else (),
+        _unpredicted_attributes(pacemaker, cluster) if moves and not stopped else (),
+        moves,
+        frozenset(
+            without_instance_number(action.resource)
+            for action in (*emptied.actions, *returned.actions)
+            if action.node not in nodes or action.origin
+        ),
     )
 
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
+from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.reasons import Reasons, WhyDownQuestion
 from hadoctor.model.cib.releases import SCHEMA_NAMES, first_release_with_schema
@@ -18,9 +19,11 @@ from hadoctor.model.pacemaker.fencing_coverage import FencingPredictor
 from hadoctor.model.pacemaker.node_attributes import marker_attributes
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.watchdog_fencing import is_sbd_running
+from hadoctor.scheduler.daemons import daemons_of, harm_on_staying_node, is_dlm
 from hadoctor.scheduler.initial_cib import InitialCib, build_initial_cib
 from hadoctor.scheduler.moves import active_nodes, find_moves, guest_node_name
 from hadoctor.scheduler.node_loss import state_after_loss
+from hadoctor.scheduler.objection import Objection, Risk
 from hadoctor.scheduler.preview import settle, with_markers
 from hadoctor.scheduler.remaining_quorum import quorum_after_loss, quorum_assumption
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError, TooSlowError
@@ -105,6 +108,8 @@ class LossSimulator:
         self.nodes = nodes
         self.absent: Sequence[str] = ()
         """The nodes that are offline from the start."""
+        self.facts = Facts({})
+        """The facts of a member, which stand for those of the others."""
         self.is_explained: Callable[[str, str], bool] = lambda resource, lost: False
         """Tells whether the reason why a resource is down after the loss of a node needs no search."""
         self.is_large = len(self.pacemaker.primitives) >= LARGE_CLUSTER_PRIMITIVES
@@ -247,6 +252,11 @@ class LossSimulator:
             cause = "" if policy == "ignore" else no_quorum
         if not after.finished:
             notes.append("the cluster never settles: there are always new actions")
+        for objection in self._harm_by_daemons(node, before.state, quorate=quorum.quorate):
+            after = after._replace(state=self._state_after_harm(objection, after.state))
+            if not cause:
+                cause = objection.text
+                notes.append(cause)
         down_resources = find_stopped(before.state, after.state, self.pacemaker)
         return Loss(
             node,
@@ -258,6 +268,25 @@ class LossSimulator:
             notes=tuple(notes),
             placement=self._placement(after.state),
         )
+
+    def _harm_by_daemons(
+        self, lost: str, state: ClusterState, *, quorate: bool
+    ) -> Iterator[Objection]:
+        two_node = self.corosync is not None and self.corosync.votes.two_node_in_force
+        if quorate and not two_node:
+            return
+        for node in self.nodes:
+            if node != lost and node not in self.absent:
+                daemons = daemons_of(node, self.facts, self.pacemaker, state)
+                yield from harm_on_staying_node(
+                    daemons, two_node=two_node, loses_quorum=not quorate
+                )
+
+    def _state_after_harm(self, objection: Objection, state: ClusterState) -> ClusterState:
+        if objection.risk is Risk.WATCHDOG:
+            return state_after_loss(state, objection.subject, self.pacemaker)
+        resources = (item._replace(nodes=()) if is_dlm(item) else item for item in state.resources)
+        return state._replace(resources=tuple(resources))
 
     def _count_running(self, state: ClusterState) -> int:
         """Returns the number of running resources, without fence devices."""

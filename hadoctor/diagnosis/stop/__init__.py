@@ -1,0 +1,105 @@
+"""Says what the standby, stop or loss of nodes does. This module has the question and the answer.
+
+* `judge` is the one function that answers, for `plan --stop`, drills, the gate and the gauges.
+* `preconditions` says whether the state of the cluster allows an answer, and a drill.
+* `fencing` says whether the remaining nodes can still fence.
+* `plan` adds the commands that `plan --stop` prints."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from enum import IntEnum
+from typing import NamedTuple
+
+from hadoctor.collect.probe.pacemaker import IDLE
+from hadoctor.diagnosis.examined_nodes import ExaminedNode
+from hadoctor.diagnosis.reboot import Reboot
+from hadoctor.diagnosis.takeover import (
+    ResourceChange,
+)
+from hadoctor.facts import Facts
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.shell import Shell
+from hadoctor.finding import Reported
+from hadoctor.scheduler.moves import Move
+from hadoctor.scheduler.objection import Objection
+from hadoctor.scheduler.plan import PlanOutcome
+from hadoctor.scheduler.plan.stop import (
+    Handover,
+)
+from hadoctor.scheduler.remaining_quorum import RemainingQuorum
+from hadoctor.scheduler.situation import Situation
+
+
+class StopAnswer(IntEnum):
+    YES = 0
+    MOVES = 1
+    """Yes, but resources move or restart, with a short outage."""
+    UNKNOWN = 2
+    UNSAFE = 3
+
+
+class StopCommand(NamedTuple):
+    command: str
+    node: str = ""
+    """The node on which to type it; empty for any member."""
+
+
+class StopPlan(NamedTuple):
+    """The answer to whether nodes may be stopped, with its reasons."""
+
+    nodes: tuple[str, ...]
+    live: bool
+    objections: tuple[Objection, ...] = ()
+    unknown: tuple[str, ...] = ()
+    """What would have to be known for a yes."""
+    quorum: RemainingQuorum | None = None
+    """None if it is unknown whether the other nodes keep quorum."""
+    can_fence: bool | None = None
+    fencing: str = ""
+    changes: tuple[ResourceChange, ...] = ()
+    reboots: tuple[Reboot, ...] = ()
+    moves_back: tuple[Move, ...] = ()
+    restarted_on_return: tuple[str, ...] = ()
+    notes: tuple[str, ...] = ()
+    unchecked: tuple[str, ...] = ()
+    assumed: tuple[str, ...] = ()
+    stop_commands: tuple[StopCommand, ...] = ()
+    return_commands: tuple[StopCommand, ...] = ()
+    next_command: str = ""
+    """The command that helps if the answer is not yes."""
+    handover: Handover | None = None
+    """The scheduler's prediction; None if the state allows none."""
+
+    @property
+    def answer(self) -> StopAnswer:
+        if self.objections or self.unknown:
+            return StopAnswer.UNSAFE if self.objections else StopAnswer.UNKNOWN
+        moves = any(change.action != "continue" for change in self.changes)
+        return StopAnswer.MOVES if moves else StopAnswer.YES
+
+    @property
+    def outcome(self) -> PlanOutcome:
+        known = {StopAnswer.YES: PlanOutcome.HARMLESS, StopAnswer.UNKNOWN: PlanOutcome.INCOMPLETE}
+        return known.get(self.answer, PlanOutcome.DISRUPTIVE)
+
+
+class ExaminedCluster(NamedTuple):
+    """All that is known about a cluster."""
+
+    situation: Situation
+    state: ClusterState
+    facts: Facts
+    """The facts of the node or file that `situation` comes from."""
+    nodes: Mapping[str, ExaminedNode]
+    """The examined nodes, by Pacemaker's names."""
+    shell: Shell = Shell.CRM
+    live: bool = True
+    source_options: tuple[str, ...] = ("--all",)
+    """The options with which hadoctor reaches all nodes."""
+    controller: str = IDLE
+    """The state of the designated controller; empty if it does not answer."""
+    findings: tuple[Reported, ...] = ()
+    """The findings that the user's settings show."""
+    unfit_replicas: Mapping[tuple[str, str], str] | None = None
+    """Why copies must not be promoted, by resource and node, if that is newer than `facts`."""
