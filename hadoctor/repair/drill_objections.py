@@ -12,7 +12,7 @@ from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Reported, Severity
 from hadoctor.repair.drill_preview import DrillPreview
-from hadoctor.repair.status import PacemakerStatus, fault_of
+from hadoctor.repair.status import PacemakerStatus
 
 BLOCKING_LAYERS = ("quorum", "pacemaker", "resources", "fencing")
 RUNTIME_PREFIX = "RUN"
@@ -39,7 +39,7 @@ def state_objections(polled: PacemakerStatus, node: str) -> Iterator[str]:
         yield "stop-all-resources is on"
     others = []
     for member in cluster.nodes:
-        why = fault_of(member)
+        why = member.fault
         if why and not (member.unclean or member.pending):
             yield f"node '{member.name}' is {why}"
         elif not why and member.type == "member" and member.name != node:

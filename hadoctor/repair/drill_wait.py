@@ -13,7 +13,7 @@ from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.status import PacemakerStatus, fault_of, pacemaker_status
+from hadoctor.repair.status import PacemakerStatus, pacemaker_status
 from hadoctor.repair.waiting import PAUSE, wait
 from hadoctor.scheduler.moves import Move
 from hadoctor.scheduler.preview import require_idle
@@ -93,8 +93,8 @@ def check_members(before: ClusterState, polled: PacemakerStatus, node: str) -> N
     known = {member.name: member for member in before.nodes}
     for new in polled.cluster.nodes:
         old = known.get(new.name)
-        why = fault_of(new._replace(standby=new.standby and new.name != node))
-        if why and old is not None and not fault_of(old._replace(standby=False)):
+        why = new._replace(standby=new.standby and new.name != node).fault
+        if why and old is not None and not old._replace(standby=False).fault:
             raise RefusedError(f"node '{new.name}' is {why}")
 
 

@@ -1,5 +1,4 @@
-"""Finds the gate's objections that a simulation does not show: those about watchdogs, DLM, files and
-members."""
+"""Finds the gate's objections that a simulation does not show: those about watchdogs, files and members."""
 
 from __future__ import annotations
 
@@ -16,7 +15,6 @@ from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.proxmox_ve import PAUSE_HA
 from hadoctor.phrase import listed
 from hadoctor.repair.planners.cluster_context import COROSYNC_AGENTS
-from hadoctor.repair.quorum_model import has_two_node
 from hadoctor.repair.rollout.actions import (
     CONF,
     COROSYNC,
@@ -39,8 +37,9 @@ from hadoctor.repair.rollout.actions import (
 )
 from hadoctor.repair.rollout.file_source import file_version, find_source
 from hadoctor.repair.rollout.tasks import Task, all_tasks
-from hadoctor.repair.status import DLM, SBD, ClusterStatus, NodeAccess, fault_of
+from hadoctor.repair.status import SBD, ClusterStatus, NodeAccess
 from hadoctor.scheduler import cib_xml
+from hadoctor.scheduler.daemons import is_dlm
 
 PACEMAKER_SILENT = "Pacemaker does not answer on any node"
 
@@ -158,8 +157,6 @@ def stop_objections(
     for name in nodes:
         daemons, uname = status.nodes[name].running, status.uname(name)
         active = [resource for resource in cluster.resources if uname in resource.nodes]
-        if COROSYNC in units and DLM in daemons and not any(map(_needs_corosync, active)):
-            yield f"DLM runs on {name} outside Pacemaker: the node would be fenced without corosync"
         if PACEMAKER not in units or PACEMAKER not in daemons:
             continue
         if answer is None:
@@ -189,16 +186,8 @@ def start_objections(status: ClusterStatus, action: Start | WhileStopped) -> Ite
 def watchdog_objections(
     access: NodeAccess, status: ClusterStatus, action: WhileStopped
 ) -> Iterator[str]:
-    if COROSYNC not in action.units:
-        return
-    yield from _proxmox_objections(access, status)
-    for name, node in status.nodes.items():
-        if has_two_node(node.quorum) and node.sbd_disks and name not in action.nodes:
-            dumps = [
-                run_checked(access.world(name), "sbd", "-d", dev, "dump") for dev in node.sbd_disks
-            ]
-            if 2 * sum(isinstance(dump, Unknown) for dump in dumps) >= len(dumps):  # no majority
-                yield f"the watchdog would reset {name} when it is alone: it cannot read its SBD disks"
+    if COROSYNC in action.units:
+        yield from _proxmox_objections(access, status)
 
 
 def reload_objections(access: NodeAccess, status: ClusterStatus, node: str) -> Iterator[str]:
@@ -237,11 +226,11 @@ def why_offline(status: ClusterStatus, nodes: Collection[str]) -> Iterator[str]:
             continue
         states = [node for node in polled.cluster.nodes if node.name == status.uname(name)]
         if not (polled.cluster.dc and states and states[0].is_steady_member):
-            yield f"node '{name}' is {(fault_of(states[0]) if states else '') or 'not yet online'}"
+            yield f"node '{name}' is {(states[0].fault if states else '') or 'not yet online'}"
 
 
 def _needs_corosync(resource: ResourceState) -> bool:
-    return resource.agent.lower().endswith(COROSYNC_AGENTS)
+    return is_dlm(resource) or resource.agent.lower().endswith(COROSYNC_AGENTS)
 
 
 def _proxmox_objections(access: NodeAccess, status: ClusterStatus) -> Iterator[str]:

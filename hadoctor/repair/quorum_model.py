@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
+from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.corosync import running_map
 from hadoctor.collect.probe.network.udp import sockets
 from hadoctor.facts import Unknown
@@ -27,9 +28,14 @@ from hadoctor.repair.health import node_health
 from hadoctor.repair.planners.conf_change import parse_conf
 from hadoctor.repair.rollout.actions import CONF, COROSYNC, DEVICE
 from hadoctor.repair.rollout.file_source import file_version
-from hadoctor.repair.status import SBD, ClusterStatus, NodeAccess
+from hadoctor.repair.status import DLM, SBD, ClusterStatus, NodeAccess
+from hadoctor.scheduler.daemons import (
+    Daemons,
+    harm_on_leaving_node,
+    harm_on_staying_node,
+    manages_dlm,
+)
 
-TWO_NODE = "2Node"
 NO_VOTEQUORUM = ClusterVotes((), expected=0)
 """Without votequorum, any member has quorum."""
 
@@ -65,6 +71,8 @@ class QuorumModel:
                 if self.nodes[name].quorate and not quorum_without(votes).quorate:
                     yield f"without the quorum device, {name} would lose quorum"
             return
+        for name in names:
+            yield from (harm.text for harm in harm_on_leaving_node(self._dlm(name)))
         for name in staying:
             node = self._status.nodes[name]
             if isinstance(node.quorum, Unknown) and name not in self._votes:
@@ -141,14 +149,27 @@ class QuorumModel:
                 self._shrink(member, frozenset([name]) if member == name else partition - {name})
 
     def _quorum_objections(self, leaving: str, name: str, quorum: Quorum) -> Iterator[str]:
-        node = self._status.nodes[name]
         if quorum.quorate is None:
             yield f"cannot check quorum on {name} without {leaving}: {quorum.why_unknown}"
         elif not quorum.quorate:
             counted = f"{quorum.votes} of {quorum.needed} required votes"
             yield f"without {leaving}, {name} would lose quorum: {counted}"
-        elif SBD in node.running and not node.sbd_disks and has_two_node(node.quorum):
-            yield f"without {leaving}, the watchdog would reset {name}: its SBD has no disk"
+        elif self._votes[name].two_node:
+            daemons = Daemons(name, self._has_sbd_without_disk(name))
+            yield from (harm.text for harm in harm_on_staying_node(daemons, two_node=True))
+
+    def _has_sbd_without_disk(self, name: str) -> bool:
+        node, world = self._status.nodes[name], self._access.world(name)
+        dumps = (run_checked(world, "sbd", "-d", disk, "dump") for disk in node.sbd_disks)
+        readable = sum(not isinstance(dump, Unknown) for dump in dumps)
+        return SBD in node.running and 2 * readable <= len(node.sbd_disks)
+
+    def _dlm(self, name: str) -> Daemons:
+        answer = self._status.pacemaker([name])
+        is_managed = answer is not None and manages_dlm(answer[1].cluster, self._status.uname(name))
+        return Daemons(
+            name, has_dlm=DLM in self._status.nodes[name].running, is_dlm_managed=is_managed
+        )
 
     def _read_votes(self, name: str, state: QuorumState) -> None:
         names = {self._status.nodes[member].nodeid: member for member in self.partitions[name]}
@@ -296,7 +317,3 @@ class QuorumModel:
         return running_configuration(
             template, keys, sockets(world), self._status.nodes[name].quorum
         )
-
-
-def has_two_node(state: QuorumState | Unknown) -> bool:
-    return isinstance(state, QuorumState) and TWO_NODE in state.flags

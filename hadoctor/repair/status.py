@@ -12,7 +12,7 @@ from hadoctor.collect.probe.identity.daemons import running_daemons
 from hadoctor.collect.probe.pacemaker import IDLE, dc_state, reasons_not_ready
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Facts, Unknown
-from hadoctor.facts.node.cluster import ClusterState, NodeState
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.processes import PACEMAKER_DAEMONS, Stack
 from hadoctor.facts.node.running_corosync import RunningMap
@@ -127,19 +127,6 @@ class ClusterStatus(NamedTuple):
             if isinstance(polled, PacemakerStatus) and polled.cluster.dc:
                 return polled.cluster.name_of(self.nodes[name].nodeid) or name
         return name
-
-
-def fault_of(node: NodeState) -> str:
-    """Returns what prevents a node from running resources; empty if nothing does."""
-    if node.unclean:
-        return "unclean"
-    if node.pending:
-        return "pending"
-    if not node.online:
-        return "offline"
-    if node.standby:
-        return "on standby"
-    return "in maintenance" if node.maintenance else ""
 
 
 def in_parallel(function: Callable[[str], T], names: Iterable[str]) -> dict[str, T]:

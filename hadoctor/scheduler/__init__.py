@@ -8,6 +8,7 @@
 * `preview` repeats the simulation until the cluster has settled. `moves` and `stopped` compare two states,
   and name the resources with `display_names`.
 * `node_loss` gives the state after a loss. `remaining_quorum` counts the votes after a loss or a stop.
+* `objection` has the kinds of stops and their risks, and `daemons` says what SBD and DLM do then.
 * `verdict/` simulates the loss of each node, and `plan/` the effects of a change.
 * `why/` explains the state of a resource or node, or of many resources at once.
 * `minimal_subset` narrows down the causes for `plan/` and `why/`."""

@@ -218,7 +218,7 @@ class _StopJudge:
             yield from self._stop_failures(node)
             return
         drbd = node.fact(Drbd)
-        if not drbd:
+        if not (drbd and self.leaving):
             return
         for resource in drbd.resources:
             peers = (peer for peer in resource.peers if peer.name in self.staying)
@@ -291,10 +291,10 @@ class _StopJudge:
         if not (self.staying and self.is_simulated_quorate):
             return
         for id_, is_demoted in self.handover.stopped.items():
-            if is_demoted:
-                yield from self.takeover.stale_replicas(id_)
-            if self.kind not in (StopKind.SHUTDOWN, StopKind.LOSS):
-                for name in self._promoted_among_leaving(id_):
+            for name in self._promoted_among_leaving(id_):
+                if is_demoted:
+                    yield from self.takeover.stale_replicas(id_)
+                if self.kind is not StopKind.SHUTDOWN:
                     why = f"'{id_}' is promoted on {name}, and no replica can take over"
                     yield Objection(Risk.REPLICA, id_, why)
         for name, why in self.handover.down:

@@ -14,6 +14,7 @@ from hadoctor.repair.objections import (
     why_offline,
 )
 from hadoctor.repair.prediction import Simulation
+from hadoctor.repair.quorum_model import QuorumModel
 from hadoctor.repair.rollout.actions import (
     CONF,
     COROSYNC,
@@ -167,10 +168,36 @@ def silent() -> Cluster:
 
 
 HA_IN_USE = "the HA manager of Proxmox VE is in use"
-NO_DISKS = "the watchdog would reset n2 when it is alone"
+NO_DISKS = "the watchdog would reset n2 once it is alone"
 SBD_RESETS = "'app' would run on without Pacemaker, so SBD might reset n1"
 NEEDS_COROSYNC = "'dlm' needs corosync, but Pacemaker would not stop it on n1"
 ONLY_PACEMAKER = restart("1", units=(PACEMAKER,))
+
+
+@table("cluster, actions, expected", {
+    "the survivor reads its only disk": (pair_with_disks("a", "a"), [restart("1")], ""),
+    "the survivor cannot read its only disk": (pair_with_disks("a", ""), [restart("1")], NO_DISKS),
+    "the survivor reads both disks": (pair_with_disks("ab", "ab"), [restart("1")], ""),
+    "the survivor reads one of two disks": (pair_with_disks("ab", "a"), [restart("1")], NO_DISKS),
+    "the survivor reads two of three disks": (pair_with_disks("abc", "ab"), [restart("1")], ""),
+    "the survivor reads one of three disks": (pair_with_disks("abc", "a"), [restart("1")], NO_DISKS),
+    "no disk is readable, but a device votes": (pair_with_disks("a", "", QDEVICE), [restart("1")], ""),
+    "no disk is readable, but both nodes stop": (pair_with_disks("a", ""), [restart("12")], ""),
+    "no disk is readable, but corosync stays": (pair_with_disks("a", ""), [ONLY_PACEMAKER], ""),
+    "two nodes without SBD": (Cluster("12", quorum=TWO_NODE), [restart("1")], ""),
+    "DLM outside Pacemaker": (with_dlm(APP), [restart("1")], "DLM runs on n1 outside Pacemaker"),
+    "DLM without any Pacemaker":
+        (corosync_only().on("1", also="dlm_controld"), [restart_corosync("1")], "DLM runs on n1 outside"),
+    "DLM is a resource on another node only":
+        (with_dlm(DLM._replace(on="2")), [restart("1")], "DLM runs on n1 outside"),
+    "DLM is a resource": (with_dlm(APP, DLM), [restart("1")], ""),
+    "DLM outside Pacemaker, but corosync stays": (with_dlm(), [ONLY_PACEMAKER], ""),
+    "DLM is a unit that Pacemaker manages": (with_dlm(DLM._replace(agent="systemd:dlm")), [restart("1")], ""),
+})  # fmt: skip
+def test_what_sbd_and_dlm_do_at_a_stop(cluster, actions, expected):
+    (action,) = actions
+    model = QuorumModel(cluster.access, cluster.status)
+    assert_objects(model.stop(action.nodes, action.units), expected)
 
 
 @table("cluster, actions, expected", {
@@ -194,16 +221,6 @@ ONLY_PACEMAKER = restart("1", units=(PACEMAKER,))
         (proxmox("lrm n1 (active, now)"), [restart_corosync("1")], HA_IN_USE),
     "the device's restart with an active HA manager":
         (proxmox("lrm n1 (active, now)"), [restart("1", units=(DEVICE,))], ""),
-    "the survivor reads its only disk": (pair_with_disks("a", "a"), [restart("1")], ""),
-    "the survivor cannot read its only disk": (pair_with_disks("a", ""), [restart("1")], NO_DISKS),
-    "the survivor reads both disks": (pair_with_disks("ab", "ab"), [restart("1")], ""),
-    "the survivor reads one of two disks": (pair_with_disks("ab", "a"), [restart("1")], NO_DISKS),
-    "the survivor reads two of three disks": (pair_with_disks("abc", "ab"), [restart("1")], ""),
-    "the survivor reads one of three disks": (pair_with_disks("abc", "a"), [restart("1")], NO_DISKS),
-    "no disk is readable, but a device votes": (pair_with_disks("a", "", QDEVICE), [restart("1")], ""),
-    "no disk is readable, but both nodes stop": (pair_with_disks("a", ""), [restart("12")], ""),
-    "no disk is readable, but corosync stays": (pair_with_disks("a", ""), [ONLY_PACEMAKER], ""),
-    "two nodes without SBD": (Cluster("12", quorum=TWO_NODE), [restart("1")], ""),
     "a transient standby would end":
         (Cluster().on("1", attributes={"standby": "on"}), [restart("1")],
          "n1 has a transient attribute 'standby'"),
@@ -222,13 +239,6 @@ ONLY_PACEMAKER = restart("1", units=(PACEMAKER,))
     "the device stops first": (Cluster().on("1", also=DEVICE), [restart("1", units=UNITS)], ""),
     "the device runs on another node": (Cluster().on("2", also=DEVICE), [restart("1")], ""),
     "Pacemaker stops beside the device": (Cluster().on("1", also=DEVICE), [ONLY_PACEMAKER], ""),
-    "DLM outside Pacemaker": (with_dlm(APP), [restart("1")], "DLM runs on n1 outside Pacemaker"),
-    "DLM without any Pacemaker":
-        (corosync_only().on("1", also="dlm_controld"), [restart_corosync("1")], "DLM runs on n1 outside"),
-    "DLM is a resource on another node only":
-        (with_dlm(DLM._replace(on="2")), [restart("1")], "DLM runs on n1 outside"),
-    "DLM is a resource": (with_dlm(APP, DLM), [restart("1")], ""),
-    "DLM outside Pacemaker, but corosync stays": (with_dlm(), [ONLY_PACEMAKER], ""),
     "DLM in maintenance mode": (with_dlm(DLM), [maintenance(restart("1"))], NEEDS_COROSYNC),
     "DLM is unmanaged": (with_dlm(DLM._replace(flags=UNMANAGED)), [restart("1")], NEEDS_COROSYNC),
     "DLM in maintenance mode, but corosync stays": (with_dlm(DLM), [maintenance(ONLY_PACEMAKER)], ""),

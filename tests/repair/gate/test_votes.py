@@ -84,8 +84,9 @@ def alone_with_device() -> Cluster:
     "only the stopped node hangs": (pair().on("1", hangs="corosync-quorumtool"), "1", ""),
     "an unreachable member is not counted": (corosync_only().on("3", reachable=False), "1", ONE_OF_TWO),
     "two_node with diskless SBD":
-        (pair().on("12", also="sbd"), "1", "without n1, the watchdog would reset n2"),
-    "two_node with an SBD disk": (pair().on("12", also="sbd", disks="/dev/a"), "1", ""),
+        (pair().on("12", also="sbd"), "1", "the watchdog would reset n2 once it is alone"),
+    "two_node with an SBD disk":
+        (pair().on("12", also="sbd", disks="/dev/a", answers={"sbd -d /dev/a dump": ""}), "1", ""),
     "diskless SBD on the stopped node only": (pair().on("1", also="sbd"), "1", ""),
     "diskless SBD with a device": (pair(QDEVICE).on("12", also="sbd"), "1", ""),
     "diskless SBD on three nodes": (corosync_only().on("123", also="sbd"), "1", ""),
