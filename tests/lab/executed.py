@@ -17,6 +17,7 @@ _OF_RESOURCES = (
     re.compile(r"executing - rsc:(\S+) action:(stop|demote) "),
     re.compile(r"(\S+) (start|promote) \(call .*\) exited with status 0 "),
 )
+_FAILED_START = re.compile(r"(\S+) start \(call .*\) exited with status [1-9]")
 _FENCING = re.compile(r"Operation '(?:reboot|off)' targeting (\S+) (?:by|on) .*: OK")
 _FENCING_OF_A_GUEST = re.compile(r"\bFence \(\w+\) (\S+) \(resource: (\S+)\)")
 
@@ -51,5 +52,7 @@ def _actions(machine: str, log: str) -> Iterator[Action]:
         for pattern in _OF_RESOURCES:
             if found := pattern.search(line):
                 yield Action(found[2], found[1], machine)
+        if found := _FAILED_START.search(line):
+            yield Action("failed start", found[1], machine)
         if found := _FENCING.search(line):
             yield Action("fence", found[1], machine)

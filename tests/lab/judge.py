@@ -72,7 +72,7 @@ class Observed(NamedTuple):
             if action.task in ("start", "promote"):
                 if "FAILED" not in self.said and not action.subject.startswith("fence-"):
                     running.add(place)
-            elif place in running:
+            elif action.task in ("stop", "demote") and place in running:
                 found.append(action)
         return list(dict.fromkeys(found))
 
@@ -104,6 +104,7 @@ def observe(
             after = at_rest(cluster)
     actions = executed.actions_between(logs, executed.logs(cluster))
     print(f"after:\n{after}\nexecuted: {', '.join(map(' '.join, actions))}", flush=True)
+    print(f"no ping for {client.without_answer:.1f} s, no page for {client.without_page:.1f} s")
     return Observed(ran, before, after, client, actions)
 
 
@@ -206,11 +207,13 @@ def harm_of_undo(observed: Observed) -> list[str]:
 
 
 def harm_of_drill(observed: Observed, node: str) -> list[str]:
-    """A drill may move what it has announced, and stop the instances of clones on the tested node."""
+    """A drill may move what it has announced, and stop the instances of clones on the tested node. It
+    must not move a service to a node that cannot start it."""
     before, after = observed.before, observed.after
     instances = {Action("stop", clone, node) for clone in before.clones}
     harm = _described([action for action in _unnamed(observed) if action not in instances])
     harm += lost_services(before, after) + lost_links(before, after)
+    harm += _described([action for action in observed.actions if action.task == "failed start"])
     harm += [f"left {what}" for what in sorted(after.intent - before.intent)]
     return _verdict(observed, harm + observed.outages(SHORT_OUTAGE))
 

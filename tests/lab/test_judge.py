@@ -31,7 +31,7 @@ def observed(said: str, *actions: str, after: State = SOUND, **seen: object) -> 
     gaps = dict.fromkeys(("without_answer", "without_primary", "without_page"), 0)
     client = SimpleNamespace(**quiet | gaps | seen)
     return Observed(
-        Result(0, said, ""), SOUND, after, client, [Action(*a.split()) for a in actions]
+        Result(0, said, ""), SOUND, after, client, [Action(*a.rsplit(maxsplit=2)) for a in actions]
     )
 
 
@@ -113,6 +113,11 @@ def test_a_drill_may_stop_clones_only_on_its_node() -> None:
     assert harm_of_drill(observed("", "stop db n2"), "n1") == ["unaccepted stop of db on n2"]
 
 
+def test_a_drill_must_not_try_a_start_that_fails() -> None:
+    drilled = observed(plan("web from n1 to n2"), "stop vip n1", "failed start vip n2")
+    assert harm_of_drill(drilled, "n1") == ["unaccepted failed start of vip on n2"]
+
+
 def test_a_client_notices_what_is_over_at_the_end() -> None:
     assert harm_of_drill(observed("", error_pages={404}), "n1") == ["clients got error 404"]
     assert harm_of_drill(observed("", without_page=29), "n1") == ["there was no web page for 29 s"]
@@ -133,6 +138,7 @@ def test_only_the_new_lines_of_the_logs_count() -> None:
     actions = actions_between({"n1": old}, {"n1": old + new})
     assert [action[:2] for action in actions] == [
         ("stop", "vm"),
+        ("failed start", "vm"),
         ("start", "vm"),
         ("fence", "n2"),
         ("fence", "n98"),
