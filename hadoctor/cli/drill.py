@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, Annotated, Any, NoReturn
 
 import typer
@@ -19,7 +19,8 @@ from hadoctor.report.text import printable
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.repair.drill import DrillOutcome, DrillPlan
-    from hadoctor.repair.drill_start import DrillRequest, Objections
+    from hadoctor.repair.drill_permission import Objections
+    from hadoctor.repair.drill_start import DrillRequest
 
 DEFAULT_SETTLE_SECONDS = 120.0
 MAX_SETTLE_SECONDS = 3600.0
@@ -63,20 +64,20 @@ def drill(
     options = Options(format=format_, ignore=tuple(ignore or ()), color=color)
     from hadoctor.repair.drill_start import DrillRequest
 
-    _run(options, DrillRequest(node, limit, dry_run=dry_run, yes=yes, allow_down=allow_down))
+    _run(options, DrillRequest(node, limit, dry_run, yes, allow_down, options.ignore))
 
 
 def _run(options: Options, request: DrillRequest) -> NoReturn:
-    from hadoctor.cli.collector import Collector
     from hadoctor.collect.probe.machine import Machine
-    from hadoctor.repair.drill_start import NotReadyError, Objections, prepare_drill, start_drill
+    from hadoctor.repair.drill_permission import Objections
+    from hadoctor.repair.drill_start import NotReadyError, prepare_drill, start_drill
     from hadoctor.repair.operator import UsageError
 
     dialogue, world = _DrillDialogue(options), Machine()
-    diagnosis = Collector(options).poll(progress=True)
+    diagnose = _diagnoser(options)
     try:
-        plan, objections = prepare_drill(world, diagnosis, request)
-        dialogue.show_preview(plan, diagnosis)
+        plan, objections = prepare_drill(world, diagnose, request)
+        dialogue.show_preview(plan)
         result = start_drill(world, plan, objections, request, dialogue, is_root=os.geteuid() == 0)
     except NotReadyError as error:
         fail(str(error), Exit.INPUT)
@@ -87,6 +88,22 @@ def _run(options: Options, request: DrillRequest) -> NoReturn:
         sys.exit(Exit.INPUT if result.refusals else Exit.FINDINGS if result.outages else Exit.CLEAN)
     dialogue.print_outcome(plan, result)
     sys.exit(_exit_code(result))
+
+
+def _diagnoser(options: Options) -> Callable[[], Diagnosis]:
+    """Returns a function that examines all nodes as --all does, or else this node alone."""
+    from hadoctor.cli.all_nodes import NoNodeAnswers
+    from hadoctor.cli.collector import Collector
+
+    collector = Collector(options, (), account=True, for_planned_work=True)
+
+    def diagnose() -> Diagnosis:
+        with contextlib.suppress(NoNodeAnswers):
+            if (diagnosis := collector.poll()).snapshots.local_member_name:
+                return diagnosis
+        return Collector(options, account=True, for_planned_work=True).poll(progress=True)
+
+    return diagnose
 
 
 class _DrillDialogue(Dialogue):
@@ -105,11 +122,10 @@ class _DrillDialogue(Dialogue):
         with contextlib.suppress(OSError):
             self.say(text)
 
-    def show_preview(self, plan: DrillPlan, diagnosis: Diagnosis) -> None:
+    def show_preview(self, plan: DrillPlan) -> None:
         from hadoctor.report.drill import preview_lines
 
-        notes = _preview_notes(plan, diagnosis)
-        self.show(preview_lines(plan.node, plan.expected, plan.addresses, notes))
+        self.show(preview_lines(plan, _preview_notes(plan)))
 
     def print_objections(self, plan: DrillPlan, objections: Objections) -> None:
         reasons = [*objections.refusals, *objections.outages]
@@ -133,26 +149,26 @@ class _DrillDialogue(Dialogue):
         preview = {
             "node": plan.node,
             "from": plan.runs_on,
-            "expected": preview_object(plan.expected),
+            "expected": preview_object(plan),
+            "not_examined": plan.examination.unexamined,
         }
         print_json({**preview, **fields})
 
 
-def _preview_notes(plan: DrillPlan, diagnosis: Diagnosis) -> Iterator[str]:
+def _preview_notes(plan: DrillPlan) -> Iterator[str]:
     """Yields the notes on quorum and risks that the preview shows."""
-    from hadoctor.facts.node.cluster import ClusterState
     from hadoctor.facts.node.votequorum import QuorumState
 
-    quorum = diagnosis.facts.get(QuorumState)
+    cluster = plan.examination.cluster
+    quorum = cluster.facts.get(QuorumState)
     if isinstance(quorum, QuorumState):
         votes = f"{quorum.total} of {quorum.expected} votes, {quorum.quorum} needed"
         yield f"a node on standby keeps its vote: {votes}"
-    cluster = diagnosis.facts.get(ClusterState)
-    if isinstance(cluster, ClusterState):
-        consequence = (
-            "its node is fenced" if cluster.fencing_enabled else "it is blocked and stays down"
-        )
-        yield f"if a resource doesn't stop in time, {consequence}"
+    is_fenced = cluster.state.fencing_enabled
+    consequence = "its node is fenced" if is_fenced else "it is blocked and stays down"
+    yield f"if a resource doesn't stop in time, {consequence}"
+    if plan.handover.moves:
+        yield "if a service does not work on its new node, a short standby there moves it back"
     if plan.runs_on != plan.node:
         yield (
             f"if '{plan.runs_on}' fails during the test, '{plan.node}' stays on standby until you end that;"

@@ -12,7 +12,6 @@ from hadoctor.cli.options import Options
 from hadoctor.cli.progress import showing_progress
 from hadoctor.cli.stop_commands import ALL_NODES, THIS_NODE
 from hadoctor.command import sh
-from hadoctor.defect import DifferingSettings, NeedsNode, ShortStopTimeout
 from hadoctor.diagnosis.examined_nodes import examined_nodes, matching_node, pacemaker_name
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
@@ -109,6 +108,7 @@ def is_safe(part: ForecastPart) -> bool:
 def _diagnose(options: Options, on: Sequence[str] | None, against: Sequence[str]) -> Diagnosis:
     from hadoctor.cli.all_nodes import NoNodeAnswers, say_unreachable
     from hadoctor.cli.collector import Collector
+    from hadoctor.diagnosis.takeover import MAY_BE_INTENDED
 
     collector = Collector(options, on, against, account=not against, for_planned_work=True)
     selected = {code for scope in (PACEMAKER, PEERS) for code, _ in collector.rules.names(scope)}
@@ -124,7 +124,7 @@ def _diagnose(options: Options, on: Sequence[str] | None, against: Sequence[str]
     findings = tuple(
         reported
         for reported in diagnosis.report.findings
-        if not isinstance(reported.finding.data, DifferingSettings | NeedsNode | ShortStopTimeout)
+        if not isinstance(reported.finding.data, MAY_BE_INTENDED)
         or (reported.code in selected and not settings.ignores(reported))
     )
     return diagnosis._replace(report=diagnosis.report._replace(findings=findings))

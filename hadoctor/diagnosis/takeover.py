@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from hadoctor.condition import Condition
-from hadoctor.defect import DifferingSettings, NeedsNode
+from hadoctor.defect import DifferingSettings, NeedsNode, ShortStopTimeout
 from hadoctor.diagnosis.examined_nodes import ExaminedNode, conditions_of
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.interfaces import Interfaces
@@ -34,6 +34,8 @@ if TYPE_CHECKING:
     from hadoctor.diagnosis.stop import ExaminedCluster
 
 FindingData = TypeVar("FindingData")
+MAY_BE_INTENDED = DifferingSettings, NeedsNode, ShortStopTimeout
+"""The data of the findings of which only the user knows whether they are faults."""
 
 
 class ResourceChange(NamedTuple):
@@ -246,7 +248,7 @@ class TakeoverJudge:
                 continue
             conditions = conditions_of(reported)
             is_down = reported.severity is Severity.ERROR and conditions & Condition.RESOURCE_DOWN
-            if self.is_broken and not _named_resources(reported):
+            if self.is_broken and not named_resources(reported):
                 is_down = False
             is_shared = any(reported in self.node(other).findings for other in self.leaving)
             if conditions & Condition.STANDBY_UNREACHABLE or (is_down and not is_shared):
@@ -256,7 +258,7 @@ class TakeoverJudge:
         """Yields the findings of a node that are about a resource, or about no particular one."""
         ids = {owner.id for owner in self.pacemaker.resources[id_].self_and_ancestors}
         for reported in self.node(name).findings:
-            named = _named_resources(reported)
+            named = named_resources(reported)
             if not named or named & ids:
                 yield reported
 
@@ -309,7 +311,7 @@ class TakeoverJudge:
                 yield Objection(Risk.REPLICA, id_, text)
 
 
-def _named_resources(reported: Reported) -> set[str]:
+def named_resources(reported: Reported) -> set[str]:
     return {thing.name for thing in reported.finding.about if thing.kind is ThingKind.RESOURCE}
 
 

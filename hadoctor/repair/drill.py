@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import NamedTuple
 
 from hadoctor.collect.probe.commands import run_checked
@@ -17,20 +17,26 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, Failure
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import agent_attributes
+from hadoctor.phrase import listed, quoted
 from hadoctor.repair.agent_result import Result, Status
-from hadoctor.repair.drill_objections import state_objections
-from hadoctor.repair.drill_preview import DrillPreview, standby_preview
+from hadoctor.repair.drill_aftermath import only_moves_back, stranded_on, takeover_faults
+from hadoctor.repair.drill_permission import (
+    DrillPreview,
+    Examination,
+    objections_to,
+    preview_standby,
+)
 from hadoctor.repair.drill_wait import SettledState, wait_settled
-from hadoctor.repair.gate import Gate
-from hadoctor.repair.health import LossKind
 from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.sessions import NodeSession, local_access
+from hadoctor.repair.sessions import NodeSession
 from hadoctor.repair.signals import DeferSignals, StoppedError
 from hadoctor.repair.standby import online_command, standby_repair
 from hadoctor.repair.status import pacemaker_status
 from hadoctor.repair.waiting import Notify
 from hadoctor.scheduler import cib_xml
 from hadoctor.scheduler.moves import Move, find_moves
+from hadoctor.scheduler.objection import StopKind
+from hadoctor.scheduler.plan.stop import Handover
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.scheduler.stopped import (
     DownResource,
@@ -39,7 +45,6 @@ from hadoctor.scheduler.stopped import (
     failure_reason,
     find_stopped,
 )
-from hadoctor.target import Targets
 
 
 class DrillPhase(NamedTuple):
@@ -68,6 +73,10 @@ class DrillOutcome(NamedTuple):
     stuck: str = ""
     """Why the node could not be brought back online."""
     problems: tuple[str, ...] = ()
+    unexamined: Mapping[str, str] = {}
+    """The nodes that were not examined, each with the reason."""
+    brought_back: tuple[Move, ...] = ()
+    """The moves with which resources that did not work on their new node were brought back."""
 
     @property
     def passed(self) -> bool:
@@ -87,12 +96,22 @@ class DrillPlan(NamedTuple):
     node: str
     runs_on: str
     """The node that the drill runs on."""
-    pacemaker: Pacemaker
+    examination: Examination
     expected: DrillPreview  # the prediction that the user has seen
     addresses: tuple[ProbedAddress, ...]
     limit: float
     """Seconds for the cluster to settle after the standby begins, and again after it ends."""
-    targets: Targets
+    examine: Callable[[], Examination | Unknown]
+    """Examines the cluster again."""
+    allow_down: bool = False
+
+    @property
+    def pacemaker(self) -> Pacemaker:
+        return self.examination.cluster.situation.pacemaker
+
+    @property
+    def handover(self) -> Handover:
+        return self.expected.answer.handover or Handover({}, {})
 
 
 class _InitialState(NamedTuple):
@@ -107,13 +126,6 @@ def local_node_name(world: World) -> str | Unknown:
     return result.out.strip() or Unknown("crm_node -n printed nothing")
 
 
-def replica_risks(plan: DrillPlan) -> tuple[list[str], list[str]]:
-    """Returns the gate's objections, and the primaries that would not come back as replicas."""
-    prediction = Gate(local_access(plan.runs_on, plan.targets), [plan.runs_on]).drill(plan.node)
-    stay_down = (loss for loss in prediction.losses if loss.kind is LossKind.REPLICA)
-    return list(prediction.objections), sorted(loss.text for loss in stay_down)
-
-
 def run_drill(world: World, session: NodeSession, plan: DrillPlan, notify: Notify) -> DrillOutcome:
     """Runs the drill. Whatever happens, the node is back online at the end, or `stuck` says why not."""
     before = _start_state(world, plan)
@@ -123,7 +135,8 @@ def run_drill(world: World, session: NodeSession, plan: DrillPlan, notify: Notif
         run = _Drill(world, session, plan, before, notify, stack)
         try:
             run.meter = OutageMeter(plan.addresses, stack)
-            return run.run(signals)
+            run.outcome = run.run(signals)
+            return run.check_new_nodes(signals)
         except StoppedError as error:
             # This interrupts only the measurement; the standby is already over, or never began.
             return run.outcome._replace(aborted=str(error))
@@ -136,17 +149,17 @@ def _start_state(world: World, plan: DrillPlan) -> _InitialState | str:
         return polled.why
     if isinstance(cib, Unknown):
         return cib.why
-    for why in state_objections(polled, plan.node):
-        return why
-    if cib_xml.STANDBY in cib_xml.attributes(cib, plan.node):
-        return f"'{plan.node}' already has a transient attribute '{cib_xml.STANDBY}'"
+    examination = plan.examination.updated(polled, cib)
     try:
-        current = standby_preview(cib, plan.node, plan.pacemaker)
+        current = preview_standby(examination.cluster, plan.node)
     except SchedulerError as error:
         return str(error)
-    for why in replica_risks(plan)[0]:
-        return why
-    if not current.predicts_the_same(plan.expected):
+    refusals, outages = objections_to(current.answer, examination, allow_down=plan.allow_down)
+    if refusals or outages:
+        return (*refusals, *outages)[0]
+    if cib_xml.STANDBY in cib_xml.attributes(cib, plan.node):
+        return f"'{plan.node}' already has a transient attribute '{cib_xml.STANDBY}'"
+    if current.answer.handover != plan.handover:
         return "the prediction has changed since the preview"
     return _InitialState(polled.cluster._replace(resources=current.before.resources), cib)
 
@@ -162,9 +175,9 @@ class _Drill:
         stack: contextlib.ExitStack,
     ) -> None:
         self.world, self.session, self.plan = world, session, plan
-        self.before, self.notify = before, notify
+        self.before, self.notify, self._stack = before, notify, stack
         self.meter = OutageMeter((), stack)
-        self.outcome = DrillOutcome(plan.node)
+        self.outcome = DrillOutcome(plan.node, unexamined=plan.examination.unexamined)
         self._changed_at = 0.0
         """The start of the last change, by time.monotonic()."""
         self._spans: list[tuple[float, float]] = []  # start and end of each phase
@@ -195,6 +208,54 @@ class _Drill:
         self._run_return(ABORT_TIMEOUT if abort else self.plan.limit, aborted=bool(abort))
         self.outcome = self.outcome._replace(gaps=tuple(self._gaps()))
         return self.outcome._replace(problems=tuple(self._problems()))
+
+    def check_new_nodes(self, signals: DeferSignals) -> DrillOutcome:
+        """Returns the outcome with what does not work on the nodes that have taken over. If that is safe,
+        it brings those resources back."""
+        plan, outcome = self.plan, self.outcome
+        if self._away is None or outcome.back is None or not plan.expected.answer.changes:
+            return outcome
+        self.notify("checking the nodes that have taken over")
+        after = plan.examine()
+        if isinstance(after, Unknown):
+            why = f"cannot check the cluster after the drill: {after.why}"
+            return outcome._replace(problems=(*outcome.problems, why))
+        faults = takeover_faults(plan.examination, after, plan.node, self._away.cluster)
+        self.outcome = outcome._replace(
+            problems=(*outcome.problems, *(fault.text for fault in faults)),
+            unexamined={**after.unexamined, **outcome.unexamined},
+        )
+        silent = (gap.resource for gap in outcome.gaps if gap.back and not gap.back.ended)
+        broken = sorted({*silent, *(fault.subject for fault in faults)})
+        nodes = sorted(stranded_on(plan.examination, after, broken))
+        if nodes and (why := self._bring_back(nodes, after, signals)):
+            text = f"could not move {quoted(broken)} back from {listed(nodes)}: {why}"
+            return self.outcome._replace(problems=(*self.outcome.problems, text))
+        return self.outcome
+
+    def _bring_back(self, nodes: list[str], after: Examination, signals: DeferSignals) -> str:
+        """Empties the node on which resources do not work, with a standby. Returns why it did not."""
+        try:
+            expected = preview_standby(after.cluster, nodes[0], StopKind.STANDBY)
+        except SchedulerError as error:
+            return str(error)
+        state, cib = after.cluster.state, after.cluster.situation.cib
+        is_ready = not (expected.before.in_transition or any(node.fault for node in state.nodes))
+        is_ready = is_ready and cib_xml.STANDBY not in cib_xml.attributes(cib, nodes[0])
+        if nodes[1:] or not (is_ready and only_moves_back(expected.answer, self.plan.examination)):
+            return "a standby there would not simply restore the earlier state"
+        self.notify(f"moving the resources back from '{nodes[0]}', where they do not work")
+        plan = self.plan._replace(node=nodes[0], examination=after, expected=expected)
+        start = _InitialState(state._replace(resources=expected.before.resources), cib)
+        second = _Drill(self.world, self.session, plan, start, self.notify, self._stack)
+        result = second.run(signals)
+        moved = {move.resource for move in result.elsewhere}
+        self.outcome = self.outcome._replace(
+            brought_back=result.elsewhere,
+            elsewhere=tuple(move for move in self.outcome.elsewhere if move.resource not in moved),
+        )
+        stuck = result.stuck and f"'{nodes[0]}' is still on standby: {result.stuck}"
+        return stuck or result.refused or result.aborted or "; ".join(result.problems)
 
     def _run_standby(self) -> str:
         """Waits for the standby to take effect. Returns why the drill must be aborted, or nothing."""
@@ -267,7 +328,7 @@ class _Drill:
 
     def _problems(self) -> Iterator[str]:
         yield from self.outcome.problems
-        allowed = {expected.resource for expected in self.plan.expected.down}
+        allowed = {expected.resource for expected in self.plan.handover.down}
         phases = {"during the test": self.outcome.away, "at the end": self.outcome.back}
         for when, phase in ((when, phase) for when, phase in phases.items() if phase):
             for missing in phase.down:

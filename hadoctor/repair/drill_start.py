@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from functools import partial
 from typing import NamedTuple, Protocol, TypeVar
 
 from hadoctor.collect.probe.outage.meter import address_holders, floating_ips, service_ports
@@ -12,26 +13,21 @@ from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.running_services import RunningServices
-from hadoctor.facts.node.votequorum import QuorumState
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair import drill
 from hadoctor.repair.drill import DrillOutcome, DrillPlan
-from hadoctor.repair.drill_objections import (
-    blocking_errors,
-    fencing_objections,
-    preview_objections,
-    quorum_objections,
-    state_objections,
+from hadoctor.repair.drill_permission import (
+    Examination,
+    Objections,
+    objections_to,
+    preview_standby,
+    read_examination,
 )
-from hadoctor.repair.drill_preview import standby_preview
 from hadoctor.repair.journal import EntryState
 from hadoctor.repair.operator import UsageError
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.sessions import NodeSession
-from hadoctor.repair.status import PacemakerStatus, pacemaker_status
+from hadoctor.repair.status import pacemaker_status
 from hadoctor.scheduler.simulate import SchedulerError
 
 T = TypeVar("T")
@@ -49,14 +45,7 @@ class DrillRequest(NamedTuple):
     dry_run: bool = False
     yes: bool = False
     allow_down: bool = False
-
-
-class Objections(NamedTuple):
-    """Why a drill does not start. Both lists are empty after a dry run that has found nothing."""
-
-    refusals: tuple[str, ...] = ()
-    outages: tuple[str, ...] = ()
-    """A message for each resource that would be down, unless --allow-down accepts that."""
+    ignore: tuple[str, ...] = ()
 
 
 class DrillOperator(Protocol):
@@ -71,14 +60,22 @@ class DrillOperator(Protocol):
 
 
 def prepare_drill(
-    world: World, diagnosis: Diagnosis, request: DrillRequest
+    world: World, diagnose: Callable[[], Diagnosis], request: DrillRequest
 ) -> tuple[DrillPlan, Objections]:
-    """Predicts a drill without changing anything. Raises NotReadyError or UsageError."""
+    """Predicts a drill without changing anything. `diagnose` examines all nodes that it reaches. Raises
+    NotReadyError or UsageError."""
     status = pacemaker_status(world)
     if isinstance(status, Unknown):
         raise NotReadyError(f"no running cluster found: {status.why}")
-    plan = _plan(world, diagnosis, status.cluster, request)
-    return plan, _objections(diagnosis, status, plan, allow_down=request.allow_down)
+    members = [node.name for node in status.cluster.nodes if node.type == "member"]
+    if request.node and request.node not in members:
+        raise UsageError(f"unknown node '{request.node}'; the cluster has {', '.join(members)}")
+    examine = partial(_examine, world, diagnose, request)
+    plan = _plan(world, _known(examine()), examine, request)
+    if plan.node not in members:
+        raise UsageError(f"the floating IPs are on '{plan.node}', which is a remote or guest node")
+    allow_down = request.allow_down
+    return plan, objections_to(plan.expected.answer, plan.examination, allow_down=allow_down)
 
 
 def start_drill(
@@ -101,6 +98,9 @@ def start_drill(
         )
     if not request.yes and not operator.confirm_standby(plan.node):
         return Objections(("not confirmed",))
+    if not request.yes:
+        # The answer may have taken long, and a replica may have fallen behind meanwhile.
+        plan = plan._replace(examination=_known(plan.examine()))
     try:
         session = NodeSession(SshRoute())
     except (RefusedError, ConnectionLostError) as error:
@@ -114,31 +114,44 @@ def start_drill(
         return drill.run_drill(world, session, plan, operator.tell_step)
 
 
+def _examine(
+    world: World, diagnose: Callable[[], Diagnosis], request: DrillRequest
+) -> Examination | Unknown:
+    diagnosis = diagnose()
+    status, cib = pacemaker_status(world), live_cib(world)
+    if isinstance(status, Unknown):
+        return status
+    if isinstance(cib, Unknown):
+        return cib
+    return read_examination(diagnosis, status, cib, request.ignore)
+
+
 def _plan(
-    world: World, diagnosis: Diagnosis, cluster: ClusterState, request: DrillRequest
+    world: World,
+    examination: Examination,
+    examine: Callable[[], Examination | Unknown],
+    request: DrillRequest,
 ) -> DrillPlan:
-    pacemaker = _known(diagnosis.facts.get(Pacemaker))
-    local_node, cib = _known(drill.local_node_name(world)), _known(live_cib(world))
+    cluster, local_node = examination.cluster, _known(drill.local_node_name(world))
+    pacemaker = cluster.situation.pacemaker
     addresses = floating_ips(pacemaker)
-    node_by_resource = address_holders(addresses, cluster)
+    node_by_resource = address_holders(addresses, cluster.state)
     node = request.node or _floating_ip_node(node_by_resource)
-    members = [state.name for state in cluster.nodes if state.type == "member"]
-    if node not in members:
-        raise UsageError(f"unknown node '{node}'; the cluster has {', '.join(members)}")
     try:
-        expected = standby_preview(cib, node, pacemaker)
+        expected = preview_standby(cluster, node)
     except SchedulerError as error:
         raise NotReadyError(f"nothing was changed: {error}") from error
     measured = tuple(address for address in addresses if address.resource in node_by_resource)
-    ports = service_ports(world, pacemaker, measured, diagnosis.facts.get(RunningServices))
+    ports = service_ports(world, pacemaker, measured, cluster.facts.get(RunningServices))
     return DrillPlan(
         node,
         local_node,
-        pacemaker,
+        examination,
         expected,
         (*measured, *ports),
         request.limit,
-        diagnosis.snapshots.members[0].targets,
+        examine,
+        request.allow_down,
     )
 
 
@@ -157,20 +170,3 @@ def _floating_ip_node(node_by_resource: Mapping[str, str]) -> str:
         f"there are floating IPs on {', '.join(nodes)}" if nodes else "no floating IP is running"
     )
     raise UsageError(f"{problem}; name the node to test")
-
-
-def _objections(
-    diagnosis: Diagnosis, status: PacemakerStatus, plan: DrillPlan, *, allow_down: bool
-) -> Objections:
-    refusals = (
-        *state_objections(status, plan.node),
-        *quorum_objections(diagnosis.facts.get(QuorumState)),
-        *fencing_objections(diagnosis.facts.get(FenceHistory)),
-        *preview_objections(plan.expected),
-        *blocking_errors(diagnosis.report.findings),
-    )
-    simulated, lost_replicas = drill.replica_risks(plan)
-    down = (f"'{outage.resource}' would be down during the test" for outage in plan.expected.down)
-    outages = tuple(f"{why} (override with --allow-down)" for why in (*down, *lost_replicas))
-    # The objections from the simulation are only shown if nothing else is wrong.
-    return Objections(refusals or tuple(simulated), () if allow_down else outages)

@@ -5,37 +5,57 @@ address or port, a `DrillOutage` holds the longest time without a reply (`Silenc
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any
 
+from hadoctor.phrase import listed
 from hadoctor.report.text import HANG, Lines, Piece, printable
 
 if TYPE_CHECKING:
-    from hadoctor.collect.probe.outage.meter import DrillOutage, ProbedAddress
+    from hadoctor.collect.probe.outage.meter import DrillOutage
     from hadoctor.collect.probe.outage.pollers import Silence
-    from hadoctor.repair.drill import DrillOutcome, DrillPhase
-    from hadoctor.repair.drill_preview import DrillPreview
+    from hadoctor.repair.drill import DrillOutcome, DrillPhase, DrillPlan
     from hadoctor.scheduler.moves import Move
     from hadoctor.scheduler.stopped import DownResource
 
 
-def preview_lines(
-    node: str, expected: DrillPreview, addresses: Iterable[ProbedAddress], notes: Iterable[str]
-) -> Lines:
-    yield [("code", f"drill of {printable(node)}")]
-    yield [("plain", f"  prediction by {expected.program} (not guaranteed):")]
-    for move in expected.moves:
-        yield [HANG, ("plain", f"    {_format_move(move)}")]
-    for down in expected.down:
+def preview_lines(plan: DrillPlan, notes: Iterable[str]) -> Lines:
+    answer, handover = plan.expected.answer, plan.handover
+    yield [("code", f"drill of {printable(plan.node)}")]
+    yield [("plain", f"  prediction by {plan.expected.program} (not guaranteed):")]
+    for text in _predicted_actions(plan):
+        yield [HANG, ("plain", f"    {printable(text)}")]
+    for down in handover.down:
         yield [("warning", "    down"), ("plain", ": "), HANG, ("plain", _format_down(down))]
-    if not expected.moves and not expected.down:
-        yield [("plain", "    nothing moves, nothing stays down")]
-    elif not expected.down:
-        yield [("plain", "    nothing stays down")]
-    for address in addresses:
+    if answer.handover is None:
+        yield [("plain", "    none in this state")]
+    elif not (answer.objections or answer.unknown or plan.examination.unexamined):
+        moves = "" if handover.moves else "nothing moves, "
+        yield [("plain", f"    {moves}nothing stays down")]
+    for address in plan.addresses:
         yield [("dim", f"  measured: {address.target} ({printable(address.resource)})")]
     for note in notes:
         yield [("dim", "  note: "), HANG, ("dim", printable(note))]
+    unseen = {why for change in answer.changes for why in change.unknown}
+    for why in answer.unknown if answer.handover else ():
+        # The last lines say once what is unknown for each resource of a node that was not examined.
+        if not (plan.examination.unexamined and why in unseen):
+            yield [("warning", "  unknown: "), HANG, ("plain", printable(why))]
+    for node, why in plan.examination.unexamined.items():
+        text = f"{node} was not examined, so services may not work there: {why}"
+        yield [("warning", "  warning: "), HANG, ("plain", printable(text))]
+
+
+def _predicted_actions(plan: DrillPlan) -> Iterator[str]:
+    handover, changes = plan.handover, plan.expected.answer.changes
+    yield from map(_format_move, handover.moves)
+    for change in changes:
+        if change.action == "continue":
+            yield f"{change.resource} stops on {plan.node}, and runs on {listed(change.nodes)}"
+        elif change.action == "restart":
+            yield f"{change.resource} restarts on {listed(change.nodes)}"
+    yield from (f"on return: {_format_move(move)}" for move in handover.moves_back)
+    yield from (f"on return: {resource} restarts" for resource in handover.restarted_on_return)
 
 
 def outcome_lines(outcome: DrillOutcome) -> Lines:
@@ -59,9 +79,14 @@ def outcome_lines(outcome: DrillOutcome) -> Lines:
                 ("plain", printable(stays)),
                 ("dim", ": the cluster does not move it back"),
             ]
+    for move in outcome.brought_back:
+        yield [HANG, ("plain", f"  moved back: {_format_move(move)}")]
     for problem in outcome.problems:
         yield [("error", "  problem"), ("plain", ": "), HANG, ("plain", printable(problem))]
-    yield [HANG, _verdict(outcome)]
+    style, verdict = _verdict(outcome)
+    if outcome.unexamined and not outcome.refused:
+        verdict += f"; not examined: {printable(listed(list(outcome.unexamined)))}"
+    yield [HANG, (style, verdict)]
 
 
 def _phase_lines(title: str, phase: DrillPhase) -> Lines:
@@ -117,11 +142,11 @@ def _format_down(down: DownResource) -> str:
     return printable(f"{down.resource}: {down.why}")
 
 
-def preview_object(expected: DrillPreview) -> dict[str, Any]:
+def preview_object(plan: DrillPlan) -> dict[str, Any]:
     return {
-        "scheduler": expected.program,
-        "moves": [move._asdict() for move in expected.moves],
-        "down": [down._asdict() for down in expected.down],
+        "scheduler": plan.expected.program,
+        "moves": [move._asdict() for move in plan.handover.moves],
+        "down": [down._asdict() for down in plan.handover.down],
     }
 
 
@@ -133,6 +158,8 @@ def outcome_object(outcome: DrillOutcome) -> dict[str, Any]:
         "addresses": [_gap_object(gap) for gap in outcome.gaps if not gap.port],
         "ports": [{**_gap_object(gap), "port": gap.port} for gap in outcome.gaps if gap.port],
         "elsewhere": [move._asdict() for move in outcome.elsewhere],
+        "moved_back": [move._asdict() for move in outcome.brought_back],
+        "not_examined": dict(outcome.unexamined),
         "aborted": outcome.aborted or None,
         "refused": [outcome.refused] if outcome.refused else [],
         "stuck": outcome.stuck or None,

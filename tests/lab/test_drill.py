@@ -235,7 +235,7 @@ def test_from_a_third_node_and_without_quorum(lab: Lab) -> None:
             refused = Drilled(node, one.name)
             assert refused.ran.code == 3, refused.ran
             said = " ".join(refused.told["refused"])
-            assert ("quorum" in said) is (node is third)
+            assert ("there is no quorum" in said) is (node is third)
             assert "is offline" in said or "is unclean" in said
 
 

@@ -177,7 +177,8 @@ class _StopJudge:
 
     def _cluster_objections(self) -> Iterator[Objection]:
         if not self.staying:
-            yield Objection(Risk.NOT_READY, "", "no other node is online")
+            why = f"no node could take over from {quoted(self.leaving)}: no other node is online"
+            yield Objection(Risk.NOT_READY, "", why)
         elif isinstance(self.quorum, RemainingQuorum) and not self.keeps_running:
             why = f"{listed(self.staying)} would lose quorum ({self.quorum.votes})"
             yield Objection(Risk.QUORUM, "", why)

@@ -26,7 +26,7 @@ from hadoctor.scheduler.stopped import DownResource, explain_stopped, find_stopp
 from hadoctor.scheduler.transition import Transition
 from hadoctor.scheduler.why.down_reasons import find_reasons
 
-_INTERRUPTING_TASKS = ("restart", "recover", "stop", "demote", "re-promote")
+_INTERRUPTING_TASKS = ("restart", "stop", "demote")
 
 
 class Handover(NamedTuple):

@@ -4,31 +4,37 @@ from __future__ import annotations
 
 import json
 from contextlib import AbstractContextManager
-from types import SimpleNamespace
 
 import pytest
 
 from hadoctor.cli import collector
 from hadoctor.cli.exit import Exit
-from hadoctor.collect.inputs.node_subjects import pacemaker_of
-from hadoctor.collect.inputs.snapshot import NodeText
+from hadoctor.collect.inputs import snapshot
+from hadoctor.collect.inputs.snapshot import NodeSnapshot, NodeText
+from hadoctor.collect.snapshots import Snapshots, make_member
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.readiness import Need, NeedKind, Readiness
 from hadoctor.facts.node.votequorum import QuorumState
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.repair import drill, drill_start
+from hadoctor.finding import Severity
+from hadoctor.repair import drill, drill_permission, drill_start
 from hadoctor.repair.drill import DrillOutcome
-from hadoctor.repair.drill_preview import DrillPreview
 from hadoctor.repair.journal import EntryState
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.status import PacemakerStatus
+from hadoctor.scheduler.moves import ActiveNodes
+from hadoctor.scheduler.plan.stop import Handover
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.scheduler.stopped import DownResource
 from hadoctor.target import DEFAULT_TARGETS
+from hadoctor.thing import resources
+from tests.repair.drill.examined import given_preview, with_findings
 from tests.repair.tables import table
+from tests.scheduler.plan.votes import running
 
-from .fakes import finding, journal_entry, member, run_command
+from .fakes import finding, journal_entry, run_command
 
 ADDRESS = """<primitive id="ip{0}" class="ocf" provider="heartbeat" type="IPaddr2">
 <instance_attributes id="a{0}"><nvpair id="v{0}" name="ip" value="10.0.0.10{0}"/></instance_attributes>
@@ -36,8 +42,8 @@ ADDRESS = """<primitive id="ip{0}" class="ocf" provider="heartbeat" type="IPaddr
 CIB = f"""<cib validate-with="pacemaker-3.0"><configuration><crm_config/><nodes/>
 <resources>{ADDRESS.format(0)}{ADDRESS.format(1)}</resources><constraints/></configuration></cib>"""
 NODES = (
-    NodeState("n1", online=True),
-    NodeState("n2", online=True),
+    NodeState("n1", online=True, id="1"),
+    NodeState("n2", online=True, id="2"),
     NodeState("r1", online=True, type="remote"),
 )
 
@@ -47,8 +53,9 @@ class Scene(AbstractContextManager):
 
     def __init__(self, **changes):
         self.ips_on, self.controller, self.runs_on = ("n2",), "S_IDLE", "n1"
-        self.cib, self.quorum, self.fencing = CIB.encode(), QuorumState(quorate=True), ()
-        self.findings, self.preview, self.replica_risks = (), {}, ([], [])
+        self.cib, self.quorum, self.fencing = CIB.encode(), running([1, 1], 2, 1, "2Node"), ()
+        self.findings, self.preview, self.reached, self.problem = (), {}, ("n1", "n2"), ""
+        self.ignored = ()
         self.recovered, self.outcome, self.failing = (), {}, {}
         self.nodes = NODES
         vars(self).update(changes)
@@ -65,27 +72,35 @@ class Scene(AbstractContextManager):
     def pacemaker_status(self, _world):
         return self.failing.get("status") or PacemakerStatus(self.cluster, self.controller)
 
-    def collector(self, options):
-        self.findings = [found for found in self.findings if found.code not in options.ignore]
+    def collector(self, options, *_, **__):
+        self.ignored = options.ignore
         return self
 
-    def poll(self, **_):
+    def member(self, name):
+        need = Need(NeedKind.FILE, "/srv", problem=self.problem if name == "n1" else "")
         facts = {
-            Pacemaker: pacemaker_of(NodeText("cib.xml", CIB.encode()), DEFAULT_TARGETS),
             QuorumState: self.quorum,
             FenceHistory: FenceHistory(self.fencing),
+            Stack: Stack(),
+            Readiness: Readiness(name, {"ip0": (need,)}),
         }
-        return SimpleNamespace(
-            facts=SimpleNamespace(get=lambda kind: facts.get(kind, Unknown("not collected"))),
-            report=SimpleNamespace(findings=self.findings),
-            snapshots=SimpleNamespace(members=[member("n1")]),
-        )
+        texts = {snapshot.CIB: NodeText("cib.xml", CIB.encode())}
+        return make_member(name, NodeSnapshot(name, 0.0, texts, facts), DEFAULT_TARGETS)
 
-    def standby_preview(self, cib, node, _pacemaker):
+    def poll(self, **_):
+        snapshots = Snapshots(tuple(map(self.member, self.reached)), local_member_name="n1")
+        shown = (found for found in self.findings if found.code not in self.ignored)
+        return with_findings(snapshots, *shown)
+
+    def with_all_rules(self, snapshots, *_):
+        return with_findings(snapshots, *self.findings)
+
+    def preview_standby(self, cluster, node):
         if error := self.failing.get("scheduler"):
             raise error
-        assert cib == self.cib
-        return DrillPreview(f"preview of {node}", self.cluster, **self.preview)
+        assert cluster.situation.cib == self.cib
+        places = ({"ip0": ActiveNodes((name,))} for name in ("n2", "n1"))
+        return given_preview(cluster, node, Handover(*places)._replace(**self.preview))
 
     def lock(self, _route):
         if error := self.failing.get("lock"):
@@ -112,8 +127,8 @@ def run(monkeypatch):
         monkeypatch.setattr(drill_start, "live_cib", lambda _: scene.cib)
         monkeypatch.setattr(drill_start, "NodeSession", scene.lock)
         monkeypatch.setattr(drill, "local_node_name", lambda _: scene.runs_on)
-        monkeypatch.setattr(drill_start, "standby_preview", scene.standby_preview)
-        monkeypatch.setattr(drill, "replica_risks", lambda _: scene.replica_risks)
+        monkeypatch.setattr(drill_start, "preview_standby", scene.preview_standby)
+        monkeypatch.setattr(drill_permission, "diagnose", scene.with_all_rules)
         monkeypatch.setattr(drill, "run_drill", scene.run_drill)
         done = run_command(f"drill --color never {options}", typed, **how)
         return "".join(plan.node for plan in scene.plans), done
@@ -170,9 +185,9 @@ def test_the_choice_of_the_node(run, ips_on, argument, on_standby):
         "no other node": ({"nodes": NODES[1:]}, "no node could take over"),
         "no quorum": ({"quorum": QuorumState(quorate=False)}, "no quorum"),
         "fencing": ({"fencing": (FenceEvent("n3", "off", "pending"),)}, "fencing of 'n3'"),
-        "no end": ({"preview": {"settles": False}}, "would not settle"),
+        "no end": ({"preview": {"settles": False}}, "no way to finish"),
         "an error": ({"findings": (finding("RUN002"),)}, "RUN002"),
-        "the gate objects": ({"replica_risks": (["n1 would be fenced"], [])}, "would be fenced"),
+        "a node is fenced": ({"preview": {"fenced": {"n1"}}}, "would fence n1"),
         "another run has the lock": ({"failing": {"lock": RefusedError("locked")}}, "locked"),
         "an interrupted repair": ({"recovered": (journal_entry("x"),)}, "rollback failed"),
         "it was rolled back": (
@@ -191,7 +206,8 @@ def test_no_option_overrides_a_refusal(run, changes, why):
     "changes",
     {
         "a resource": {"preview": {"down": (DownResource("db", "it is banned"),)}},
-        "a replica": {"replica_risks": ([], ["db cannot be promoted on n2"])},
+        "the other node cannot take over": {"problem": "is missing"},
+        "a real stop would cost quorum": {"quorum": running([1, 1], 2, 2)},
     },
 )
 def test_an_outage_needs_allow_down(run, changes):
@@ -225,9 +241,36 @@ def test_ignore_overrides_an_error(run, ignored, on_standby):
     assert run(Scene(findings=[finding("RUN002")]), f"--yes --ignore {ignored}")[0] == on_standby
 
 
+def about_the_address(code):
+    reported = finding(code, Severity.WARNING)
+    return reported._replace(finding=reported.finding._replace(about=resources("ip0")))
+
+
+@table(
+    "changes, code",
+    {
+        "quorum": ({"quorum": running([1, 1], 2, 2), "findings": [finding("QUO001")]}, "QUO001"),
+        "a takeover": (
+            {"problem": "is missing", "findings": [about_the_address("RUN443")]},
+            "RUN443",
+        ),
+    },
+)
+def test_ignore_overrides_the_objection_that_its_finding_reports(run, changes, code):
+    assert run(Scene(**changes), f"--yes --ignore {code}")[0] == "n2"
+    assert run(Scene(**changes), "--yes --ignore RUN001")[0] == ""
+
+
+def test_an_all_clear_needs_all_nodes(run):
+    assert "nothing stays down" in run(Scene(), "--dry-run")[1].stdout
+    _, done = run(Scene(reached=("n1",)), "--dry-run")
+    assert (done.returncode, "nothing stays down" in done.stdout) == (Exit.CLEAN, False)
+    assert "n2 was not examined" in done.stdout.splitlines()[-1]
+
+
 def test_the_drill_gets_its_limit_and_measures_only_running_addresses(run):
     scene = Scene()
     run(scene, "--yes --limit 30")
     (plan,) = scene.plans
-    assert (plan.limit, plan.runs_on, plan.targets) == (30, "n1", DEFAULT_TARGETS)
+    assert (plan.limit, plan.runs_on) == (30, "n1")
     assert [address.resource for address in plan.addresses] == ["ip0"]

@@ -4,21 +4,21 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.facts import Unknown
+from hadoctor.diagnosis.stop import ExaminedCluster
 from hadoctor.facts.node.cluster import ClusterState, Failure, NodeState, ResourceState
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Finding, Reported, Severity
-from hadoctor.repair.drill_objections import (
-    blocking_errors,
-    fencing_objections,
-    quorum_objections,
-    state_objections,
-)
+from hadoctor.repair.drill_permission import Examination, objections_to
 from hadoctor.repair.drill_wait import check_members
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.status import PacemakerStatus
+from hadoctor.scheduler.plan.stop import Handover
+from hadoctor.scheduler.situation import Situation
 from hadoctor.source import Source, Span
+from hadoctor.target import DEFAULT_TARGETS
+from tests.diagnosis.test_stop_answer import FENCED, RUNNING_TWO_NODE, configuration, facts_of
+from tests.repair.drill.examined import given_preview
 
 VIP = ResourceState("vip", "ocf:heartbeat:IPaddr2", "Started", ("n1",))
 SOUND = ClusterState(
@@ -26,8 +26,16 @@ SOUND = ClusterState(
 )
 
 
-def why(cluster: ClusterState, controller: str = "S_IDLE") -> list[str]:
-    return list(state_objections(PacemakerStatus(cluster, controller), "n1"))
+def why(
+    state: ClusterState, controller="S_IDLE", known=(RUNNING_TWO_NODE,), findings=()
+) -> list[str]:
+    """Returns the refusals of a drill of n1 that --allow-down does not override."""
+    situation = Situation(configuration(FENCED), b"<cib/>")
+    cluster = ExaminedCluster(
+        situation, state, facts_of(known), {}, controller=controller, findings=tuple(findings)
+    )
+    answer = given_preview(cluster, "n1", Handover({}, {})).answer
+    return [*objections_to(answer, Examination(cluster, DEFAULT_TARGETS), allow_down=True).refusals]
 
 
 def two(*, online: bool = True, **of_second: bool) -> ClusterState:
@@ -73,18 +81,20 @@ def test_a_cluster_at_work() -> None:
 def test_a_remote_node_takes_nothing_over_for_a_member() -> None:
     remote = NodeState("r1", online=True, type="remote")
     found = why(SOUND._replace(nodes=(SOUND.nodes[0], remote)))
-    assert found == ["no node could take over from 'n1'"]
+    assert found == ["no node could take over from 'n1': no other node is online"]
 
 
 def test_votes_and_fencing() -> None:
-    assert list(quorum_objections(QuorumState(quorate=True))) == []
-    assert "1 of 5" in next(quorum_objections(QuorumState(quorate=False, expected=5, total=1)))
-    assert "cannot check" in next(
-        quorum_objections(Unknown("corosync-quorumtool is not installed"))
-    )
+    assert "1 of 5" in why(SOUND, known=[QuorumState(quorate=False, expected=5, total=1)])[0]
+    assert "cannot check quorum" in why(SOUND, known=[])[0]
     event = FenceEvent("n2", "reboot", "pending")
-    assert "'n2'" in next(fencing_objections(FenceHistory((event,))))
-    assert list(fencing_objections(FenceHistory((event._replace(status="success"),)))) == []
+    assert "'n2'" in why(SOUND, known=[RUNNING_TWO_NODE, FenceHistory((event,))])[0]
+    done = FenceHistory((event._replace(status="success"),))
+    assert why(SOUND, known=[RUNNING_TWO_NODE, done]) == []
+
+
+def test_a_stopped_resource_need_not_be_managed() -> None:
+    assert why(SOUND._replace(resources=(VIP._replace(nodes=(), managed=False),))) == []
 
 
 def test_errors_of_diagnose() -> None:
@@ -99,8 +109,9 @@ def test_errors_of_diagnose() -> None:
         found("FEN004", Severity.WARNING),
         found("SEC003", Severity.ERROR),
     ]
-    assert [said[:6] for said in blocking_errors(findings)] == ["RUN004", "FEN001"]
-    assert "(override with --ignore RUN004)" in next(blocking_errors(findings))
+    refusals = why(SOUND, findings=findings)
+    assert [said[:6] for said in refusals] == ["RUN004", "FEN001"]
+    assert "(override with --ignore RUN004)" in refusals[0]
 
 
 def test_a_node_that_is_lost_ends_a_drill() -> None:

@@ -5,14 +5,18 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.collect.inputs.files import from_bytes
+from hadoctor.diagnosis.stop import ExaminedCluster, StopPlan
+from hadoctor.facts import Facts
+from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.facts.subject import Subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.repair.drill_objections import preview_objections
-from hadoctor.repair.drill_preview import DrillPreview, standby_preview
+from hadoctor.repair.drill_permission import preview_standby
 from hadoctor.scheduler.initial_cib import build_initial_cib
 from hadoctor.scheduler.moves import Move
+from hadoctor.scheduler.plan.stop import Handover
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
+from hadoctor.scheduler.situation import Situation
 from hadoctor.scheduler.without_monitors import without_monitors
 from hadoctor.target import DEFAULT_TARGETS
 from tests.scheduler.verdict.available import each_scheduler  # noqa: F401 a fixture
@@ -34,20 +38,28 @@ def cluster(text: str) -> tuple[Pacemaker, bytes]:
     return pacemaker, build_initial_cib(pacemaker, None, None, quick).cib(SCHEMA)
 
 
-def of(text: str, node: str) -> DrillPreview:
+def answer(pacemaker: Pacemaker, cib: bytes, node: str) -> StopPlan:
+    with Scheduler(30.0) as scheduler:
+        state = scheduler.current_state(cib)[0]._replace(dc=node, quorate=True)
+    facts = Facts({QuorumState: QuorumState(quorate=True)})
+    preview = preview_standby(ExaminedCluster(Situation(pacemaker, cib), state, facts, {}), node)
+    assert preview.program.startswith("crm_simulate ")
+    return preview.answer
+
+
+def of(text: str, node: str) -> Handover:
     pacemaker, cib = cluster(text)
     with Scheduler(30.0) as scheduler:
         rested = settle(scheduler, cib)
     assert rested.finished
-    return standby_preview(rested.cib, node, pacemaker)
+    return answer(pacemaker, rested.cib, node).handover
 
 
 def test_a_group_moves() -> None:
     found = of(TWO + GROUP + UNFENCED + STAY, "alice")
     assert found.moves == (Move("site", ("alice",), ("bob",)),)
     assert found.down == ()
-    assert list(preview_objections(found)) == []
-    assert found.program.startswith("crm_simulate ")
+    assert found.settles
 
 
 def test_a_node_with_nothing_on_it() -> None:
@@ -72,6 +84,6 @@ def test_a_promoted_role_moves() -> None:
 
 def test_a_cluster_that_is_still_at_work() -> None:
     pacemaker, cib = cluster(TWO + GROUP + UNFENCED + STAY)
-    found = standby_preview(cib, "alice", pacemaker)
-    assert found.busy
-    assert "still busy" in next(preview_objections(found))
+    found = answer(pacemaker, cib, "alice")
+    assert found.handover is None
+    assert "still starting or stopping" in found.unknown[0]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import signal
+from functools import partial
 
 import pytest
 
@@ -10,23 +11,26 @@ from hadoctor.collect.probe.outage.meter import DrillOutage, OutageMeter
 from hadoctor.collect.probe.outage.pollers import Silence
 from hadoctor.collect.probe.pacemaker import live_cib, query_cluster
 from hadoctor.facts import Unknown
-from hadoctor.repair import drill, drill_wait
+from hadoctor.repair import drill, drill_permission, drill_wait
 from hadoctor.repair.agent_result import Result, Status
 from hadoctor.repair.drill import MAX_RETRIES, DrillOutcome, DrillPlan, run_drill
-from hadoctor.repair.drill_objections import (
-    fencing_objections,
-    preview_objections,
-    state_objections,
-)
-from hadoctor.repair.drill_preview import DrillPreview
-from hadoctor.repair.health import resource_health
+from hadoctor.repair.drill_permission import objections_to, preview_standby, read_examination
 from hadoctor.repair.signals import StoppedError
-from hadoctor.scheduler import simulate
-from hadoctor.scheduler.moves import Move
+from hadoctor.repair.status import pacemaker_status
+from hadoctor.report.drill import outcome_lines
+from hadoctor.scheduler.moves import ActiveNodes, Move
+from hadoctor.scheduler.objection import StopKind
+from hadoctor.scheduler.plan.stop import Handover
 from hadoctor.scheduler.preview import BusyError
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.scheduler.stopped import DownResource
-from hadoctor.target import DEFAULT_TARGETS
+from tests.repair.drill.examined import (
+    DOCUMENTS,
+    given_preview,
+    settled,
+    snapshots_of,
+    with_findings,
+)
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.fake_cluster import APP, DATABASE, Cluster
 from tests.repair.tables import assert_objects, assert_reason, table
@@ -34,6 +38,7 @@ from tests.scheduler.verdict.available import require
 
 LIMIT = 60.0
 MOVE = Move("app", ("n1",), ("n2",))
+ON_N1, ON_N2 = {"app": ActiveNodes(("n1",))}, {"app": ActiveNodes(("n2",))}
 DOWN = (DownResource("app", "it is banned"),)
 STOPPED = APP._replace(on="")
 FAILED = (("app", "start", "n2"),)
@@ -46,38 +51,39 @@ class Drill:
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self.cluster = Cluster().running(APP)
         self.world = self.cluster.nodes["n3"]
-        self.preview = self.expected = DrillPreview("", query_cluster(self.world), (MOVE,))
+        self.preview = self.expected = Handover(ON_N1, ON_N2, moves=(MOVE,), affected={"app"})
+        self.way_back = Handover(ON_N2, ON_N1)
+        self.first = examine(self.cluster)
+        self.on_standby = ""
         self.away = self.back = lambda cluster: None
         self.begun, self.endings = Result(Status.WAITING), [Result(Status.UNDONE)]
-        self.objections: list[str] = []
         self.calls: list[str] = []
-        monkeypatch.setattr(drill, "standby_preview", self._predict)
-        monkeypatch.setattr(drill, "replica_risks", self._risks)
+        monkeypatch.setattr(drill, "preview_standby", self._predict)
         monkeypatch.setattr(drill_wait, "require_idle", self._idle_state)
 
-    def _predict(self, cib: bytes, node: str, pacemaker) -> DrillPreview:
-        assert (cib, node) == (live_cib(self.world), "n1")
-        assert APP.id in pacemaker.resources
-        return self.preview
-
-    def _risks(self, plan: DrillPlan) -> tuple[list[str], list[str]]:
-        assert plan.node == "n1"
-        return self.objections, ["a warning, which is no objection"]
+    def _predict(self, cluster, node: str, kind=StopKind.DRILL):
+        assert cluster.situation.cib == live_cib(self.world)
+        return given_preview(cluster, node, self.preview if node == "n1" else self.way_back, kind)
 
     def _idle_state(self, scheduler, cib: bytes):
         assert cib == live_cib(self.world)
         return query_cluster(self.world)
 
     def run(self) -> DrillOutcome:
-        model = model_of(Cluster().running(APP))
-        plan = DrillPlan("n1", "n3", model, self.expected, (), LIMIT, DEFAULT_TARGETS)
+        expected = given_preview(self.first.cluster, "n1", self.expected)
+        again = partial(examine, self.cluster)
+        plan = DrillPlan("n1", "n3", self.first, expected, (), LIMIT, again, allow_down=True)
         return run_drill(self.world, self, plan, [].append)
 
     def begin(self, repair, within: int) -> Result:
         self.calls.append("begin")
         assert within > LIMIT, "the node's timer would end the standby during the drill"
-        assert "n1" in repair.steps[0].do
-        if self.begun.status is Status.WAITING:
+        self.on_standby = "n2" if self.calls[1:] else "n1"
+        assert self.on_standby in repair.steps[0].do
+        if self.on_standby == "n2":
+            self.cluster.on("2", attributes={"standby": "on"}).running(APP)
+            self.endings.append(Result(Status.UNDONE))
+        elif self.begun.status is Status.WAITING:
             self.cluster.on("1", attributes={"standby": "on"}).running(APP._replace(on="2"))
             self.away(self.cluster)
         return self.begun
@@ -94,7 +100,7 @@ class Drill:
         self.calls.append(call)
         result = self.endings.pop(0)
         if result.status is Status.UNDONE:
-            self.cluster.nodes["n1"].attributes.pop("standby", None)
+            self.cluster.nodes[self.on_standby].attributes.pop("standby", None)
             self.back(self.cluster)
         return result
 
@@ -102,8 +108,19 @@ class Drill:
 STUCK = Result(Status.STUCK, "crm_attribute has failed", "an entry")
 
 
-def model_of(cluster: Cluster):
-    return resource_health(cluster.access, cluster.status).pacemaker
+def examine(cluster: Cluster, local: str = "n3", unreached: str = ""):
+    world = cluster.nodes[local]
+    status, cib = pacemaker_status(world), live_cib(world)
+    if isinstance(status, Unknown) or isinstance(cib, Unknown):
+        return Unknown("no answer")
+    return read_examination(with_findings(snapshots_of(cluster, local, unreached)), status, cib, ())
+
+
+@pytest.fixture(autouse=True)
+def no_rules(monkeypatch) -> None:
+    monkeypatch.setattr(
+        drill_permission, "diagnose", lambda snapshots, *_: with_findings(snapshots)
+    )
 
 
 @pytest.fixture
@@ -142,12 +159,6 @@ def test_the_state_is_checked_again_at_the_start(trial, change, expected):
     assert trial.calls == []
 
 
-@table("on, expected", {"it runs": ("1", "'app' is not managed"), "it is stopped": ("", "")})
-def test_an_unmanaged_resource(on, expected):
-    cluster = Cluster().running(APP._replace(on=on, flags={"managed": "false"}))
-    assert_objects(state_objections(cluster.status.pacemaker()[1], "n1"), expected)
-
-
 def test_somebody_elses_standby_attribute_is_not_overwritten(trial):
     trial.cluster.on("1", attributes={"standby": "off"})
     assert_fails(trial.run(), "refused", "already has a transient attribute")
@@ -157,9 +168,9 @@ def test_somebody_elses_standby_attribute_is_not_overwritten(trial):
 @table("changes, expected", {
     "another move": ({"moves": ()}, "the prediction has changed"),
     "a resource would be down": ({"down": DOWN}, "the prediction has changed"),
-    "an action is pending": ({"busy": True}, "the prediction has changed"),
-    "it would not settle": ({"settles": False}, "the prediction has changed"),
-    "another version of the scheduler": ({"program": "crm_simulate 3.0.1"}, ""),
+    "it would not settle": ({"settles": False}, "no way to finish"),
+    "the cluster would fence a node": ({"fenced": {"n2"}}, "would fence n2"),
+    "the same": ({}, ""),
 })  # fmt: skip
 def test_the_prediction_must_be_the_one_that_the_user_saw(trial, changes, expected):
     trial.preview = trial.preview._replace(**changes)
@@ -167,10 +178,36 @@ def test_the_prediction_must_be_the_one_that_the_user_saw(trial, changes, expect
     assert bool(trial.calls) is not bool(expected)
 
 
-def test_the_gate_is_obeyed(trial):
-    trial.objections = ["db may lose data"]
-    assert_fails(trial.run(), "refused", "db may lose data")
-    assert trial.calls == []
+def lose_documents(cluster: Cluster) -> None:
+    cluster.on("2", files={DOCUMENTS: None})
+
+
+def test_a_service_that_does_not_work_on_its_new_node_is_moved_back(trial):
+    trial.away = lose_documents
+    outcome = trial.run()
+    assert_fails(outcome, "problems", f"n2 cannot take over 'app': {DOCUMENTS} is missing")
+    assert trial.calls == ["begin", "decide", "begin", "decide"]
+    assert (outcome.brought_back, outcome.elsewhere) == ((Move("app", ("n2",), ("n1",)),), ())
+    assert len(outcome.problems) == 1
+
+
+@table("way_back", {
+    "it would go to a third node": Handover(ON_N2, {"app": ActiveNodes(("n3",))}),
+    "it would be down": Handover(ON_N2, {}, {"app": False}, DOWN),
+    "it would restart elsewhere": Handover(ON_N1, ON_N1, restarted={"app"}),
+    "it would return at once": Handover(ON_N2, ON_N1, moves_back=(MOVE,)),
+})  # fmt: skip
+def test_it_stays_unless_a_standby_restores_the_earlier_state(trial, way_back):
+    trial.away, trial.way_back = lose_documents, way_back
+    assert_fails(trial.run(), "problems", "could not move 'app' back from n2")
+    assert trial.calls == ["begin", "decide"]
+
+
+def test_a_node_that_was_not_examined_is_named(trial):
+    trial.first = examine(trial.cluster, unreached="n2")
+    outcome = trial.run()
+    assert (outcome.passed, list(outcome.unexamined)) == (True, ["n2"])
+    assert "not examined: n2" in [*outcome_lines(outcome)][-1][-1][1]
 
 
 def raising(error: Exception):
@@ -181,19 +218,9 @@ def raising(error: Exception):
 
 
 def test_no_drill_without_the_scheduler(trial, monkeypatch):
-    monkeypatch.setattr(drill, "standby_preview", raising(SchedulerError("it has crashed")))
+    monkeypatch.setattr(drill, "preview_standby", raising(SchedulerError("it has crashed")))
     assert_fails(trial.run(), "refused", "it has crashed")
     assert trial.calls == []
-
-
-@table("fields, expected", {
-    "at rest": ({}, ""),
-    "busy": ({"busy": True}, "still busy"),
-    "restless": ({"settles": False}, "would not settle"),
-    "a resource would be down": ({"down": DOWN}, ""),
-})  # fmt: skip
-def test_objections_to_a_preview(trial, fields, expected):
-    assert_objects(preview_objections(trial.preview._replace(**fields)), expected)
 
 
 @table("begun, endings, field, calls", {
@@ -310,12 +337,9 @@ def test_the_time_to_return(trial, seconds, expected, clock):
     assert_fails(trial.run(), "problems", expected)
 
 
-def test_an_unknown_fence_history_is_no_objection():
-    assert_objects(fencing_objections(Unknown("no answer")), "")
-
-
 def test_a_node_cannot_take_over_from_itself(trial):
-    trial.world = Cluster("1").running(APP).nodes["n1"]
+    cluster = Cluster("1").running(APP)
+    trial.world, trial.first = cluster.nodes["n1"], examine(cluster, "n1")
     assert_fails(trial.run(), "refused", "no node could take over")
 
 
@@ -388,29 +412,20 @@ def test_the_verdict_on_measured_outages(trial, gap, predicted_down, expected, m
     assert_fails(trial.run(), "problems", expected)
 
 
-def plan_for(cluster: Cluster, monkeypatch) -> DrillPlan:
-    """Returns the plan of a drill of n1, with the real gate on this cluster."""
-    monkeypatch.setattr(drill, "local_access", lambda *_: cluster.access)
-    return DrillPlan("n1", "n3", model_of(cluster), None, (), LIMIT, DEFAULT_TARGETS)
-
-
-def test_the_gate_objects_without_the_scheduler(monkeypatch):
-    monkeypatch.setattr(simulate, "PROGRAM_FOLDERS", ())
-    objections, _ = drill.replica_risks(plan_for(Cluster().running(APP), monkeypatch))
-    assert_objects(objections, "cannot ask the scheduler")
-
-
 @pytest.mark.real
 @table("parameters, status, objection, warning", {
     "a current replica": ({}, "STREAMING|SYNC", "", ""),
-    "a stale replica": ({}, "DISCONNECT", "db may lose data if promoted on n2", ""),
+    "a stale replica": ({}, "DISCONNECT", "the replica of 'db' on n2 cannot take over", ""),
     "a primary that needs a new copy":
-        ({"rep_mode": "sync"}, "STREAMING|SYNC", "", "db does not come back on n1"),
+        ({"rep_mode": "sync"}, "STREAMING|SYNC", "", "'db' does not come back on n1"),
 })  # fmt: skip
-def test_the_risks_for_a_database(parameters, status, objection, warning, monkeypatch):
+def test_the_risks_for_a_database(parameters, status, objection, warning):
     require()
-    cluster = Cluster().running(DATABASE._replace(parameters=parameters))
+    cluster = Cluster().running(DATABASE._replace(on="123", parameters=parameters))
+    cluster.on("2", attributes={"master-db": "90"})
     cluster.on("2", attributes={"db-data-status": status})
-    objections, warnings = drill.replica_risks(plan_for(cluster, monkeypatch))
+    examination = examine(settled(cluster))
+    answer = preview_standby(examination.cluster, "n1").answer
+    objections, warnings = objections_to(answer, examination, allow_down=False)
     assert_objects(objections, objection)
     assert_objects(warnings, warning)

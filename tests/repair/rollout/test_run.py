@@ -378,7 +378,7 @@ def test_a_cluster_that_is_idle_only_for_a_moment_is_not_stopped(clock):
         ("n1: systemctl stop pacemaker", ("3", {"daemons": ""}), restart("1"), "n2 would lose quorum",
          "stop corosync"),
     "DLM appears while Pacemaker stops":
-        ("n1: systemctl stop pacemaker", ("1", {"also": "dlm_controld"}), restart("1"), "dlm_controld still runs on n1",
+        ("n1: systemctl stop pacemaker", ("1", {"also": "dlm_controld"}), restart("1"), "dlm_controld still",
          "stop corosync"),
     "the device appears while Pacemaker stops":
         ("n1: systemctl stop pacemaker", ("1", {"also": DEVICE}), restart("1"), f"{DEVICE} runs on n1",
