@@ -7,6 +7,8 @@
   `remote_plan` for another node. `cib_commands` shows a patch as commands.
 * Predicting: every change passes `gate`, which asks `prediction`, `quorum_model` and `objections`.
   `cib_prediction` asks the scheduler, `status` polls the nodes, and `health` compares two states.
+  `interruptions` judges the stops between them, which `recorded_actions` reads afterwards. `strays` finds
+  what runs on a node that joins, and `connections` and `dependent_units` what ends with its daemons.
 * Applying: `sessions` connects to each node's `agent`, where `apply` runs a repair with `executor` and
   `disk`, and keeps its `records` in the `journal`. `rollback` and `rollback_timer` undo it. `rollout`
   changes several nodes, and `install` puts another node's file in place. `unmask` puts the secrets back,

@@ -5,13 +5,14 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from hadoctor.collect.probe.world import World
+from hadoctor.repair.interruptions import affected_resources
 from hadoctor.repair.step import Disruption
 from hadoctor.scheduler.preview import preview
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.scheduler.transition import ClusterAction
 
 SCHEDULER_TIMEOUT = 20.0
-_TASKS_WITHOUT_STOP = ("start", "promote", "monitor", "probe", "notify", "cancel", "reload")
+_TASKS_WITHOUT_STOP = ("start", "promote", "reload")
 
 
 class CibPrediction(NamedTuple):
@@ -19,6 +20,7 @@ class CibPrediction(NamedTuple):
     """One line for each action; empty if nothing happens."""
     disruption: Disruption
     touched: frozenset[str] = frozenset()  # the resources that have an action
+    affected: frozenset[str] = frozenset()  # those that it stops, moves, demotes or reloads
 
 
 def predict_cib(before: bytes, after: bytes, world: World | None = None) -> CibPrediction | str:
@@ -32,14 +34,11 @@ def predict_cib(before: bytes, after: bytes, world: World | None = None) -> CibP
         tuple(dict.fromkeys(map(str, transition.actions))),
         max(map(_disruption, transition.actions), default=Disruption.NONE),
         frozenset(action.resource for action in transition.actions),
+        affected_resources(transition.actions),
     )
 
 
 def _disruption(action: ClusterAction) -> Disruption:
     if not action.resource:  # an action on a node, such as fencing
         return Disruption.FENCE_RISK
-    return (
-        Disruption.RESTART
-        if action.task.lower().split()[0] in _TASKS_WITHOUT_STOP
-        else Disruption.FAILOVER
-    )
+    return Disruption.RESTART if action.task in _TASKS_WITHOUT_STOP else Disruption.FAILOVER

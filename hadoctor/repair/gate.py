@@ -14,7 +14,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.repair.health import LossKind, describe_losses
 from hadoctor.repair.objections import PACEMAKER_SILENT, state_objections, unmet_conditions
-from hadoctor.repair.prediction import Prediction, Simulation
+from hadoctor.repair.prediction import Prediction, Simulation, starts_pacemaker
 from hadoctor.repair.quorum_model import QuorumModel
 from hadoctor.repair.rollout.actions import (
     COROSYNC,
@@ -134,18 +134,22 @@ class Gate:
 
     def repair(self, node: str, repair: Repair) -> Prediction:
         commands = [step.do for step in repair.steps if isinstance(step, Run)]
-        if not opens_firewall_links(repair.cures) and not any(map(_changes_cib, commands)):
+        changes_cib = any(map(_changes_cib, commands))
+        if not (
+            changes_cib
+            or opens_firewall_links(repair.cures)
+            or any(map(starts_pacemaker, commands))
+        ):
             return Prediction()
         is_silent = self.status.running(PACEMAKER) and self.status.pacemaker() is None
-        if is_silent and not opens_firewall_links(repair.cures):
+        if is_silent and changes_cib and not opens_firewall_links(repair.cures):
             return Prediction(objections=(PACEMAKER_SILENT,))
 
         def follow(simulation: Simulation) -> None:
             for command in commands:
                 simulation.command(node, command)
             if opens_firewall_links(repair.cures):
-                for name in self.status.running(PACEMAKER):
-                    simulation.join(name)
+                simulation.join_all()
 
         prediction = self._simulate(follow, {*_MEMBER_LOSS, LossKind.FENCING, LossKind.TICKET})
         # Opening a firewall is never refused: it matters most when the blocked node is about to be fenced.
@@ -174,7 +178,7 @@ class Gate:
 
         if node not in self.status.nodes:
             return Prediction(objections=(self.status.lost.get(node, f"{node} does not answer"),))
-        prediction = self._simulate(follow, _MEMBER_LOSS)
+        prediction = self._simulate(follow, _MEMBER_LOSS, undoing="a repair")
         if blocked and prediction.objections:
             fencing_note = ", and a node would be fenced" if self._has_fencing() else ""
             why = f"it would cut {node} off from the other nodes{fencing_note}; stop the cluster there first"

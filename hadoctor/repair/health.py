@@ -48,8 +48,16 @@ class LossKind(Enum):
     REPLICA = auto()
     """An instance can no longer be promoted."""
     MOVE = auto()
+    INTERRUPTION = auto()
+    """A stop or demotion that the states before and after do not show, such as a restart in place."""
+    FENCED = auto()
+    """A node or guest is fenced. With FENCING, it only cannot be fenced any more."""
+    ATTRIBUTE = auto()
+    """A remote node or guest loses a transient attribute."""
+    UNIT = auto()
+    """A unit has stopped with corosync or Pacemaker, and stays down."""
     UNCHECKED = auto()
-    """Pacemaker answered before the change, but its CIB could not be read."""
+    """The CIB or a log could not be read."""
 
 
 class LiveLoss(NamedTuple):
@@ -65,8 +73,12 @@ class Approval(NamedTuple):
 
     disruption: Disruption = Disruption.NONE
     losses: frozenset[LiveLoss] = frozenset()
+    affected: frozenset[str] = frozenset()
+    """The primitives that the plan stops, moves, demotes or reloads at some time."""
 
     def covers(self, loss: LiveLoss) -> bool:
+        if loss.kind is LossKind.INTERRUPTION and loss.subject in self.affected:
+            return True
         if loss.kind is LossKind.MOVE and self.disruption >= Disruption.FAILOVER:
             return True
         return any(loss[:2] == shown[:2] for shown in self.losses)  # same kind and subject

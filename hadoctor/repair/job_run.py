@@ -19,11 +19,18 @@ from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.signals import DeferSignals, StoppedError
 from hadoctor.repair.step import Repair, Run
 from hadoctor.repair.transfer import Transfer
-from hadoctor.repair.verification import added_errors, why_unresolved
+from hadoctor.repair.verification import added_errors, unit_losses, why_unresolved
 
 SETTLE_SECONDS = 45.0
 """Seconds after a rollout within which its findings must be gone."""
-_LOSSES_WITHOUT_ROLLBACK = (LossKind.MOVE, LossKind.REPLICA, LossKind.UNCHECKED)
+_LOSSES_WITHOUT_ROLLBACK = (
+    LossKind.MOVE,
+    LossKind.REPLICA,
+    LossKind.INTERRUPTION,
+    LossKind.FENCED,
+    LossKind.UNIT,
+    LossKind.UNCHECKED,
+)
 """A loss is a way in which the cluster is worse off after a job than before. These kinds do not cause a
 rollback, which would not make up for them, but only disrupt the services again."""
 
@@ -50,7 +57,7 @@ class JobRun:
         self._baseline = None if is_copy else operations.baseline(sessions.access, self._tell)
         self._losses: list[LiveLoss] | None = None
         """The result of `_unaccepted_losses`, once it has been measured."""
-        self._accepted_meanwhile = Approval(job.disruption, job.prediction.losses)
+        self._accepted_meanwhile = job.prediction.approval(job.disruption)
         """What the user has accepted for the time of the job, including losses that end with it."""
 
     def carry_out(self, *, ask: bool) -> JobResult:
@@ -77,8 +84,11 @@ class JobRun:
         )
         result = JobResult(self._job, *outcome)
         goal = RunState.UNDONE if run.state is RunState.UNDOING else RunState.DONE
-        regressions = describe_losses(self._unaccepted_losses()) if result.state is goal else ()
-        return result._replace(resumed=result.state is goal, worse=tuple(regressions))
+        if result.state is not goal:
+            return result
+        # The units that the run had stopped are missing from the baseline.
+        lost = (*self._unaccepted_losses(), *unit_losses(self._sessions.access, run.dependents))
+        return result._replace(resumed=True, worse=tuple(describe_losses(lost)))
 
     def _apply_on_node(self, work: Repair | Transfer, *, ask: bool) -> JobResult:
         """Applies a repair or a file transfer on its node, and keeps it or rolls it back."""
@@ -186,18 +196,19 @@ class JobRun:
     def _unaccepted_losses(self) -> list[LiveLoss]:
         """Returns the losses beyond those that the user has accepted. They are measured only once."""
         if self._losses is None and self._baseline:
-            lasting = frozenset(self._job.prediction.lasting_losses)
-            self._losses = self._baseline.losses(Approval(self._job.disruption, lasting))
+            job = self._job
+            self._losses = self._baseline.losses(job.prediction.final_approval(job.disruption))
         return self._losses or []
 
     def _with_damage(self, result: JobResult) -> JobResult:
         """Returns the result with the ways in which the cluster is now worse than before. After a failed job,
-        every loss counts: an empty `Approval` accepts none."""
+        every loss counts, except the stops that the user has accepted."""
         if result.state in (Status.KEPT, RunState.DONE):
             return result._replace(worse=tuple(describe_losses(self._unaccepted_losses())))
         if result.state in (Status.UNCHANGED, Status.NO_ROUTE, RunState.REFUSED):
             return result
-        regressions = describe_losses(self._baseline.losses(Approval())) if self._baseline else []
+        stops = Approval(affected=self._job.prediction.affected)
+        regressions = describe_losses(self._baseline.losses(stops)) if self._baseline else []
         try:
             regressions += added_errors(self._before, self._fresh_report())
         except RefusedError as error:

@@ -15,13 +15,12 @@ from hadoctor.repair.distribute import Proposal
 from hadoctor.repair.gate import Gate, opens_firewall_links
 from hadoctor.repair.intents import intent_of_stop
 from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.planners.restarts import with_standby
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.procedure import Procedure, Urgency, repair_lines, without_prompt
 from hadoctor.repair.rollout.actions import (
     COROSYNC,
     PACEMAKER,
-    InMaintenance,
-    OnStandby,
     Rollout,
     Start,
     WhileStopped,
@@ -188,7 +187,7 @@ def repair_plan(
                 job = _cluster_job(procedure, facts, predict)
             if isinstance(job, Job):
                 by_urgency[procedure.urgency].append(job)
-            manual[name].append(procedure if isinstance(job, Job) else job)
+            manual[name].append(_as_planned(procedure, job) if isinstance(job, Job) else job)
     harmless = [job for job in repairs if job.disruption is Disruption.NONE or job.is_prerequisite]
     cured = {symptom.key for job in shared for symptom in job.cures}
     later = (*by_urgency[Urgency.FIRST], *repairs, *by_urgency[Urgency.AFTER])
@@ -216,6 +215,7 @@ def _node_job(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Proced
         disruption=max(repair.disruption, prediction.disruption),
         preview=repair.preview or prediction.lines,
     )
+    prediction = prediction._replace(affected=prediction.affected.union(repair.affected))
     notes = (plan.intents.get(symptom.key) for symptom in repair.cures)
     return Job(repair.title, repair, node, repair.cures, prediction, next(filter(None, notes), ""))
 
@@ -231,7 +231,7 @@ def _cluster_job(
     runs after other jobs, and only then is it clear whether it is safe."""
     for rollout in procedure.rollouts:
         prediction = predict(rollout)
-        rolling = _with_standby(rollout) if prediction.applies and prediction.objections else None
+        rolling = with_standby(rollout) if prediction.applies and prediction.objections else None
         if rolling and not predict(rolling).objections:
             rollout, prediction = rolling, predict(rolling)
         if after_other_jobs and prediction.objections:
@@ -246,16 +246,12 @@ def _cluster_job(
     return procedure
 
 
-def _with_standby(rollout: Rollout) -> Rollout | None:
-    """Converts a rolling restart in maintenance mode to one with a standby of each node. The agents then
-    restore the attributes that Pacemaker forgets."""
-    *leading, last = rollout.actions
-    stops = last.actions if isinstance(last, InMaintenance) else ()
-    single = [stop for stop in stops if isinstance(stop, WhileStopped) and not stop.nodes[1:]]
-    if not stops or len(single) < len(stops):
-        return None
-    in_turn = (OnStandby(stop.nodes[0], (stop,)) for stop in single)
-    return Rollout(rollout.nodes, (*leading, *in_turn), Disruption.FAILOVER)
+def _as_planned(procedure: Procedure, job: Job) -> Procedure:
+    """Returns the procedure with the same steps as its job."""
+    variants = [with_standby(rollout) for rollout in procedure.rollouts]
+    if job.work in variants and procedure.lines_with_standby:
+        return procedure._replace(lines=procedure.lines_with_standby)
+    return procedure
 
 
 def _orderly_stops(rollout: Rollout, facts: Mapping[str, Facts]) -> Iterator[str]:

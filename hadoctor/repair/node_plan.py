@@ -6,6 +6,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Callable, Iterator, Mapping
+from functools import cache, partial
 from importlib import import_module
 from typing import Any, NamedTuple
 
@@ -17,7 +18,9 @@ from hadoctor.facts.node.proxmox_ve import PAUSE_HA, Proxmox
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import SAME_FILE
+from hadoctor.repair.dependent_units import running_dependents
 from hadoctor.repair.intents import intent_of_finding
+from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.context import Context, Planner
 from hadoctor.repair.procedure import Procedure, repair_lines
 from hadoctor.repair.rollout.actions import CONF
@@ -64,6 +67,7 @@ def plan_node(
     procedures: list[Procedure] = []
     broken: list[str] = []
     files = shared_files(facts)
+    dependents = cache(partial(running_dependents, world))
     preparations = report.upgrade.preparations if report.upgrade else ()
     for planner in all_planners():
         matching = tuple(reported for reported in report.findings if reported.within(planner.codes))
@@ -76,6 +80,9 @@ def plan_node(
         arguments = _arguments(planner, facts)
         if not causes or arguments is None:
             continue
+        for name, value in arguments.items():
+            if isinstance(value, ClusterContext):
+                arguments[name] = value._replace(dependent_units=dependents())
         try:
             for item in planner.make(Context(causes, matching, world, targets), **arguments):
                 if isinstance(item, Procedure):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from functools import cached_property
 from itertools import pairwise
 from typing import NamedTuple
@@ -13,13 +13,17 @@ from hadoctor.collect.probe.configuration import read_corosync_conf
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.routes.interfaces import own_interfaces
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.replication import score_attribute, why_not_rejoining
 from hadoctor.model.address import parse
 from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.phrase import listed
+from hadoctor.repair.connections import attribute_losses, connection_losses
+from hadoctor.repair.dependent_units import running_dependents
 from hadoctor.repair.health import (
     VETO,
+    Approval,
     ClusterHealth,
     LiveLoss,
     LossKind,
@@ -29,6 +33,7 @@ from hadoctor.repair.health import (
     resource_health,
     resource_losses,
 )
+from hadoctor.repair.interruptions import Instance, affected_resources, interruptions, planned_stops
 from hadoctor.repair.quorum_model import QuorumModel
 from hadoctor.repair.rollout.actions import (
     COROSYNC,
@@ -48,10 +53,14 @@ from hadoctor.repair.rollout.store import backup_of
 from hadoctor.repair.rollout.tasks import Task
 from hadoctor.repair.status import ClusterStatus, NodeAccess
 from hadoctor.repair.step import Argv, Disruption
+from hadoctor.repair.strays import find_strays, own_partition, running_on
 from hadoctor.scheduler import cib_xml
+from hadoctor.scheduler.history import with_probes
 from hadoctor.scheduler.moves import active_nodes
 from hadoctor.scheduler.preview import settle
+from hadoctor.scheduler.recording import UNFENCING_ATTRIBUTES
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
+from hadoctor.scheduler.transition import ClusterAction
 
 _ATTRIBUTE_AGENTS = {
     "ocf:pacemaker:ping": ("name", "pingd"),
@@ -64,7 +73,8 @@ _AGENT_FAILING_PROBE = "ocf:pacemaker:attribute"
 _SCORES_IN_PROBE = ("drbd", "galera", "mysql", "pgsql", "redis", "SAPHana", "Stateful")
 """Name prefixes of the agents that are known to set their promotion score in a probe."""
 _LOSSES_OF_ANY_STANDBY = (LossKind.PAUSE, LossKind.INSTANCE, LossKind.REPLICA)
-"""The losses that every standby causes, so the plan does not list them."""
+"""The losses that every standby causes, so they need no consent of their own."""
+_AGENTS_OF_UNITS = ("systemd:", "service:")
 
 
 class Prediction(NamedTuple):
@@ -80,6 +90,17 @@ class Prediction(NamedTuple):
     """The nodes that start corosync, but do not join the others."""
     joining: frozenset[str] = frozenset()
     """The nodes that gain members."""
+    affected: frozenset[str] = frozenset()
+    """The primitives that are stopped, moved, demoted or reloaded at any time."""
+
+    def approval(self, disruption: Disruption) -> Approval:
+        """Returns what a user accepts with this prediction, for the time of the change."""
+        return Approval(disruption, self.losses, self.affected)
+
+    def final_approval(self, disruption: Disruption) -> Approval:
+        """Returns what a user accepts with this prediction, for the verification at its end."""
+        fencings = (loss for loss in self.losses if loss.kind is LossKind.FENCED)
+        return Approval(disruption, frozenset((*self.lasting_losses, *fencings)), self.affected)
 
     @property
     def interrupts(self) -> bool:
@@ -88,6 +109,10 @@ class Prediction(NamedTuple):
     @property
     def disruption(self) -> Disruption:
         return Disruption.FAILOVER if self.interrupts else Disruption.NONE
+
+
+def starts_pacemaker(command: Argv) -> bool:
+    return command[:2] == ("systemctl", "start") and PACEMAKER in command
 
 
 class Simulation:
@@ -104,11 +129,17 @@ class Simulation:
         self._main_partition = polled.partition(answer[0]) | {answer[0]} if answer else frozenset()
         self._resources_stay = bool(answer and answer[1].cluster.maintenance)
         """Whether resources stay where they are when Pacemaker stops."""
+        self._stays_in_maintenance = self._resources_stay
         self._latest: ResourceHealth | None = None  # the simulated state
         self._lines: list[str] = []
         self._losses: set[LiveLoss] = set()
         self._objections: list[str] = []
         self._isolated: set[str] = set()
+        self._joined: set[str] = set()
+        self._actions: list[ClusterAction] = []  # what the scheduler does because of the change
+        self._pending: tuple[ClusterAction, ...] = ()  # what it does without the change
+        self._stopped_outside: set[str] = set()  # the resources that stop in another partition
+        self._side_effects: list[LiveLoss] = []  # lasting losses that the scheduler cannot see
 
     def result(self) -> Prediction:
         old, nodes = self.membership.before, self.membership.nodes
@@ -119,6 +150,7 @@ class Simulation:
                 ClusterHealth(nodes, self._latest),
             )
         )
+        lasting += dict.fromkeys(self._side_effects)
         unshown = describe_losses(loss for loss in lasting if loss not in self._losses)
         return Prediction(
             tuple(dict.fromkeys((*self._lines, *(f"afterwards: {text}" for text in unshown)))),
@@ -129,6 +161,7 @@ class Simulation:
             joining=frozenset(
                 name for name, node in nodes.items() if node.members > old[name].members
             ),
+            affected=affected_resources(self._actions) | self._stopped_outside,
         )
 
     def tasks(self, tasks: Iterable[Task]) -> None:
@@ -140,6 +173,7 @@ class Simulation:
                     self.command(node, action.undo if self._undoing else action.do)
             elif isinstance(action, Reload):
                 self._objections += self.membership.reload(action.node)
+                self.join_all()
             elif isinstance(action, Start):
                 self._start(action)
             elif isinstance(action, WhileStopped):
@@ -164,6 +198,10 @@ class Simulation:
             self.membership.set_expected_votes(node, int(words[2]))
         elif words[:1] == ("ip",) and self._undoing:
             self.membership.cut_links(node, self._links_of(node, words))
+        elif words[:1] == ("ip",):
+            self.join_all()
+        elif starts_pacemaker(words) and node not in self._status.running(PACEMAKER):
+            self._join({node: self._strays(node, restarts=True)})
         elif words[:2] == ("cibadmin", "--patch") and (state := self._state(managed=False)):
             cib = cib_xml.patched(state.cib, words[-1])
             model = pacemaker_of(NodeText("cib.xml", cib), self._access.targets[node])
@@ -172,18 +210,92 @@ class Simulation:
             named = (options[option] for option in ("--node", "--name", "--update"))
             self._advance("", state._replace(cib=cib_xml.with_attribute(state.cib, *named)))
 
-    def join(self, node: str) -> None:
-        """Simulates that a node on which Pacemaker already runs joins the main partition."""
-        state = (
-            self._state() if node not in self._main_partition and not self._resources_stay else None
-        )
-        name = state and state.cluster.name_of(self._status.nodes[node].nodeid)
-        if state and name:
-            self._advance(f"once {node} has joined", state, "--node-up", name)
+    def join_all(self) -> None:
+        """Simulates that the network no longer keeps out any node on which Pacemaker runs."""
+        outside = sorted(set(self._status.running(PACEMAKER)) - self._main_partition - self._joined)
+        joining = {node: self._strays(node, restarts=False) for node in outside}
+        self._join(joining | self._unseen_partition())
+
+    def _unseen_partition(self) -> dict[str, dict[str, bool]]:
+        """Returns the lost nodes that cannot be asked, if they may run the same resources as this partition:
+        nothing has fenced them, and they do not need this side for quorum."""
+        answer = self._status.pacemaker()
+        if answer is None or answer[1].cluster.fencing_enabled:
+            return {}
+        cluster, quorum = answer[1].cluster, self._status.nodes[answer[0]].quorum
+        is_pair = not isinstance(quorum, Unknown) and "2Node" in quorum.flags
+        if not is_pair and cluster.no_quorum_policy != "ignore":
+            return {}
+        asked = {str(node.nodeid) for node in self._status.nodes.values()} | {*self._status.nodes}
+        absent = {
+            node.name
+            for node in cluster.nodes
+            if node.type == "member" and not node.online and asked.isdisjoint((node.id, node.name))
+        }
+        state = self._state_if_readable() if absent else None
+        lost = absent & cib_xml.expected_members(state.cib) if state else set()
+        return dict.fromkeys(sorted(lost), running_on(cluster, self._status.uname(answer[0])))
+
+    def _strays(self, node: str, *, restarts: bool) -> dict[str, bool]:
+        state, own = self._state_if_readable(), own_partition(self._status.nodes[node])
+        if state is None:
+            return {}
+        world, name = self._access.world(node), self._name_on_joining(node, state)
+        return find_strays(world, name, state, own, restarts=restarts)
+
+    def _name_on_joining(self, node: str, state: ResourceHealth) -> str:
+        polled = self._status.nodes.get(node)
+        return (polled and state.cluster.name_of(polled.nodeid)) or node
+
+    def _join(self, strays: Mapping[str, Mapping[str, bool]], *, quorate: bool = True) -> None:
+        """Simulates that nodes join, each with the resources that run there and whether they are promoted.
+
+        A join raises no objection, as it may be the only thing that saves a node from being fenced. Its
+        losses still need the user's consent."""
+        live = self._state_if_readable() if strays and not self._stays_in_maintenance else None
+        if live is None:
+            return
+        when, objections = f"once {listed(list(strays))} has joined", list(self._objections)
+        named = {self._name_on_joining(node, live): running for node, running in strays.items()}
+        instances = {(without_instance_number(id_), name) for name in named for id_ in named[name]}
+        self._joined.update(strays)
+        try:
+            state = self._state() or live
+            events = [word for name in named for word in ("--node-up", name)]
+            cib = self._scheduler.plan(
+                state.cib, *events, *(["--quorum", "true"] if quorate else [])
+            )[0]
+            for name, running in named.items():
+                cib = with_probes(cib, name, running)
+            actions = self._advance(when, state._replace(cib=cib), instances)
+        except SchedulerError:
+            # By default, Pacemaker restarts what it finds on two nodes.
+            actions = tuple(ClusterAction("stop", *instance) for instance in sorted(instances))
+            self._record_actions(when, actions, live, live, instances)
+        self._objections = objections
+        for stop in dict.fromkeys(planned_stops(actions)):
+            if stop[:2] in instances and not stop.is_demotion:
+                self._lines.append(
+                    f"{stop.resource} may already run on {stop.node}; to avoid this, first stop it there"
+                )
+        for node in (action.node for action in actions if action.task == "fence"):
+            self._show(when, [LiveLoss(LossKind.FENCED, node, f"the cluster fences {node}")])
 
     def end_maintenance(self) -> None:
         if self._live_state and (state := self._state()):
-            self._record_losses("when maintenance mode ends", self._live_state, state)
+            when = "when maintenance mode ends"
+            self._record_losses(when, self._live_state, state)
+            if _has_masked_parameters(state):
+                # The scheduler takes them for changed, so its restarts are not those of the cluster.
+                self._actions += (action for action in self._pending if action.task != "restart")
+            else:
+                self._record_actions(when, self._pending, self._live_state, state)
+
+    def _state_if_readable(self) -> ResourceHealth | None:
+        try:
+            return self._live_state
+        except SchedulerError:
+            return None
 
     @cached_property
     def _live_state(self) -> ResourceHealth | None:
@@ -198,33 +310,56 @@ class Simulation:
         if self._latest is None and self._live_state:
             cib = self._live_state.cib
             cib = cib_xml.without_maintenance(cib) if managed else cib
-            self._latest = self._baseline = self._settle(self._live_state._replace(cib=cib))
+            self._baseline, self._pending = self._settle(self._live_state._replace(cib=cib))
+            self._latest = self._baseline
         return self._latest
 
-    def _settle(self, state: ResourceHealth, *event: str) -> ResourceHealth:
-        transition = settle(self._scheduler, state.cib, *event)
+    def _settle(self, state: ResourceHealth) -> tuple[ResourceHealth, tuple[ClusterAction, ...]]:
+        transition = settle(self._scheduler, state.cib)
         self._objections += (f"the scheduler would fence '{n}'" for n in sorted(transition.fenced))
+        if not transition.finished:
+            self._objections.append("the cluster would not settle, according to the scheduler")
         # The scheduler's output does not have the cluster's options.
         cluster = transition.state._replace(maintenance=cib_xml.in_maintenance(state.cib))
-        return state._replace(cluster=cluster, cib=transition.cib)
+        return state._replace(cluster=cluster, cib=transition.cib), transition.actions
 
-    def _advance(self, when: str, changed: ResourceHealth, *event: str) -> None:
-        before, self._latest = self._state(), self._settle(changed, *event)
+    def _advance(
+        self, when: str, changed: ResourceHealth, strays: Collection[Instance] = ()
+    ) -> tuple[ClusterAction, ...]:
+        """Lets the cluster react to a changed state, and returns its actions."""
+        before = self._state()
         assert before is not None
+        self._latest, actions = self._settle(changed)
         self._record_losses(when, before, self._latest)
+        self._record_actions(when, actions, before, self._latest, strays)
         old, new = (
             active_nodes(state.cluster, before.pacemaker) for state in (before, self._latest)
         )
         for (id_, node), why in before.unfit_replicas.items():
             if id_ in old.keys() & new and node in {*new[id_].promoted} - {*old[id_].promoted}:
                 self._objections.append(f"{id_} may lose data if promoted on {node}: {why}")
+        return actions
 
     def _record_losses(self, when: str, before: ResourceHealth, after: ResourceHealth) -> None:
-        new_losses = [
-            loss
-            for loss in resource_losses(before, after)
-            if not when or loss.kind not in _LOSSES_OF_ANY_STANDBY
-        ]
+        new_losses = list(resource_losses(before, after))
+        is_standby = when and any(node.standby for node in after.cluster.nodes)
+        usual = [loss for loss in new_losses if is_standby and loss.kind in _LOSSES_OF_ANY_STANDBY]
+        self._show(when, [loss for loss in new_losses if loss not in usual])
+        self._lines += (f"{when}: {loss.text}" for loss in usual if loss.kind is LossKind.INSTANCE)
+
+    def _record_actions(
+        self,
+        when: str,
+        actions: Collection[ClusterAction],
+        before: ResourceHealth,
+        after: ResourceHealth,
+        strays: Collection[Instance] = (),
+    ) -> None:
+        self._actions += actions
+        stops = planned_stops(actions)
+        self._show(when, list(interruptions(stops, before.cluster, after.cluster, strays)))
+
+    def _show(self, when: str, new_losses: Collection[LiveLoss]) -> None:
         self._losses.update(new_losses)
         self._lines += (f"{when}: {text}" if when else text for text in describe_losses(new_losses))
 
@@ -236,10 +371,16 @@ class Simulation:
     def _leave(self, nodes: tuple[str, ...]) -> None:
         """Simulates a stop of nodes: they lose their resources as on standby."""
         names = self._unames(nodes)
-        if names and not self._resources_stay:
-            self.standby(
-                names, listed(nodes), everywhere=names == self._unames(self._main_partition)
-            )
+        if not names or self._resources_stay or not (before := self._state()):
+            return
+        earlier = len(self._actions)
+        self.standby(names, listed(nodes), everywhere=names == self._unames(self._main_partition))
+        restored = {*self._restored_attributes(before, ())}
+        stopped = {stop.resource for stop in planned_stops(self._actions[earlier:])}
+        for node in before.cluster.nodes:
+            if node.type == "remote" and node.name in stopped:
+                cause = f"as its connection cannot migrate from {listed(nodes)}"
+                self._side_effects += attribute_losses(before.cib, node.name, restored, cause)
 
     def standby(self, names: list[str], label: str, *, everywhere: bool = False) -> None:
         """Simulates a standby of the nodes with these Pacemaker names. `everywhere`: they are all nodes."""
@@ -286,12 +427,40 @@ class Simulation:
         with_pacemaker = PACEMAKER in action.units
         if with_pacemaker:
             self._leave(action.nodes)
+            self._stop_pacemaker(action)
         self._objections += self.membership.stop(action.nodes, action.units)
         self.tasks(inner)
         self._start(action)
         if with_pacemaker and (state := self._state()):
             self._latest = state._replace(cib=self._after_restart(state, action.nodes))
             self._end_standby(action.nodes)
+
+    def _stop_pacemaker(self, action: WhileStopped) -> None:
+        """Records what ends with the daemons, because it has not left their nodes."""
+        names = self._unames(action.nodes)
+        for node in action.nodes:
+            own = own_partition(self._status.nodes[node])
+            if not self._unames([node]) and not own.maintenance:
+                self._stopped_outside.update(map(without_instance_number, own.running))
+                for id_ in own.running:
+                    text = f"{id_} stops on {node}, which is outside the cluster"
+                    self._show("", [LiveLoss(LossKind.INTERRUPTION, id_, text)])
+        state = self._state() if names else None
+        if state is None:
+            return
+        self._side_effects += connection_losses(
+            state, names, {*self._restored_attributes(state, ())}
+        )
+        running = (resource for resource in state.cluster.resources if {*resource.nodes} & {*names})
+        if self._resources_stay and any(
+            item.agent.startswith(_AGENTS_OF_UNITS) for item in running
+        ):
+            for node in action.nodes:
+                for unit in running_dependents(
+                    self._access.world(node), action.units, managed=True
+                ):
+                    text = f"{unit} stops with the cluster on {node}, even in maintenance mode"
+                    self._side_effects.append(LiveLoss(LossKind.UNIT, unit, text))
 
     def _start(self, action: Start | WhileStopped) -> None:
         nodes = action.nodes
@@ -303,10 +472,22 @@ class Simulation:
             self._lines.append(
                 f"once {listed(outside)} has joined, resources may start or move there"
             )
+            # Pacemaker goes on running through a Start, and stays down on a node that does not join.
+            restarts = isinstance(action, WhileStopped)
+            joining = {
+                node: self._strays(
+                    node, restarts=restarts or node not in self._status.running(PACEMAKER)
+                )
+                for node in outside
+                if node not in self._isolated
+            }
+            self._join(joining, quorate=self.membership.nodes[outside[0]].quorate)
 
     def _after_restart(self, state: ResourceHealth, nodes: tuple[str, ...]) -> bytes:
         """Returns the CIB without the parts of its status that Pacemaker only has in memory."""
         names, kept = self._unames(nodes), {*self._restored_attributes(state, self._unames(nodes))}
+        # A node is unfenced before its first probe, also in maintenance mode.
+        kept.update(UNFENCING_ATTRIBUTES)
         cib = cib_xml.without_attributes(state.cib, names, lambda name: name not in kept)
         for node in set(self._status.running(PACEMAKER)).intersection(nodes) - self._main_partition:
             other = live_cib(self._access.world(node))
@@ -364,3 +545,15 @@ class Simulation:
         local = ((link, interfaces.find_address(address)) for link, address in ends)
         by_interface = {link for link, ip in local if ip and ip.interface in words}
         return {link for link, address in ends if address in named} or by_interface
+
+
+def _has_masked_parameters(state: ResourceHealth) -> bool:
+    """Returns whether the node has masked a secret on which the restart of a service depends."""
+    relevant = (
+        primitive
+        for primitive in state.pacemaker.primitives
+        if not primitive.is_fencing or primitive.meta("provides")
+    )
+    return any(
+        "**" in (pair.get("value") or "") for item in relevant for pair in item.element.walk()
+    )

@@ -49,6 +49,8 @@ class Procedure(NamedTuple):
     """The title when hadoctor carries it out, if `title` asks a human to decide."""
     repair: Repair | None = None
     """The same change as an ordinary repair, for changes that `--fix` leaves to a human."""
+    lines_with_standby: tuple[str, ...] = ()
+    """The steps to print instead, if the gate only allows the restarts with a standby of each node."""
 
 
 def without_prompt(lines: Iterable[str]) -> list[str]:
@@ -101,11 +103,16 @@ class Script(NamedTuple):
     lines: tuple[str, ...]
     rollout: Rollout | None
     """None if hadoctor must not carry it out."""
+    lines_with_standby: tuple[str, ...] = ()
+    """The lines for the same restarts with a standby of each node; empty if there is no such variant."""
 
     def after_human_check(self) -> Script:
         """Returns the script without the `$` that marks commands as safe to paste, as a human must check a
         condition first. The rollout stays, because hadoctor can check that condition itself."""
-        return self._replace(lines=tuple(without_prompt(self.lines)))
+        return self._replace(
+            lines=tuple(without_prompt(self.lines)),
+            lines_with_standby=tuple(without_prompt(self.lines_with_standby)),
+        )
 
     def for_human_only(self) -> Script:
         """Returns the script without its rollout, for a change that only a human can decide on."""

@@ -136,6 +136,8 @@ class Repair(NamedTuple):
     """Whether a mistake could cut the operator's connection; a timer then rolls back unless confirmed."""
     settle_seconds: float = 8.0
     """Seconds within which the findings must be gone."""
+    affected: tuple[str, ...] = ()
+    """The primitives that the actions in `preview` stop, move, demote or reload."""
 
 
 def check_command(check: Argv, path: str) -> Command:

@@ -11,7 +11,7 @@ from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.phrase import listed
 from hadoctor.repair.agent_result import Status
 from hadoctor.repair.consent import StopConsent
-from hadoctor.repair.health import Approval, describe_losses
+from hadoctor.repair.health import describe_losses
 from hadoctor.repair.jobs import stops_cluster
 from hadoctor.repair.journal import JournalEntry
 from hadoctor.repair.operations import Operations
@@ -21,6 +21,7 @@ from hadoctor.repair.refusal import RefusedError, refuse_any
 from hadoctor.repair.rollout.record import RolloutRun, RunState
 from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.undo_items import UndoItem, undo_items
+from hadoctor.repair.verification import unit_losses
 
 
 class UndoOperator(Operator, Protocol):
@@ -184,9 +185,7 @@ class UndoRun:
             raise RefusedError(result.why)
         if result.status is Status.LOST:
             return UndoOutcome(item, UndoState.LOST, f"{node}: {result.why}")
-        regressions = describe_losses(
-            baseline.losses(Approval(prediction.disruption, prediction.losses))
-        )
+        regressions = describe_losses(baseline.losses(prediction.approval(prediction.disruption)))
         return _outcome(item, result.why, regressions, undone=result.status is Status.UNDONE)
 
     def _undo_rollout(self, item: UndoItem, run: RolloutRun) -> UndoOutcome:
@@ -205,13 +204,14 @@ class UndoRun:
             refuse_any(filter(None, [self._stop_consent.refusal(operator, yes=not self._ask)]))
         baseline = self._operations.baseline(sessions.access, operator.tell_step)
         outcome = self._operations.undo_run(
-            run, sessions, Approval(disruption, prediction.losses), operator.tell_step
+            run, sessions, prediction.approval(disruption), operator.tell_step
         )
         if outcome.state is RunState.REFUSED:
             raise RefusedError(outcome.why)
-        regressions = describe_losses(
-            baseline.losses(Approval(disruption, frozenset(prediction.lasting_losses)))
-        )
+        lost = baseline.losses(prediction.final_approval(disruption))
+        if run.is_unfinished and outcome.state is RunState.UNDONE:
+            lost += unit_losses(sessions.access, run.dependents)
+        regressions = describe_losses(lost)
         return _outcome(item, outcome.why, regressions, undone=outcome.state is RunState.UNDONE)
 
     def _confirm(self, description: str, prediction: Prediction) -> bool:

@@ -4,13 +4,25 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Iterator
 
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
-from hadoctor.repair.health import SYNC_TIME, Approval, LiveLoss, LossKind, losses, read_health
+from hadoctor.repair.dependent_units import UnitsByNode, running_dependents, stopped_units
+from hadoctor.repair.health import (
+    SYNC_TIME,
+    Approval,
+    ClusterHealth,
+    LiveLoss,
+    LossKind,
+    ResourceHealth,
+    losses,
+    read_health,
+)
 from hadoctor.repair.planners.context import symptoms_of
-from hadoctor.repair.status import NodeAccess, poll
+from hadoctor.repair.recorded_actions import ActionRecord
+from hadoctor.repair.rollout.actions import COROSYNC, PACEMAKER
+from hadoctor.repair.status import ClusterStatus, NodeAccess, in_parallel, poll
 from hadoctor.repair.step import CuredSymptom
 from hadoctor.repair.waiting import Notify, wait
 
@@ -25,33 +37,84 @@ class Baseline:
 
     def __init__(self, access: NodeAccess, notify: Notify) -> None:
         self._access, self._notify = access, notify
-        self._health = read_health(access, poll(access, access.routes))
+        polled = poll(access, access.routes)
+        self._health = read_health(access, polled)
+        resources = self._health.resources
+        self._record = ActionRecord(
+            access, polled, resources if isinstance(resources, ResourceHealth) else None
+        )
+        self._units = in_parallel(
+            lambda name: running_dependents(access.world(name)), polled.running(COROSYNC)
+        )
 
     def losses(self, accepted: Approval) -> list[LiveLoss]:
-        """Waits for the cluster to recover, and returns the losses that the user has not accepted."""
+        """Waits for the cluster to recover, and returns the losses that the user has not accepted: what is
+        worse than before, and what the nodes have stopped or fenced meanwhile."""
         new_losses: list[LiveLoss] = []
-        busy, start = False, time.monotonic()
+        polled, health, start = ClusterStatus({}, {}), self._health, time.monotonic()
 
         def obstacle() -> str:
-            nonlocal busy
+            nonlocal polled, health
             polled = poll(self._access, self._health.nodes)
-            lost = losses(self._health, read_health(self._access, polled))
-            new_losses[:] = [loss for loss in lost if not accepted.covers(loss)]
-            busy = polled.in_transition
-            reacting = "the cluster is busy" if busy and accepted.disruption else ""
+            health = read_health(self._access, polled)
+            new_losses[:] = [
+                loss for loss in losses(self._health, health) if not accepted.covers(loss)
+            ]
             return next(
                 (loss.text for loss in new_losses if loss.kind not in _LOSSES_THAT_STAY),
-                reacting,
+                "the cluster is busy" if is_reacting() else "",
             )
+
+        def is_reacting() -> bool:
+            if _has_grown(self._health, health):
+                return polled.in_transition or _is_joining(polled)
+            return polled.in_transition and bool(accepted.disruption)
 
         def progressing() -> bool:
             catching_up = {loss.kind for loss in new_losses} - {LossKind.MOVE} == {LossKind.REPLICA}
-            return (
-                bool(new_losses) and (busy or catching_up) and time.monotonic() < start + SYNC_TIME
-            )
+            matters = bool(new_losses) or _has_grown(self._health, health)
+            is_busy = polled.in_transition or catching_up
+            return matters and is_busy and time.monotonic() < start + SYNC_TIME
 
         wait(obstacle, RECOVERY_TIMEOUT, self._notify, progressing=progressing)
-        return new_losses
+        if _has_grown(self._health, health) and not new_losses:
+            # The controller is idle for a moment between a join and the probes that follow it.
+            wait(obstacle, RECOVERY_TIMEOUT, self._notify, times=3, progressing=progressing)
+        units = {name: self._units[name] for name in self._units.keys() & polled.running(COROSYNC)}
+        further = [*unit_losses(self._access, units)]
+        if isinstance(health.resources, ResourceHealth):
+            further += self._record.losses(polled, health.resources)
+        return new_losses + [loss for loss in further if not accepted.covers(loss)]
+
+
+def unit_losses(access: NodeAccess, units: UnitsByNode) -> Iterator[LiveLoss]:
+    """Yields a loss for each of these units that is not active."""
+    for node, names in sorted(units.items()):
+        for unit in stopped_units(access.world(node), names):
+            yield LiveLoss(LossKind.UNIT, unit, f"{unit} is not running on {node}")
+
+
+def _has_grown(before: ClusterHealth, after: ClusterHealth) -> bool:
+    """Returns whether a node with Pacemaker has gained a member, or has only started it meanwhile."""
+    return any(
+        PACEMAKER in node.daemons
+        and (
+            node.members > before.nodes[name].members or PACEMAKER not in before.nodes[name].daemons
+        )
+        for name, node in after.nodes.items()
+    )
+
+
+def _is_joining(polled: ClusterStatus) -> bool:
+    """Returns whether Pacemaker has yet to admit a member of corosync. One that cannot be asked may not run
+    Pacemaker at all, so the wait for it must have a limit."""
+    answer = polled.pacemaker()
+    if answer is None:
+        return bool(polled.running(PACEMAKER))
+    cluster, members = answer[1].cluster, polled.nodes[answer[0]].members
+    without = {node.nodeid for node in polled.nodes.values() if PACEMAKER not in node.running}
+    steady = {node.id for node in cluster.nodes if node.is_steady_member}
+    return not cluster.dc or any(str(nodeid) not in steady for nodeid in members - without)
 
 
 def why_unresolved(

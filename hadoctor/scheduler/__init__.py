@@ -4,7 +4,7 @@
 * `graph` reads its transition graph, and `graph_summary` says what that does. `outcome` derives the next
   placement from the graph, and `recording` the next status.
 * `situation` is the input of a question. `initial_cib` builds a status for a configuration that has none,
-  `cib_xml` edits an existing one, and `without_monitors` makes a simulation faster.
+  `cib_xml` and `history` edit an existing one, and `without_monitors` makes a simulation faster.
 * `preview` repeats the simulation until the cluster has settled. `moves` and `stopped` compare two states,
   and name the resources with `display_names`.
 * `node_loss` gives the state after a loss. `remaining_quorum` counts the votes after a loss or a stop.

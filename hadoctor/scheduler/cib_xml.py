@@ -64,6 +64,14 @@ def tickets(cib: bytes) -> frozenset[str]:
     return frozenset(state.get("id", "") for state in states)
 
 
+def expected_members(cib: bytes) -> frozenset[str]:
+    """Returns the nodes that have neither shut down cleanly nor been fenced."""
+    states = node_states(ET.fromstring(cib))
+    return frozenset(
+        state.get("uname", "") for state in states if state.get("expected") == "member"
+    )
+
+
 def with_attribute(cib: bytes, node: str, name: str, value: str) -> bytes:
     """Returns the CIB with a transient attribute of a node set."""
     root = ET.fromstring(cib)

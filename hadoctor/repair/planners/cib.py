@@ -116,6 +116,7 @@ def _repair(
         cures=_cured_findings(context, reported),
         disruption=max(min_disruption, prediction.disruption),
         preview=preview_lines(reported, prediction),
+        affected=prediction.affected,
         risk=risk,
         settle_seconds=20.0,
     )

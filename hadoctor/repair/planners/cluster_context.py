@@ -49,6 +49,8 @@ class ClusterContext(NamedTuple):
     quorum: QuorumState | None = None
     primaries: int = 0
     """How many clones have a promoted instance."""
+    dependent_units: tuple[str, ...] = ()
+    """The other active units that stop with the cluster on this node. No fact has them."""
 
     def uname(self, node: str) -> str:
         """Returns a node's name for Pacemaker's tools: a nodelist may have only addresses."""

@@ -4,7 +4,7 @@ procedures."""
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import NamedTuple, TypeVar, get_type_hints
 
 from hadoctor.collect.probe.world import World
@@ -40,10 +40,21 @@ class Context(NamedTuple):
         preview: tuple[str, ...] = (),
         may_disconnect: bool = False,  # whether a mistake could cut the operator's connection
         settle_seconds: float = 8.0,  # seconds within which the findings must be gone
+        affected: Iterable[
+            str
+        ] = (),  # the primitives that the preview stops, moves, demotes or reloads
     ) -> Repair:
         symptoms = symptoms_of(self.findings if cures is None else cures)
         return Repair(
-            title, symptoms, steps, disruption, risk, preview, may_disconnect, settle_seconds
+            title,
+            symptoms,
+            steps,
+            disruption,
+            risk,
+            preview,
+            may_disconnect,
+            settle_seconds,
+            tuple(sorted(affected)),
         )
 
     def procedure(
@@ -56,6 +67,9 @@ class Context(NamedTuple):
             why,
             tuple(line for script in scripts for line in script.lines),
             rollouts=tuple(script.rollout for script in scripts if script.rollout),
+            lines_with_standby=tuple(
+                line for script in scripts for line in script.lines_with_standby or script.lines
+            ),
         )
 
     def exists(self, path: str) -> bool:

@@ -147,6 +147,7 @@ def _cleanup(
         cures=cures,
         disruption=max(prediction.disruption, Disruption.RESTART),
         preview=prediction.lines,
+        affected=prediction.affected,
         risk=_CLEANUP_RISK,
         settle_seconds=25.0,
     )

@@ -13,9 +13,11 @@ from hadoctor.repair.rollout.actions import (
     OnStandby,
     Reload,
     Require,
+    Rollout,
     Start,
     WhileStopped,
 )
+from hadoctor.repair.step import Disruption
 
 
 def activate(cluster: ClusterContext, needs: Requires, *changes: Action) -> tuple[Action, ...]:
@@ -43,6 +45,18 @@ def drain_restart(cluster: ClusterContext, node: str, *changes: Action) -> Actio
     """Returns an action that restarts the cluster on a node after its resources have left."""
     restart = WhileStopped((node,), cluster.units, changes)
     return OnStandby(node, (restart,)) if cluster.pacemaker else restart
+
+
+def with_standby(rollout: Rollout) -> Rollout | None:
+    """Converts a rolling restart in maintenance mode to one with a standby of each node. The agents then
+    restore the attributes that Pacemaker forgets, and connections to remote nodes and guests move first."""
+    *leading, last = rollout.actions
+    stops = last.actions if isinstance(last, InMaintenance) else ()
+    single = [stop for stop in stops if isinstance(stop, WhileStopped) and not stop.nodes[1:]]
+    if not stops or len(single) < len(stops):
+        return None
+    in_turn = (OnStandby(stop.nodes[0], (stop,)) for stop in single)
+    return Rollout(rollout.nodes, (*leading, *in_turn), Disruption.FAILOVER)
 
 
 def start_with(cluster: ClusterContext, file: Install) -> tuple[Action, ...]:

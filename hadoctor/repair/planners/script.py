@@ -12,7 +12,7 @@ from hadoctor.command import Command, is_plain, sh
 from hadoctor.engine.diff import masked_diff
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.remote_shell import fail_fast
-from hadoctor.repair.planners.restarts import drain_restart
+from hadoctor.repair.planners.restarts import drain_restart, with_standby
 from hadoctor.repair.planners.shell_writer import SET_PATH, STOPS_IF, ShellWriter, new_path
 from hadoctor.repair.procedure import Script
 from hadoctor.repair.rollout.actions import (
@@ -38,10 +38,13 @@ from hadoctor.repair.step import Argv, Disruption
 
 def script(cluster: ClusterContext, *actions: Action, tool_node: str = "") -> Script:
     """Returns lines and rollout for actions. The cluster's tools run on the node `tool_node`, if given."""
-    return Script(
-        tuple(_all_lines(ShellWriter(cluster, tool_node).choose_transport(actions), actions)),
-        make_rollout(cluster, *actions),
-    )
+
+    def lines(steps: Sequence[Action]) -> tuple[str, ...]:
+        return tuple(_all_lines(ShellWriter(cluster, tool_node).choose_transport(steps), steps))
+
+    rollout = make_rollout(cluster, *actions)
+    variant = with_standby(rollout) if rollout else None
+    return Script(lines(actions), rollout, lines(variant.actions) if variant else ())
 
 
 def run_local(cluster: ClusterContext, do: Argv, undo: Argv = ()) -> Script:

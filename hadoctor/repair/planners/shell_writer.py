@@ -44,6 +44,8 @@ _TIMEOUT = 300
 _PIDOF = sh("pidof corosync")
 _QUORUM = sh("corosync-quorumtool -s")
 _MONITOR = sh("crm_mon --one-shot --output-as=xml")
+_NOTED_UNITS = "/run/hadoctor-units"
+"""The file in which a procedure notes the units to start again."""
 _WAIT_FOR_IDLE = sh("crm_resource --wait --timeout={}s", _TIMEOUT)
 
 
@@ -239,6 +241,13 @@ class ShellWriter(NamedTuple):
         units = [
             unit for unit in action.units[::-1] if not (corosync and unit == "corosync-qdevice")
         ]
+        dependents = self.cluster.dependent_units
+        if dependents:
+            # Only those that are active on each node are started again.
+            active = sh(
+                "systemctl list-units --plain --no-legend --full --state=active -- {}", dependents
+            )
+            yield self._on(nodes, sh("{} | cut -d' ' -f1 > {}", active, _NOTED_UNITS))
         if self.by_pcsd and _is_remote(action, self.cluster.local):
             # With --all, pcs would skip a member that the local corosync.conf lacks.
             yield sh("pcs cluster stop {}", nodes)
@@ -249,6 +258,9 @@ class ShellWriter(NamedTuple):
         for step in action.actions:
             yield from self._action_commands(step)
         yield from self._action_commands(Start(nodes, action.units))
+        if dependents:
+            again = sh(r"xargs -r -d '\n' -a {0} systemctl start -- && rm {0}", _NOTED_UNITS)
+            yield self._on(nodes, again)
 
     def _on(self, nodes: tuple[str, ...], command: Command) -> Command:
         return on_all(self.cluster.local, nodes, command)
@@ -267,6 +279,8 @@ def _is_remote(step: Action, local: str) -> bool:
 
 
 def _pcs_supports(step: Action, cluster: ClusterContext, reloads: bool) -> bool:
+    if isinstance(step, WhileStopped) and cluster.dependent_units:
+        return False
     if isinstance(step, Start | WhileStopped):
         return step.units == cluster.units and cluster.pacemaker
     if not isinstance(step, Install) or step.nodes != cluster.nodes:

@@ -34,6 +34,7 @@ _CHECKS = (
 )
 _PROPERTY = r"(?:stonith|fencing)-(?:watchdog-)?timeout|dc-deadtime"
 _VALUE = re.compile(r"[\w.+ -]{0,40}", re.ASCII)
+_UNIT = re.compile(r"\w[\w@:.\\-]{0,240}\.[a-z]{4,9}", re.ASCII)
 _DISK = r"/dev/[\w/:.+@#=-]{1,200}"
 _ADDRESS = r"[\da-f.:]{2,45}"
 _INTERFACE = r"dev \w[\w.-]{0,14}"
@@ -69,6 +70,11 @@ def violations(rollout: Rollout) -> Iterator[str]:
 
 def is_safe_value(text: str) -> bool:
     return _VALUE.fullmatch(text) is not None
+
+
+def is_unit_name(text: str) -> bool:
+    """Returns whether systemctl takes the text for one unit, and not for an option or a pattern."""
+    return _UNIT.fullmatch(text) is not None
 
 
 def _check_action(action: Action) -> Iterator[str]:

@@ -12,7 +12,7 @@ from hadoctor.facts.serialize import load
 from hadoctor.facts.stored_names import stored_as, stored_fields
 from hadoctor.facts.wire import decode, encode
 from hadoctor.repair.rollout.actions import Rollout
-from hadoctor.repair.rollout.allowlist import is_safe_value, violations
+from hadoctor.repair.rollout.allowlist import is_safe_value, is_unit_name, violations
 from hadoctor.repair.rollout.store import RUN_ID
 from hadoctor.repair.rollout.tasks import Task, reverse_tasks, tasks_of, without_tasks
 from hadoctor.repair.step import Disruption
@@ -60,6 +60,8 @@ class RolloutRun(NamedTuple):
     why: str = ""
     why_blocked: str = ""
     """Why it must not be resumed or undone."""
+    dependents: Mapping[str, tuple[str, ...]] = {}
+    """By node, the other units that were active before the run stopped the cluster there."""
 
     @property
     def is_unfinished(self) -> bool:
@@ -104,7 +106,9 @@ def read_record(identity: str, data: bytes) -> RolloutRun:
     except RecursionError:
         raise ValueError("it is damaged") from None
     values = (run.maintenance, *run.properties.values())
-    if why or run.identity != identity or not all(map(is_safe_value, values)):
+    units = (unit for names in run.dependents.values() for unit in names)
+    is_safe = all(map(is_safe_value, values)) and all(map(is_unit_name, units))
+    if why or run.identity != identity or not is_safe:
         raise ValueError(why or "it is damaged")
     return run._replace(why_blocked="")
 

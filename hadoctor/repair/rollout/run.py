@@ -138,6 +138,8 @@ def predict_undo(run: RolloutRun, sessions: Sessions) -> Prediction:
 
 def undo_run(run: RolloutRun, sessions: Sessions, accepted: Approval, notify: Notify) -> RunOutcome:
     """Undoes a run whose undo has just passed the gate."""
+    if not run.is_unfinished:
+        run = run._replace(dependents={})  # Somebody may have stopped these units since.
     runner = TaskRunner(run, sessions, accepted, notify)
     try:
         runner.save(must_succeed=not run.is_unfinished, state=RunState.UNDOING)
@@ -369,7 +371,7 @@ class TaskRunner:
             refuse_any(start_objections(status, action))
             self._pass_gate(task)
             self._begin(task, f"starting {listed(action.units)} on {listed(action.nodes)}")
-            steps.start(monitor, action)
+            steps.start(monitor, action, {})
         elif isinstance(action, SetProperty):
             before = self.run.properties.get(action.name, "")
             value = before if self.is_undoing else action.value
@@ -403,8 +405,10 @@ class TaskRunner:
             refuse_any(stop_objections(monitor.latest, action))
             refuse_any(start_objections(monitor.latest, action))
             refuse_any(watchdog_objections(monitor.access, monitor.latest, action))
-            self._hold(task, f"stopping {listed(action.units[::-1])} on {listed(action.nodes)}")
-            steps.stop(monitor, action)
+            dependents = steps.note_dependents(monitor, action, self.run.dependents)
+            message = f"stopping {listed(action.units[::-1])} on {listed(action.nodes)}"
+            self._hold(task, message, dependents=dependents)
+            steps.stop(monitor, action, dependents)
         elif isinstance(action, OnStandby):
             monitor.wait_idle([action.node])
             self._pass_gate(task, patient=True)
@@ -428,7 +432,7 @@ class TaskRunner:
         action = task.action
         if isinstance(action, WhileStopped):
             self.notify(f"starting {listed(action.units)} on {listed(action.nodes)}")
-            steps.start(self.monitor, action, alone=bool(self._isolated))
+            steps.start(self.monitor, action, self.run.dependents, alone=bool(self._isolated))
         elif isinstance(action, OnStandby):
             self.notify(f"bringing {action.node} back online")
             steps.end_standby(self.monitor, action.node)

@@ -15,6 +15,12 @@ from hadoctor.collect.probe.corosync import running_map
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.tasks.digests import key_summary
 from hadoctor.facts import Unknown
+from hadoctor.repair.dependent_units import (
+    UnitsByNode,
+    confirmed_dependents,
+    running_dependents,
+    stopped_units,
+)
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import LossKind, node_health, node_losses
 from hadoctor.repair.objections import (
@@ -109,13 +115,27 @@ def _fetch_key(
     monitor.sessions.ask_all(nodes, "fetch_key", *task, place, key.digest)
 
 
-def stop(monitor: RunMonitor, action: WhileStopped) -> None:
+def note_dependents(
+    monitor: RunMonitor, action: WhileStopped, earlier: UnitsByNode
+) -> dict[str, tuple[str, ...]]:
+    """Adds the units that this stop takes with it to the `earlier` ones, which may be down by now."""
+    noted = dict(earlier)
+    for node in action.nodes:
+        running = running_dependents(monitor.access.world(node), action.units)
+        if units := tuple(sorted({*earlier.get(node, ()), *running})):
+            noted[node] = units
+    return noted
+
+
+def stop(monitor: RunMonitor, action: WhileStopped, dependents: UnitsByNode) -> None:
     """Stops each unit on all of the nodes before the next one."""
     # The fallback service waits for corosync members before it starts Pacemaker: for all nodes,
     # or for one other node if Pacemaker keeps running on some.
     full_stop = set(monitor.latest.running(PACEMAKER)) <= set(action.nodes)
     members = len(monitor.nodes) if full_stop else 2
-    monitor.sessions.ask_all(action.nodes, "arm_start", action.units, members)
+    for node in action.nodes:
+        others = confirmed_dependents(monitor.access.world(node), dependents.get(node, ()))
+        monitor.sessions.ask(node, "arm_start", (*action.units, *others), members)
     for unit in reversed(action.units):
         if unit == COROSYNC:
             refuse_any(stop_objections(monitor.latest, action))
@@ -128,9 +148,16 @@ def stop(monitor: RunMonitor, action: WhileStopped) -> None:
         monitor.wait_until(partial(_running, action, (unit,)))
 
 
-def start(monitor: RunMonitor, action: Start | WhileStopped, *, alone: bool = False) -> None:
-    """Starts the units. Pacemaker only starts on nodes that have joined the cluster. `alone` says that
-    they are predicted not to join; then Pacemaker is left to the fallback service, which keeps waiting."""
+def start(
+    monitor: RunMonitor,
+    action: Start | WhileStopped,
+    dependents: UnitsByNode,
+    *,
+    alone: bool = False,
+) -> None:
+    """Starts the units, and then their `dependents`. Pacemaker only starts on nodes that have joined the
+    cluster. `alone` says that they are predicted not to join; then Pacemaker is left to the fallback service,
+    which keeps waiting."""
     sessions, nodes = monitor.sessions, monitor.sessions.reached(action.nodes)
     for unit in action.units:
         if unit == PACEMAKER and alone:
@@ -141,6 +168,8 @@ def start(monitor: RunMonitor, action: Start | WhileStopped, *, alone: bool = Fa
         with suppress(RefusedError):
             sessions.execute(nodes, ("systemctl", "reset-failed", unit))
         sessions.execute(nodes, ("systemctl", "start", unit), START_TIMEOUT)
+    for node in nodes:
+        _start_dependents(monitor, node, dependents.get(node, ()))
     if PACEMAKER in action.units:
         monitor.wait_idle(
             obstacles=lambda status: _unjoined(action, status) or why_offline(status, nodes)
@@ -148,6 +177,18 @@ def start(monitor: RunMonitor, action: Start | WhileStopped, *, alone: bool = Fa
     elif not alone:
         monitor.wait_until(partial(_unjoined, action))
     sessions.ask_all(nodes, "disarm", START_UNIT)
+
+
+def _start_dependents(monitor: RunMonitor, node: str, names: tuple[str, ...]) -> None:
+    """Starts the units that have stopped with the cluster. A failure does not end the run, as going back
+    would not start the unit either; the verification names it."""
+    world = monitor.access.world(node)
+    for unit in stopped_units(world, confirmed_dependents(world, names)):
+        monitor.notify(f"starting {unit} on {node}")
+        try:
+            monitor.sessions.execute([node], ("systemctl", "start", unit), START_TIMEOUT)
+        except RefusedError as error:
+            monitor.notify(str(error))
 
 
 def nodes_to_reload(monitor: RunMonitor, first: str, changed: frozenset[str]) -> list[str]:

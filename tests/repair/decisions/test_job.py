@@ -147,7 +147,7 @@ def test_a_joining_node_may_reveal_errors(joining, new_error, expected):
 def test_a_loss_is_rolled_back_unless_that_would_not_end_it(job, kind):
     cluster, result = carry_out(Fault(job, losses=(LiveLoss(kind, "db", "OUTAGE of db"),)))
     assert not result.verified
-    if kind in (LossKind.MOVE, LossKind.REPLICA, LossKind.UNCHECKED):
+    if kind.name in ("MOVE", "REPLICA", "INTERRUPTION", "FENCED", "UNIT", "UNCHECKED"):
         assert (cluster.orders, result.why, result.worse) == (KEPT, "", ("OUTAGE of db",))
     else:
         assert (cluster.orders, result.why, result.worse) == (ROLLED_BACK, "OUTAGE of db", ())

@@ -92,12 +92,12 @@ def kinds(losses) -> str:
     "a full stop loses the ticket":
         (with_ticket(), [restart("12")], "OUTAGE TICKET", "the ticket site is lost"),
     "a restart of one node keeps the ticket": (with_ticket(), [restart("1")], "MOVE", ""),
-    "a switchover to a current replica": (pair(DATABASE), [restart("1")], "MOVE", ""),
+    "a switchover to a current replica": (pair(DATABASE), [restart("1")], "INTERRUPTION MOVE", ""),
     "a switchover to a stale replica":
-        (stale(pair(DATABASE)), [restart("1")], "MOVE", "db may lose data if promoted on n2"),
+        (stale(pair(DATABASE)), [restart("1")], "INTERRUPTION MOVE", "db may lose data if promoted on n2"),
     "a restart of the stale replica": (stale(pair(DATABASE)), [restart("2")], "", ""),
     "the agent forbids a promotion":
-        (pair(DATABASE).on("2", attributes={"master-db": "-INFINITY"}), [standby("1")], "PRIMARY",
+        (pair(DATABASE).on("2", attributes={"master-db": "-INFINITY"}), [standby("1")], "INTERRUPTION PRIMARY",
          "db is promoted on n1, and no replica can take over: its agent forbids"),
     "there is no replica":
         (pair(DATABASE._replace(on="1")).having(constraints=ban("n2", "db-clone")), [standby("1")], "OUTAGE",

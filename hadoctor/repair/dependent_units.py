@@ -1,0 +1,77 @@
+"""Asks systemd which other units stop with corosync or Pacemaker. Nothing starts them again by itself."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable, Iterator, Mapping
+
+from hadoctor.collect.probe.commands import run_checked
+from hadoctor.collect.probe.identity.host import runs_systemd
+from hadoctor.collect.probe.systemd.show import read_show
+from hadoctor.collect.probe.world import World
+from hadoctor.facts import Unknown
+from hadoctor.repair.rollout.actions import UNITS
+from hadoctor.repair.rollout.allowlist import is_unit_name
+
+UnitsByNode = Mapping[str, tuple[str, ...]]
+_STOPS_THESE = ("RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf")
+_STOPS_WITH = ("Requires", "Requisite", "BindsTo", "PartOf")
+_PROPERTIES = ("Id", "ActiveState", "RefuseManualStart", "DropInPaths", *_STOPS_THESE, *_STOPS_WITH)
+_STACK = frozenset(f"{unit}.service" for unit in UNITS)
+_MANAGED = re.compile(r"/50-pacemaker\.conf(?: |$)")
+"""The drop-in that Pacemaker adds to a unit while it runs that unit."""
+
+
+def running_dependents(
+    world: World, units: Iterable[str] = UNITS, *, managed: bool = False
+) -> tuple[str, ...]:
+    """Returns the active units that stop with these daemons: those that Pacemaker does not run, or with
+    `managed` those that it does. A unit such as sbd, which only starts with corosync, is left out."""
+    reached: dict[str, dict[str, str]] = {}
+    pending = {f"{unit}.service" for unit in units}
+    while pending:
+        shown = _show(world, pending)
+        reached |= shown
+        stopped = (name for unit in shown.values() for name in _names(unit, _STOPS_THESE))
+        pending = set(filter(is_unit_name, stopped)) - reached.keys()
+    return tuple(
+        name
+        for name, unit in sorted(reached.items())
+        if name not in _STACK
+        and unit.get("ActiveState") == "active"
+        and unit.get("RefuseManualStart") != "yes"
+        and bool(_MANAGED.search(unit.get("DropInPaths", ""))) == managed
+    )
+
+
+def confirmed_dependents(world: World, names: Collection[str]) -> tuple[str, ...]:
+    """Returns those of the units that stop with the cluster according to this node's systemd. The names come
+    from the record of a run, which another node could forge."""
+    shown, confirmed = _show(world, names), set(_STACK)
+    while more := {
+        name
+        for name, unit in shown.items()
+        if name not in confirmed and not confirmed.isdisjoint(_names(unit, _STOPS_WITH))
+    }:
+        confirmed |= more
+    return tuple(sorted(confirmed - _STACK))
+
+
+def stopped_units(world: World, names: Collection[str]) -> tuple[str, ...]:
+    """Returns those of the units that are not known to be active."""
+    shown = _show(world, names)
+    return tuple(name for name in names if shown.get(name, {}).get("ActiveState") != "active")
+
+
+def _show(world: World, names: Collection[str]) -> dict[str, dict[str, str]]:
+    """Returns the properties of each unit; nothing if systemd does not answer."""
+    if not names or not runs_systemd(world):
+        return {}
+    units, wanted = sorted(names), f"--property={','.join(_PROPERTIES)}"
+    result = run_checked(world, "systemctl", "show", "--no-pager", wanted, *units, limit=30.0)
+    blocks = [] if isinstance(result, Unknown) else read_show(result.out)
+    return dict(zip(units, blocks, strict=True)) if len(blocks) == len(units) else {}
+
+
+def _names(unit: Mapping[str, str], properties: Iterable[str]) -> Iterator[str]:
+    return (name for key in properties for name in unit.get(key, "").split())

@@ -1,0 +1,97 @@
+"""Finds the resources that already run on a node that is about to join the cluster.
+
+Pacemaker probes that node, and by default restarts everything that it finds on two nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
+
+from hadoctor.collect.probe.routes.interfaces import own_interfaces
+from hadoctor.collect.probe.systemd.show import show_units
+from hadoctor.collect.probe.world import World, running_programs
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.model.pacemaker.constraint_graphs import is_promoted
+from hadoctor.model.pacemaker.floating_addresses import floating_addresses
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.services import UNIT_CLASSES, service_of, service_units
+from hadoctor.repair.health import ResourceHealth
+from hadoctor.repair.status import NodeStatus, PacemakerStatus
+from hadoctor.scheduler.history import last_operations
+
+
+class OwnPartition(NamedTuple):
+    """What the Pacemaker of a node outside the cluster says about that node."""
+
+    known: frozenset[str] = frozenset()
+    """The primitives that it has probed."""
+    running: Mapping[str, bool] = {}
+    """Whether each of them that runs there is promoted."""
+    maintenance: bool = False
+
+
+def own_partition(node: NodeStatus) -> OwnPartition:
+    if not isinstance(node.pacemaker, PacemakerStatus) or not node.pacemaker.cluster.dc:
+        return OwnPartition()
+    cluster = node.pacemaker.cluster
+    known = frozenset(without_instance_number(resource.id) for resource in cluster.resources)
+    return OwnPartition(
+        known, running_on(cluster, cluster.name_of(node.nodeid)), cluster.maintenance
+    )
+
+
+def running_on(cluster: ClusterState, name: str | None) -> dict[str, bool]:
+    """Returns whether each resource on this node is promoted, without fence devices."""
+    return {
+        resource.id: is_promoted(resource.role)
+        for resource in cluster.resources
+        if name in resource.nodes and not resource.agent.startswith("stonith:")
+    }
+
+
+def find_strays(
+    world: World, name: str, state: ResourceHealth, own: OwnPartition, *, restarts: bool
+) -> dict[str, bool]:
+    """Returns whether each resource that a probe will find on this node is promoted.
+
+    `state` is that of the cluster. `restarts` says that Pacemaker starts anew on the node: it then stops
+    its own resources first, and probes all again."""
+    examined = dict(_examine(world, state.pacemaker))
+    # For any other agent, the best evidence is what ran there when the node was lost.
+    remembered = {
+        id_: operation.leaves_running
+        for (id_, node), operation in last_operations(state.cib).items()
+        if node == name and id_ not in own.known
+    }
+    services = {service.id for service in state.pacemaker.services}
+    outside = {id_ for id_, runs in (remembered | examined).items() if runs and id_ in services}
+    if not restarts:
+        return {**dict.fromkeys(outside - own.known, False), **own.running}
+    stopped = set(map(without_instance_number, own.running))
+    return {**dict.fromkeys(outside - stopped, False), **(own.running if own.maintenance else {})}
+
+
+def _examine(world: World, pacemaker: Pacemaker) -> Iterator[tuple[str, bool]]:
+    """Yields whether a service runs, for each that has a known unit, process or address."""
+    units, programs = {}, {}
+    for service in pacemaker.services:
+        if service.agent is None or service.outermost.kind == "bundle":
+            continue
+        # An agent looks for the process. The unit of the same service may be active without one.
+        if service.agent.class_ not in UNIT_CLASSES and service_of(service).processes:
+            programs[service.id] = service_of(service).processes
+        elif service_units(service):
+            units[service.id] = service_units(service)
+    names = sorted({name for names in units.values() for name in names if not name.startswith("-")})
+    shown = show_units(world, names, ["ActiveState"]) if names else {}
+    if not isinstance(shown, Unknown):
+        active = {name for name, unit in shown.items() if unit.get("ActiveState") == "active"}
+        yield from ((id_, not active.isdisjoint(names)) for id_, names in units.items())
+    running = running_programs(world, {name for names in programs.values() for name in names})
+    if not isinstance(running, Unknown):
+        yield from ((id_, bool(running.keys() & names)) for id_, names in programs.items())
+    addresses = floating_addresses(pacemaker)
+    if addresses and not isinstance(interfaces := own_interfaces(world), Unknown):
+        for address in addresses:
+            yield address.resource.id, interfaces.find_address(address.literal) is not None

@@ -1,0 +1,80 @@
+"""Reads and edits the history of operations in the status of a CIB."""
+
+from __future__ import annotations
+
+import xml.etree.ElementTree as ET
+from collections.abc import Iterator, Mapping
+from copy import deepcopy
+from typing import NamedTuple
+
+from hadoctor.facts.node.cluster import without_instance_number
+from hadoctor.scheduler.cib_xml import node_states
+
+_RUNNING, _PROMOTED = "0", "8"
+
+
+class RecordedOperation(NamedTuple):
+    """An entry of the history."""
+
+    task: str
+    """A probe is a `monitor`, and a reload a `start`."""
+    code: str
+    key: str
+    """The transition key, which tells it from every other operation."""
+    time: float
+    """Seconds since the epoch, by the clock of its node; 0 if that is unknown."""
+
+    @property
+    def leaves_running(self) -> bool:
+        return self.task not in ("stop", "migrate_to") and self.code in (_RUNNING, _PROMOTED)
+
+    @property
+    def found_running(self) -> bool:
+        """Returns whether it is a probe that has found the resource running."""
+        return self.task == "monitor" and self.leaves_running
+
+
+def last_operations(cib: bytes, entry: str = "last") -> dict[tuple[str, str], RecordedOperation]:
+    """Returns the last operation that does not recur, by primitive and node. With the entry `last_failure`,
+    it returns the last one whose result was unexpected."""
+    operations = {}
+    for node, history, op in _entries(ET.fromstring(cib), entry):
+        changed = op.get("last-rc-change", "")
+        operations[without_instance_number(history.get("id", "")), node] = RecordedOperation(
+            op.get("operation", ""),
+            op.get("rc-code", ""),
+            op.get("transition-key", ""),
+            float(changed) if changed.isdecimal() else 0.0,
+        )
+    return operations
+
+
+def with_probes(cib: bytes, node: str, running: Mapping[str, bool]) -> bytes:
+    """Returns the CIB in which the history of a node only says that these resources run there. `running` says
+    whether each is promoted."""
+    root = ET.fromstring(cib)
+    # A copy of another entry has the digest of the parameters, without which the scheduler plans a restart.
+    models = {history.get("id"): (history, op) for _, history, op in _entries(root, "last")}
+    for state in node_states(root, [node]):
+        state[:] = [child for child in state if child.tag != "lrm"]
+        resources = ET.SubElement(
+            ET.SubElement(state, "lrm", id=state.get("id", node)), "lrm_resources"
+        )
+        for id_ in sorted(running.keys() & models.keys()):
+            history, probe = models[id_][0], deepcopy(models[id_][1])
+            code = _PROMOTED if running[id_] else _RUNNING
+            key = f"1:1:{code}:xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
+            probe.attrib |= {"operation": "monitor", "operation_key": f"{id_}_monitor_0"}
+            probe.attrib |= {"rc-code": code, "op-status": "0", "call-id": "1", "on_node": node}
+            probe.attrib |= {"transition-key": key, "transition-magic": f"0:{code};{key}"}
+            ET.SubElement(resources, "lrm_resource", history.attrib).append(probe)
+    return ET.tostring(root)
+
+
+def _entries(root: ET.Element, entry: str) -> Iterator[tuple[str, ET.Element, ET.Element]]:
+    """Yields the node, the `lrm_resource` and the `lrm_rsc_op` of each entry of this kind."""
+    for state in node_states(root):
+        for history in state.iter("lrm_resource"):
+            for op in history:
+                if op.get("id", "").endswith(f"_{entry}_0"):
+                    yield state.get("uname", ""), history, op

@@ -1,0 +1,138 @@
+"""Every stop, restart and fencing in the real scheduler's answer counts, wherever the resource ends up."""
+
+from __future__ import annotations
+
+import pytest
+
+from hadoctor.repair import prediction as prediction_module
+from hadoctor.repair.health import LossKind
+from hadoctor.repair.planners.restarts import with_standby
+from hadoctor.repair.step import Disruption
+from hadoctor.scheduler.cib_xml import with_attribute
+from hadoctor.scheduler.preview import settle
+from hadoctor.scheduler.simulate import Scheduler
+from tests.repair.changes import execute, maintenance, repair, restart, rollout, standby, start
+from tests.repair.drill.test_preview import cluster as unstarted
+from tests.repair.fake_cluster import APP, TWO_NODE, Cluster, Resource
+from tests.repair.tables import assert_objects, table
+from tests.scheduler.test_transitions import SCSI
+from tests.scheduler.verdict.clusters import FENCED
+
+pytestmark = pytest.mark.real
+
+WEB = Resource("web", agent="ocf:heartbeat:nginx")
+ADDRESS_OF_N3 = Resource("ip", agent="ocf:heartbeat:IPaddr2", parameters={"ip": "10.0.0.3"})
+OPEN_FIREWALL = repair(cures="FW001")
+ROLLING = rollout(maintenance(restart("1"), restart("2")), nodes="12")
+GUEST = """
+primitive vm ocf:pacemaker:Dummy meta remote-node=g1
+primitive inside ocf:pacemaker:Dummy
+location only inside rule -inf: #uname ne g1
+"""
+REMOTE = "primitive r1 ocf:pacemaker:remote params server=10.0.0.9\n"
+BUNDLE = b"""<bundle id="box"><docker image="app"/><network control-port="3122"/>
+<primitive id="inside" class="ocf" provider="pacemaker" type="Dummy"/></bundle>"""
+
+
+def pair(text: str, edit=lambda cib: cib, resources=b"") -> Cluster:
+    """Returns two nodes whose CIB is that of this configuration at rest."""
+    cib = unstarted(f"node 1: n1\nnode 2: n2\n{text}")[1]
+    with Scheduler(120.0) as scheduler:
+        cib = settle(scheduler, cib.replace(b"</resources>", resources + b"</resources>")).cib
+    return Cluster("12", quorum=TWO_NODE).on("12", answers={"cibadmin --query": edit(cib).decode()})
+
+
+def new_node(*resources: Resource) -> Cluster:
+    """Returns a cluster that keeps n3 out. The Pacemaker there has no resources."""
+    cluster = Cluster("12|3").running(*resources)
+    return cluster.on("3", answers={"crm_mon -1 -r --output-as=xml": _status_without_resources()})
+
+
+def _status_without_resources() -> str:
+    return Cluster("12|3").nodes["n3"].run("crm_mon", "-1").out
+
+
+def stopped(prediction) -> set[str]:
+    return {loss.subject for loss in prediction.losses if loss.kind is LossKind.INTERRUPTION}
+
+
+@table("cluster, expected", {
+    "its service runs": (new_node(WEB, APP).on("3", also="nginx"), {"web"}),
+    "its service does not run": (new_node(WEB, APP), set()),
+    "it has the address": (new_node(ADDRESS_OF_N3), {"ip"}),
+    "its own partition runs the resource": (Cluster("12|3").running(APP._replace(on="13")), {"app"}),
+    "its partition runs an instance of a clone":
+        (Cluster("12|3").running(APP._replace(on="123", clone=True)), set()),
+})  # fmt: skip
+def test_a_firewall_lets_a_node_join(cluster, expected):
+    prediction = cluster.gate.repair("n2", OPEN_FIREWALL)
+    assert (stopped(prediction), prediction.objections) == (expected, ())
+    assert prediction.disruption is (Disruption.FAILOVER if expected else Disruption.NONE)
+
+
+def test_the_plan_names_the_restart_and_how_to_avoid_it():
+    lines = new_node(WEB).on("3", also="nginx").gate.repair("n2", OPEN_FIREWALL).lines
+    assert "once n3 has joined: web is restarted on n1" in lines
+    assert "web may already run on n3; to avoid this, first stop it there" in lines
+
+
+def test_every_way_of_joining_is_predicted():
+    down = Cluster("12", down="3").running(WEB).on("3", also="nginx").gate
+    apart = new_node(WEB).on("3", also="nginx").gate
+    for prediction in (
+        down.repair("n3", repair(("systemctl", "start", "pacemaker"))),
+        down.rollout(rollout(start("3"))),
+        apart.rollout(rollout(restart("3"))),
+        apart.rollout(rollout(execute("3", "ip link set dev eth0 up"))),
+    ):
+        assert (stopped(prediction), prediction.objections) == ({"web"}, ())
+
+
+@table("flags, expected", {"it was lost": ("unclean", {"app"}), "it has left cleanly": ("", set())})
+def test_a_node_that_cannot_be_asked_may_run_the_same_resources(flags, expected):
+    cluster = Cluster("1|2", quorum=TWO_NODE).running(APP).on("2", reachable=False, flags=flags)
+    assert stopped(cluster.gate.repair("n1", OPEN_FIREWALL)) == expected
+
+
+def test_a_restart_in_place_is_a_loss():
+    order = '<rsc_order id="order" first="app" then="client"/>'
+    cluster = Cluster("12", quorum=TWO_NODE).running(
+        APP, Resource("client", "2"), Resource("other", "2")
+    )
+    prediction = cluster.having(constraints=order).gate.rollout(rollout(standby("1"), nodes="12"))
+    assert "without n1: client is restarted on n2" in prediction.lines
+    assert prediction.affected == {"app", "client"}
+
+
+@table("text, xml, name", {"a guest": (GUEST, b"", "g1"), "a bundle": ("", BUNDLE, "box-0")})
+def test_maintenance_mode_does_not_keep_a_guest(text, xml, name):
+    gate = pair(text + FENCED, resources=xml).gate
+    for prediction in (gate.rollout(ROLLING), gate.predict_printed(ROLLING)):
+        assert_objects(prediction.objections, f"the guest node {name} is fenced")
+    moved = gate.rollout(with_standby(ROLLING))
+    assert (moved.objections, moved.disruption) == ((), Disruption.FAILOVER)
+    assert "inside" in moved.affected
+
+
+def test_a_remote_node_keeps_its_standby_only_if_its_connection_migrates():
+    gate = pair(REMOTE + FENCED, lambda cib: with_attribute(cib, "r1", "standby", "on")).gate
+    assert_objects(gate.rollout(ROLLING).objections, "r1 loses its transient attribute 'standby'")
+    assert gate.rollout(with_standby(ROLLING)).objections == ()
+
+
+@table("text", {
+    "a remote node without attributes": REMOTE + FENCED,
+    "unfencing": "primitive app ocf:pacemaker:Dummy" + SCSI,
+})  # fmt: skip
+def test_a_harmless_restart_in_maintenance_mode(text):
+    prediction = pair(text).gate.rollout(ROLLING)
+    assert (prediction.objections, prediction.losses) == ((), frozenset())
+
+
+def test_a_cluster_that_does_not_settle(monkeypatch):
+    def restless(scheduler, cib):
+        return settle(scheduler, cib)._replace(finished=False)
+
+    monkeypatch.setattr(prediction_module, "settle", restless)
+    gate = Cluster().running(APP).gate
+    assert_objects(gate.rollout(rollout(standby("1"))).objections, "would not settle")

@@ -1,0 +1,111 @@
+"""The units that stop with corosync are started again."""
+
+from __future__ import annotations
+
+from hadoctor.collect.probe.world import CommandResult
+from hadoctor.repair.dependent_units import running_dependents
+from hadoctor.repair.health import Approval
+from hadoctor.repair.planners.script import script
+from hadoctor.repair.rollout.record import RunState, encode_record, read_record
+from hadoctor.repair.rollout.run import resume
+from hadoctor.repair.verification import Baseline
+from tests.repair.changes import edit, maintenance, restart, restart_corosync
+from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
+from tests.repair.fake_cluster import Node, corosync_only
+from tests.repair.fake_sessions import FakeSessions
+from tests.repair.rollout.test_run import NEW, go_on, record, run, undo
+from tests.repair.test_rollouts import SITE
+
+NOTIFYD = "corosync-notifyd.service"
+UNITS = {
+    "corosync.service": f"RequiredBy={NOTIFYD} idle.service web.service\nConsistsOf=sbd.service",
+    NOTIFYD: "Requires=corosync.service\nBoundBy=traps.service",
+    "traps.service": f"BindsTo={NOTIFYD}",
+    "idle.service": "Requires=corosync.service",
+    "sbd.service": "PartOf=corosync.service\nRefuseManualStart=yes",
+    "web.service": "DropInPaths=/run/systemd/system/web.service.d/50-pacemaker.conf",
+}
+ACTIVE = f"{NOTIFYD} traps.service sbd.service web.service"
+
+
+def with_units() -> tuple[FakeSessions, Node]:
+    """Returns a cluster whose n1 has the UNITS. They are down after the next stop of corosync."""
+    sessions = FakeSessions(corosync_only().on("1", also=ACTIVE))
+    node, run_other = sessions.cluster.nodes["n1"], sessions.cluster.nodes["n1"].run
+
+    def run_program(*command, limit=0):
+        if command[:2] != ("systemctl", "show"):
+            return run_other(*command)
+        blocks = (
+            f"ActiveState={'active' if node.runs(unit) else 'inactive'}\n{UNITS.get(unit, 'Id=')}\n"
+            for unit in command[4:]
+        )
+        return CommandResult(0, "\n".join(blocks), "")
+
+    node.run = run_program
+    return stopping_them(sessions), node
+
+
+def stopping_them(sessions: FakeSessions) -> FakeSessions:
+    return sessions.after(
+        "n1: systemctl stop corosync", lambda: sessions.cluster.on("1", daemons="")
+    )
+
+
+def test_systemd_says_which_units_stop():
+    _, node = with_units()
+    assert running_dependents(node) == (NOTIFYD, "traps.service")
+    assert running_dependents(node, managed=True) == ("web.service",)
+
+
+def test_a_rollout_and_its_undo_start_them_again():
+    sessions, node = with_units()
+    assert run(sessions, edit("123", NEW), restart_corosync("1")).state is RunState.DONE
+    assert node.daemons.split() == ["corosync", NOTIFYD, "traps.service"]
+    assert sessions.made(f"n1: arm_start corosync {NOTIFYD} traps.service")
+    assert undo(stopping_them(sessions)).state is RunState.UNDONE
+    assert node.daemons.split() == ["corosync", NOTIFYD, "traps.service"]
+
+
+def interrupted() -> tuple[FakeSessions, Node]:
+    sessions, node = with_units()
+    sessions.after("n1: systemctl stop corosync", lambda: setattr(node, "reachable", False))
+    run(sessions, restart_corosync("1"))
+    node.reachable = True
+    return sessions, node
+
+
+def test_a_resumed_run_starts_them_again():
+    sessions, node = interrupted()
+    assert go_on(sessions).state is RunState.DONE
+    assert node.runs(NOTIFYD)
+
+
+def test_a_forged_record_starts_no_other_unit():
+    sessions, node = interrupted()
+    forged = record(sessions)._replace(dependents={"n1": ("reboot.target", NOTIFYD)})
+    resume(forged, sessions, Approval(), [].append)
+    assert node.daemons.split() == ["corosync", NOTIFYD]
+
+
+def test_a_record_without_the_units_still_opens():
+    sessions, _ = interrupted()
+    stored = record(sessions)._replace(dependents={})
+    older = encode_record(stored).replace(b"dependents", b"unknownkey")
+    assert read_record(stored.identity, older) == stored
+
+
+def test_a_unit_that_stays_down_is_a_loss():
+    sessions, _ = with_units()
+    baseline = Baseline(sessions.access, [].append)
+    run(sessions.failing("systemctl start traps"), restart_corosync("1"))
+    assert [loss.text for loss in baseline.losses(Approval())] == [
+        "traps.service is not running on n1"
+    ]
+
+
+def test_a_printed_procedure_notes_and_starts_them():
+    restarts = maintenance(restart("1"), restart("2"))
+    line = script(SITE._replace(dependent_units=(NOTIFYD,)), restarts).lines[-1]
+    assert line.index(NOTIFYD) < line.index("systemctl stop") < line.index("xargs")
+    assert "xargs" not in script(SITE, restarts).lines[-1]
