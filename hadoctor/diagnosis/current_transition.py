@@ -44,7 +44,7 @@ _TASK_PHRASES = {
 }
 """What follows "is" for each action on a resource, the most informative first."""
 _PLURALS = {"is": "are", "was": "were", "has": "have"}
-_SAME_TASKS = {"migrate": "move", "recover": "restart", "re-promote": "promote"}
+_SAME_TASKS = {"migrate": "move"}
 
 
 def with_transition(account: Account, snapshots: Snapshots) -> Account:

@@ -136,3 +136,11 @@ def test_a_cleanup_starts_what_had_failed(plan):
 def test_a_lost_ticket_fences(plan):
     done = plan("rsc_ticket needs site-a: site loss-policy=fence\n")
     assert {"fence n1", "stop ip n1"} <= set(done.actions)
+
+
+def test_a_cluster_settles_after_its_nodes_are_unfenced(plan):
+    device = "primitive disk stonith:fence_scsi params devices=/dev/sdb meta provides=unfencing\n"
+    planned = plan(CLUSTER + device)
+    assert planned.pacemaker["unknown"] == []
+    assert any(action.startswith("start disk") for action in planned.actions)
+    assert not any(action.startswith("fence") for action in planned.actions)
