@@ -13,11 +13,9 @@ if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
 
 
-def write_page(
-    report: Report, diagnosis: Diagnosis | None, stream: TextIO, *, only_some_rules: bool
-) -> None:
+def write_page(report: Report, diagnosis: Diagnosis | None, stream: TextIO) -> None:
     """Writes the HTML page. It first simulates the loss of each node for the clusters that have no such
-    verdict yet. `only_some_rules` says whether --select has limited the rules."""
+    verdict yet."""
     from hadoctor.report.html import render
     from hadoctor.report.html.clusters import clusters_of
     from hadoctor.scheduler.verdict.configurations import verdicts
@@ -27,9 +25,7 @@ def write_page(
     for cluster in clusters_of(report.subjects):
         if cluster.path not in known:
             all_verdicts += verdicts(cluster.files)
-    render(
-        report._replace(verdicts=all_verdicts), stream, diagnosis, only_some_rules=only_some_rules
-    )
+    render(report._replace(verdicts=all_verdicts), stream, diagnosis)
 
 
 def open_page(write: Callable[[TextIO], None]) -> None:

@@ -244,6 +244,7 @@ def run_check(options: Options) -> NoReturn:
     except BaselineError as error:
         fail(str(error), Exit.USAGE)
 
+    report = report._replace(only_some_rules=bool(options.select))
     if baseline and baseline.rewrite:
         _say_what_was_recorded(baseline)
     stream = sys.stderr if fixing and fixing.print_stdin_text() else sys.stdout

@@ -59,7 +59,12 @@ class Collector:
             diagnosis = self._apply_rules(self._snapshot_this_node(progress, thorough))
         else:
             diagnosis = self._apply_rules(self._snapshot_all_nodes(self.on, thorough))
-        return self._with_upgrade(self._with_transition(diagnosis) if self.account else diagnosis)
+        return self._completed(self._with_transition(diagnosis) if self.account else diagnosis)
+
+    def _completed(self, diagnosis: Diagnosis) -> Diagnosis:
+        """Adds what --select and --target mean for the report."""
+        report = diagnosis.report._replace(only_some_rules=bool(self.options.select))
+        return self._with_upgrade(diagnosis._replace(report=report))
 
     def _with_transition(self, diagnosis: Diagnosis) -> Diagnosis:
         """Adds Pacemaker's running transition to a diagnosis. If the account has a line about a recent
@@ -93,7 +98,7 @@ class Collector:
         )
 
     def diagnose(self, snapshots: Snapshots) -> Diagnosis:
-        return self._with_upgrade(self._apply_rules(snapshots))
+        return self._completed(self._apply_rules(snapshots))
 
     def _apply_rules(self, snapshots: Snapshots) -> Diagnosis:
         with showing_progress("applying the rules"):

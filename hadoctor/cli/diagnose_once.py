@@ -42,18 +42,16 @@ def run_diagnose(
         else None
     )
     write_report(diagnosis, options, sys.stdout, plan)
-    if bundles and options.format != "human":
-        from hadoctor.report.bundles import caveats
-
-        for line in caveats(diagnosis):
+    report = diagnosis.report
+    if report.coverage and options.format != "human":
+        for line in report.coverage.caveats:
             say(line)
-    print_gaps(diagnosis.report, options)
+    print_gaps(report, options)
     write_outputs(diagnosis, options, destinations, plan)
-    sys.exit(
-        exit_code(
-            _without_expected_gaps(diagnosis.report) if bundles else diagnosis.report, options
-        )
-    )
+    # The exit code of a plugin is the state in its line.
+    if bundles and options.format != "nagios":
+        report = _without_expected_gaps(report)
+    sys.exit(exit_code(report, options))
 
 
 def _without_expected_gaps(report: Report) -> Report:

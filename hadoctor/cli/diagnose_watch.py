@@ -16,9 +16,11 @@ from hadoctor.cli.exit_code import exit_code
 from hadoctor.cli.options import Options
 from hadoctor.cli.output import write_outputs, write_report
 from hadoctor.cli.report_options import parse_outputs
+from hadoctor.diagnosis.health import HealthStatus, judge_health
 from hadoctor.engine import Report
 from hadoctor.finding import Severity
 from hadoctor.report.gaps import unchecked_by_node
+from hadoctor.report.health import describe_unexamined, describe_verdict
 from hadoctor.report.text import printable
 
 WATCH_INTERVAL = 5.0
@@ -90,6 +92,12 @@ def _finding_texts(report: Report, *, infos: bool) -> FindingTexts:
     if report.unseen:
         parts = frozenset((gap.node, gap.part) for gap in report.unseen)
         texts[parts] = "; ".join(unchecked_by_node(report.unseen))
+    if report.coverage:
+        verdict = judge_health(report)
+        if verdict.status is not HealthStatus.HEALTHY and not verdict.has_findings:
+            texts[verdict.status] = describe_verdict(verdict)[1]
+        if verdict.unexamined:
+            texts[verdict.unexamined] = describe_unexamined(verdict)
     return texts
 
 

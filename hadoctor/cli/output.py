@@ -20,6 +20,9 @@ if TYPE_CHECKING:
     from hadoctor.repair.node_plan import Plan
     from hadoctor.report.json_lines import JsonLinesWriter
 
+LISTS_OF_FINDINGS = ("brief", "sarif", "github", "gitlab", "junit")
+"""The formats that have no place for the verdict on health."""
+
 
 class Destination(NamedTuple):
     """A value of --output."""
@@ -60,13 +63,12 @@ def write_report(
     if options.format == "human" and diagnosis:
         from hadoctor.report.diagnosis import render_diagnosis
 
-        selected, color = bool(options.select), use_color(options.color)
+        color = use_color(options.color)
         render_diagnosis(
             diagnosis,
             stream,
             color=color,
             verbose=options.verbose,
-            only_some_rules=selected,
             plan=plan,
             repairing=repairing,
         )
@@ -86,7 +88,7 @@ def write_report(
             full=options.full,
         )
     elif options.format == "html":
-        write_page(report, diagnosis, stream, only_some_rules=bool(options.select))
+        write_page(report, diagnosis, stream)
     elif options.format in ("json", "json-lines") and diagnosis and not diagnosis.snapshots.live:
         from hadoctor.report import json
         from hadoctor.report.json_lines import render_json_lines
@@ -111,7 +113,7 @@ def write_report(
 
         # The findings of `check` were just printed, so they are not repeated if the upgrade adds none.
         brief = len(report.with_changes().findings) == len(report.findings) and not diagnosis
-        lines = upgrade_lines(report.upgrade, brief=brief, only_some_rules=bool(options.select))
+        lines = upgrade_lines(report.upgrade, brief=brief, only_some_rules=report.only_some_rules)
         terminal.write_terminal(
             lines, stream, color=use_color(options.color), pipe_width=terminal.page_width()
         )
@@ -133,9 +135,7 @@ def write_outputs(
     cannot be written."""
     report, diagnosis = _report_and_diagnosis(result)
     if options.open:
-        open_page(
-            lambda page: write_page(report, diagnosis, page, only_some_rules=bool(options.select))
-        )
+        open_page(lambda page: write_page(report, diagnosis, page))
     if not destinations:
         return
     read_paths = [entry.path for entry in report.inputs] + [
@@ -196,6 +196,15 @@ def print_gaps(report: Report, options: Options) -> None:
 
         for line in unchecked_by_node(report.unseen):
             say(line)
+    if report.coverage and options.format in LISTS_OF_FINDINGS:
+        from hadoctor.diagnosis.health import judge_health
+        from hadoctor.report.health import describe_verdict
+
+        verdict = judge_health(report)
+        if not verdict.has_findings and (
+            verdict.faults or (verdict.unobserved and not verdict.has_gaps)
+        ):
+            say(describe_verdict(verdict)[1])
 
 
 def streaming_writer(options: Options) -> JsonLinesWriter | None:

@@ -12,7 +12,8 @@ from hadoctor.cli.options import Options
 from hadoctor.cli.progress import showing_progress
 from hadoctor.cli.stop_commands import ALL_NODES, THIS_NODE
 from hadoctor.command import sh
-from hadoctor.diagnosis.examined_nodes import examined_nodes, matching_node, pacemaker_name
+from hadoctor.diagnosis.examined_nodes import examined_nodes
+from hadoctor.diagnosis.member_view import matching_node, pacemaker_name
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts, Unknown

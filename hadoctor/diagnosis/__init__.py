@@ -14,6 +14,7 @@ which has the steps of `hadoctor check`.
   `incident_causes` joins them with the causes. `current_transition` says what the cluster is doing now.
 * `hints/` adds recent changes to the causes, and `comparison/` differences from healthy nodes or saved
   facts. `correlation` says which changes can lead to which failures, for these two and for `history/`.
+* `health` gives the verdict that every format prints, and `coverage` says what it does not cover.
 * `planned_states` lists the nodes that are out of service on purpose.
 * `stop/` says what the standby, stop or loss of nodes does, by what `examined_nodes` knows of them. It asks
   `takeover` whether the others can serve the resources, and `reboot` whether the nodes would come back.

@@ -6,15 +6,14 @@ from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role
+from hadoctor.diagnosis.member_view import matching_node, pacemaker_name
 from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.readiness import Readiness
-from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.finding import Reported, Severity
 
 if TYPE_CHECKING:
-    from hadoctor.collect.snapshots import Member
     from hadoctor.diagnosis.run import Diagnosis
 
 
@@ -69,22 +68,3 @@ def examined_nodes(diagnosis: Diagnosis, state: ClusterState) -> dict[str, Exami
         reason = readiness.why if has_failed and isinstance(readiness, Unknown) else why
         nodes[name] = ExaminedNode(name, member.facts, findings, reason)
     return nodes
-
-
-def pacemaker_name(member: Member, state: ClusterState) -> str:
-    """Returns Pacemaker's name for a host. The node ID only counts if the host's name says nothing, as a
-    corosync with the wrong file claims the ID of another node."""
-    running = member.facts.get(RunningMap)
-    by_id = state.name_of(running.local_nodeid) if isinstance(running, RunningMap) else None
-    return matching_node(member.name, state) or by_id or member.name
-
-
-def matching_node(name: str, state: ClusterState) -> str:
-    """Returns the only node with this name, with or without its domain; empty if there is none."""
-    names, wanted = [node.name for node in state.nodes], name.lower()
-    matches = [node for node in names if node.lower() == wanted] or [
-        node
-        for node in names
-        if node.lower().startswith(f"{wanted}.") or wanted.startswith(f"{node.lower()}.")
-    ]
-    return matches[0] if len(matches) == 1 else ""

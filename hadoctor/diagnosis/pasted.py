@@ -15,7 +15,7 @@ from hadoctor.diagnosis.pasted_nodes import pasted_logs, pasted_members
 from hadoctor.diagnosis.pasted_parts import ParsedPart
 from hadoctor.diagnosis.urgency import is_current_problem, when_of
 from hadoctor.diagnosis.wanted_output import commands_to_request
-from hadoctor.engine import Cause
+from hadoctor.engine import Cause, Coverage
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.logs.complaints import is_unrecognised_error
@@ -59,7 +59,9 @@ def diagnose(
     infos = (with_pasted_sources(cause, parts).finding for cause in info_causes)
     findings = (*(reported for cause in causes for reported in cause.findings), *infos)
     # Pasted text never covers a whole cluster, so the report does not list what is missing.
-    report = report._replace(causes=causes, findings=findings, unseen=())
+    report = report._replace(
+        causes=causes, findings=findings, unseen=(), coverage=Coverage(is_excerpt=True)
+    )
     recognised = tuple(
         dict.fromkeys(
             RecognisedOutput(part.source.reader.name, part.node)

@@ -11,6 +11,7 @@ from hadoctor.condition import Condition
 from hadoctor.defect import FailedFencing
 from hadoctor.diagnosis.advice import with_advice, with_likely_cause, with_quorum_wait_first
 from hadoctor.diagnosis.comparison.healthy_nodes import with_differences
+from hadoctor.diagnosis.coverage import coverage_of
 from hadoctor.diagnosis.graph import causal_role, compares_nodes
 from hadoctor.diagnosis.hints.changes import with_changes
 from hadoctor.diagnosis.incident_causes import with_incidents
@@ -152,7 +153,10 @@ def explain_report(report: Report, snapshots: Snapshots, history: History | None
         for part in with_quorum_wait_first(cause)
     ]
     findings = (*(reported for cause in causes for reported in cause.findings), *infos)
-    return report._replace(findings=findings, causes=tuple(causes), account=account)
+    coverage = coverage_of(snapshots, causes)
+    return report._replace(
+        findings=findings, causes=tuple(causes), account=account, coverage=coverage
+    )
 
 
 def without_outdated_cibs(report: Report, members: Sequence[Member]) -> Report:

@@ -9,9 +9,9 @@ from collections.abc import Iterator, Sequence
 from hadoctor.collect.inputs.node_subjects import find_node_subject
 from hadoctor.collect.roster import saved_file_of
 from hadoctor.collect.snapshots import Member, Snapshots
-from hadoctor.diagnosis.cluster_members import group_by_cluster
+from hadoctor.diagnosis.cluster_members import absent_nodes, group_by_cluster
 from hadoctor.diagnosis.run import explain_report, without_outdated_cibs
-from hadoctor.engine import Report
+from hadoctor.engine import Coverage, Report
 from hadoctor.facts.subject import NODE, Subject
 from hadoctor.finding import Reported, Severity
 from hadoctor.host_name import short_name
@@ -44,7 +44,8 @@ def with_causes(report: Report) -> Report:
         # The exit code of `check` must reflect every file that it was given, even an outdated CIB.
         if _worst_severity(cluster_report) != _worst_severity(unfiltered):
             cluster_report = unfiltered
-        cluster_reports.append(explain_report(cluster_report, Snapshots(members)))
+        snapshots = Snapshots(members, absent=absent_nodes(members))
+        cluster_reports.append(explain_report(cluster_report, snapshots))
         skipped += cluster_report.skipped
     causes = tuple(cause for cluster_report in cluster_reports for cause in cluster_report.causes)
     infos = (
@@ -59,7 +60,23 @@ def with_causes(report: Report) -> Report:
         *findings_by_cluster.get(None, ()),
     )
     account = cluster_reports[0].account if len(cluster_reports) == 1 else report.account
-    return report._replace(findings=findings, causes=causes, skipped=skipped, account=account)
+    return report._replace(
+        findings=findings,
+        causes=causes,
+        skipped=skipped,
+        account=account,
+        coverage=_combined_coverage(cluster_reports),
+    )
+
+
+def _combined_coverage(reports: Sequence[Report]) -> Coverage | None:
+    parts = [report.coverage for report in reports if report.coverage is not None]
+    if not parts:
+        return None
+    return Coverage(
+        tuple(node for part in parts for node in part.unexamined),
+        tuple(caveat for part in parts for caveat in part.caveats),
+    )
 
 
 def _saved_members(report: Report) -> Iterator[Member]:

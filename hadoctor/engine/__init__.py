@@ -15,7 +15,7 @@ The steps of `pipeline`, in their order:
    `apply_rule` and `answer_cache`. There are several readings for corosync 2 and for `templates`, whose
    findings `template_agreement` merges. `ignored` drops the findings that do not apply.
 3. `uncertain_inputs` weighs the findings about fragments and examples, with `other_releases`.
-4. `invariants` says whether the cluster is healthy.
+4. `invariants` evaluates the invariants of a healthy cluster.
 5. `duplicates` merges findings, and `suppressions` applies the comments in the inputs.
 
 `diagnosis/check.py` continues with `uncounted`, `failed_actions`, `baseline_file` (with `baseline`) and
@@ -25,7 +25,15 @@ next.
 `fix` applies fixes to a text, `fix_files` to the inputs of a run, and `diff` shows them. `rule_page` and
 `examples` read the pages of rules."""
 
-from hadoctor.engine.diagnosis_results import Account, Cause, PlannedState, Unmet, Wait
+from hadoctor.engine.diagnosis_results import (
+    Account,
+    Cause,
+    Coverage,
+    PlannedState,
+    UnexaminedNode,
+    Unmet,
+    Wait,
+)
 from hadoctor.engine.results import (
     Baselined,
     Broken,
@@ -44,9 +52,11 @@ __all__ = [
     "Cause",
     "Change",
     "ClusterFiles",
+    "Coverage",
     "PlannedState",
     "Report",
     "Skipped",
+    "UnexaminedNode",
     "Unmet",
     "Unused",
     "Upgrade",

@@ -1,4 +1,4 @@
-"""The parts of a `Report` that `diagnosis/` provides: causes, incidents and planned work."""
+"""The parts of a `Report` that `diagnosis/` provides: causes, incidents, planned work and coverage."""
 
 from __future__ import annotations
 
@@ -69,6 +69,26 @@ class Wait(NamedTuple):
     missing: tuple[Unmet, ...]
     unchecked: tuple[str, ...] = ()
     """What the result does not cover."""
+
+
+class UnexaminedNode(NamedTuple):
+    """A node that only the other nodes have described."""
+
+    name: str
+    services: tuple[str, ...] = ()
+    """The services that run there according to Pacemaker."""
+    needs_all: bool = False
+    """Whether `diagnose --all` would examine it."""
+
+
+class Coverage(NamedTuple):
+    """What a diagnosis does not cover. See `diagnosis/coverage.py`."""
+
+    unexamined: tuple[UnexaminedNode, ...] = ()
+    caveats: tuple[str, ...] = ()
+    """What saved facts or support bundles lack, in sentences."""
+    is_excerpt: bool = False
+    """Whether the input is pasted text."""
 
 
 class Account(NamedTuple):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.engine.diagnosis_results import Account, Cause, PlannedState, Wait
+from hadoctor.engine.diagnosis_results import Account, Cause, Coverage, PlannedState, Wait
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.finding import Applicability, Reported, Severity
 from hadoctor.source import Span
@@ -180,6 +180,10 @@ class Report(NamedTuple):
     planned: tuple[PlannedState, ...] = ()
     """With `diagnose`: the nodes that are out of service on purpose."""
     wait: Wait | None = None
+    coverage: Coverage | None = None
+    """What the diagnosis does not cover; None if no node was diagnosed."""
+    only_some_rules: bool = False
+    """Whether --select has limited the rules."""
 
     def with_changes(self) -> Report:
         """Returns this report with the upgrade's findings added to the others.

@@ -110,6 +110,14 @@ class Health(NamedTuple):
         return tuple(sorted(problems, key=lambda item: -item.status))
 
     @property
+    def broken(self) -> tuple[Observation, ...]:
+        return tuple(item for item in self.observations if item.status is Status.BROKEN)
+
+    @property
+    def not_seen(self) -> tuple[Observation, ...]:
+        return tuple(item for item in self.observations if item.status is Status.NOT_SEEN)
+
+    @property
     def missing_nodes(self) -> frozenset[str]:
         """Returns the nodes that an examined node does not see as full members."""
         return frozenset(

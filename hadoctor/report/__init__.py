@@ -9,7 +9,7 @@
 * `repairs`, `rollout`, `distribution`, `jobs` and `job_result` show repairs.
 * `drill`, `explain`, `forecast`, `history` and `why` show the results of other commands.
 * `fold` combines findings, and `entry`, `short_entry`, `listing` and `frame` format them. `gaps` says
-  what was not checked.
+  what was not checked, and `health` puts the verdict on health into words.
 * `text`, `terminal`, `wrap` and `color` prepare lines for a terminal."""
 
 from __future__ import annotations

@@ -5,17 +5,16 @@ cause first, then the less urgent findings. Without -v, it has as much detail as
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
+from hadoctor.diagnosis.health import HealthVerdict, judge_health
 from hadoctor.diagnosis.urgency import (
     count_urgent,
     layer_of,
     report_section,
 )
 from hadoctor.engine.registry import rule_of
-from hadoctor.facts.invariants import Status
 from hadoctor.facts.node.gaps import ClusterPart
 from hadoctor.finding import Reported, Severity
 from hadoctor.report.causes import (
@@ -31,6 +30,7 @@ from hadoctor.report.detail import Detail
 from hadoctor.report.entry import finding_lines
 from hadoctor.report.fold import ShownFinding
 from hadoctor.report.gaps import skipped_lines, unchecked_sentences
+from hadoctor.report.health import describe_verdict, verdict_line
 from hadoctor.report.layer_status import (
     BOARD_SIGNS,
     LAYER_WIDTH,
@@ -68,14 +68,10 @@ class BoardInfo(NamedTuple):
     """A summary of the cluster's state, for the last line of a healthy node."""
     unused_layers: tuple[str, ...] = ()
     """The layers that the node does not have: a cluster can do without Pacemaker."""
-    only_some_rules: bool = False
-    """Whether only some rules were run."""
     plan: Plan | None = None
     """What `diagnose --fix` could do about the findings."""
     next_step: str = ""
     """A phrase with the command that plans repairs, if there is no `plan`."""
-    incomplete: bool = False
-    """Whether some checks were not possible. The caller reports which."""
     is_local_only: bool = False
     """Whether only this node was diagnosed."""
     noted_findings: tuple[Reported, ...] = ()
@@ -86,6 +82,7 @@ def document(report: Report, board_info: BoardInfo, verbose: bool, columns: int 
     """Yields the lines of the whole report. `columns` is its width, or 0 for no limit."""
     board_info = board_info._replace(noted_findings=tuple(_notable_infos(report, board_info)))
     causes = [with_remedy(board_info.plan, cause) for cause in fold_causes(report.causes)]
+    verdict = judge_health(report)
     layers = list(
         (_layer_table if verbose else _layer_summary)(report, causes, board_info, columns)
     )
@@ -94,7 +91,7 @@ def document(report: Report, board_info: BoardInfo, verbose: bool, columns: int 
         yield [HANG, ("path", printable(board_info.title))]
         yield from layers
         yield []
-        yield from body_lines(report, causes, board_info, detail, columns)
+        yield from body_lines(report, causes, verdict, board_info, detail, columns)
 
     return fit_screen(report, causes, render, columns, verbose=verbose)
 
@@ -102,6 +99,7 @@ def document(report: Report, board_info: BoardInfo, verbose: bool, columns: int 
 def body_lines(
     report: Report,
     causes: Sequence[FoldedCause],
+    verdict: HealthVerdict,
     board_info: BoardInfo,
     detail: Detail,
     columns: int,
@@ -128,7 +126,7 @@ def body_lines(
         from hadoctor.report.repairs import describe_repairs
 
         offer = describe_repairs(board_info.plan, causes[0].findings)
-    yield from _closing_lines(report, board_info, causes, offer, detail.verbose)
+    yield from _closing_lines(report, verdict, board_info, causes, offer, detail.verbose)
 
 
 def remaining_lines(report: Report, verbose: bool, columns: int) -> Lines:
@@ -297,6 +295,7 @@ def _problem_lines(causes: Sequence[FoldedCause], detail: Detail, columns: int) 
 
 def _closing_lines(
     report: Report,
+    verdict: HealthVerdict,
     board_info: BoardInfo,
     causes: Sequence[FoldedCause],
     repair_offer: str,
@@ -305,20 +304,17 @@ def _closing_lines(
     """Yields the closing lines. The verdict comes last, so that it stays on the screen.
 
     `repair_offer` is the phrase from `describe_repairs`."""
-    severity_counts = Counter(reported.severity for cause in causes for reported in cause.findings)
-    errors, warnings = severity_counts[Severity.ERROR], severity_counts[Severity.WARNING]
     infos = report.count(Severity.INFO) - len(board_info.noted_findings)
-    more = [f"hadoctor rule {causes[0].shown.reported.code}"] if errors or warnings else []
-    hidden = ["details"] if errors or warnings else []
+    more = [f"hadoctor rule {causes[0].shown.reported.code}"] if verdict.has_findings else []
+    hidden = ["details"] if verdict.has_findings else []
     hidden += [plural(infos, "info finding")] if infos else []
     hidden += [plural(len(report.skipped), "skipped check")] if report.skipped else []
     if hidden and not verbose:
         more.append(f"-v ({', '.join(hidden)})")
-    if (
-        board_info.is_local_only
-        and not board_info.only_some_rules
-        and not report.unseen
-        and not errors
+    # The verdict's line suggests --all itself if it names a service.
+    names_all = any(node.needs_all for node in verdict.unexamined)
+    if board_info.is_local_only and not (
+        report.only_some_rules or report.unseen or verdict.errors or names_all
     ):
         more.append("--all (the nodes were not compared)")
     if more:
@@ -326,37 +322,15 @@ def _closing_lines(
     # Without a corosync.conf, `unchecked_sentences` says "not a cluster node". That is wrong if RUN027 has
     # found that the node is a cluster node that has lost the file.
     conf_is_lost = any(reported.code == "RUN027" for reported in report.findings)
-    unseen = list(
-        unchecked_sentences(
+    unseen: list[list[Piece]] = [
+        [HANG, ("warning", sentence)]
+        for sentence in unchecked_sentences(
             entry
             for entry in report.unseen
             if not conf_is_lost or entry.part is not ClusterPart.CONFIGURATION
         )
-    )
-    counts = (plural(n, word) for n, word in ((errors, "error"), (warnings, "warning")) if n)
-    totals = ", ".join(counts)
-    if totals:
-        yield from ([HANG, ("warning", sentence)] for sentence in unseen)
-        next_step = f"; {repair_offer}" if repair_offer else ""
-        yield [HANG, ("error" if errors else "warning", totals), ("plain", next_step)]
-        return
-    if report.account.lost:
-        yield [("warning", "no findings yet, but a node was lost a moment ago")]
-    elif report.broken or report.unreadable or board_info.incomplete:
-        yield [("warning", "no problems found, but not everything could be checked")]
-    elif board_info.only_some_rules:
-        yield [("good", "the selected rules found no problems")]
-    elif not unseen and report.health and report.health.problems:
-        first = report.health.problems[0]
-        doubt = (
-            "the cluster is not healthy"
-            if first.status is Status.BROKEN
-            else "not everything could be seen"
-        )
-        yield [HANG, ("warning", printable(f"no findings, but {doubt}: {first.text}"))]
-    elif not unseen:
-        yield [HANG, ("good", f"healthy{f': {board_info.state}' if board_info.state else ''}")]
-    elif any(entry.part is not ClusterPart.CONFIGURATION for entry in report.unseen):
-        yield [("warning", "no problems found, but the cluster was not seen completely")]
-    for sentence in unseen:
-        yield [HANG, ("warning", sentence)]
+    ]
+    if verdict.has_findings:
+        yield from (*unseen, verdict_line(verdict, next_step=repair_offer))
+    else:
+        yield from (verdict_line(verdict, describe_verdict(verdict, board_info.state)), *unseen)

@@ -7,10 +7,11 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.command import sh
+from hadoctor.diagnosis.health import judge_health
 from hadoctor.diagnosis.urgency import is_current_problem, layer_of
 from hadoctor.finding import Severity
 from hadoctor.report.board import COLUMNS, BoardInfo, body_lines
-from hadoctor.report.bundles import bundle_lines, caveats, describe_collection_time
+from hadoctor.report.bundles import bundle_lines, describe_collection_time
 from hadoctor.report.causes import fold_causes, with_remedy
 from hadoctor.report.cluster_state import describe_state, unused_layers
 from hadoctor.report.detail import Detail
@@ -55,11 +56,9 @@ def document(
     columns: int,
     *,
     verbose: bool = False,
-    only_some_rules: bool = False,
     repairing: bool = False,
 ) -> Lines:
-    """Yields the lines of the whole report. `only_some_rules` says whether only some rules were run, and
-    `repairing` whether the user has asked for repairs already."""
+    """Yields the lines of the report. `repairing` says whether the user has asked for repairs already."""
     report, snapshots = diagnosis.report, diagnosis.snapshots
     members, unreachable = snapshots.members, snapshots.unreachable
     names = [*(member.name for member in members), *(peer.name for peer in unreachable)]
@@ -68,7 +67,8 @@ def document(
     when = f"checked in {snapshots.seconds:.1f} s"
     if snapshots.bundle_origins:
         when = describe_collection_time(diagnosis)
-        gaps += [[HANG, ("warning", printable(caveat))] for caveat in caveats(diagnosis)]
+    if report.coverage:
+        gaps += [[HANG, ("warning", printable(caveat))] for caveat in report.coverage.caveats]
     rows = _signs_by_layer(diagnosis)
     layers = list(_layer_table(names, rows, columns) if verbose else _layer_summary(names, rows))
     # The body leaves out the nodes that could not be checked and their unknown state: `gaps` has the lines
@@ -83,10 +83,9 @@ def document(
     board_info = BoardInfo(
         f"{count}: {describe_targets(report)} ({when})",
         describe_state(diagnosis.facts),
-        only_some_rules=only_some_rules,
         next_step="" if repairing else _repair_command(diagnosis),
-        incomplete=bool(gaps),
     )
+    verdict = judge_health(report)
 
     def render(detail: Detail) -> Lines:
         yield [HANG, ("path", board_info.title)]
@@ -95,7 +94,9 @@ def document(
         background = bundle_lines(diagnosis, detail) if snapshots.bundle_origins else ()
         # Many nodes can have many gaps, which would push the cause off the screen.
         before, after = (gaps, []) if detail.cause_last else ([], gaps)
-        yield from body_lines(shown, causes, board_info, detail, columns, (*background, *before))
+        yield from body_lines(
+            shown, causes, verdict, board_info, detail, columns, (*background, *before)
+        )
         yield from after
 
     return fit_screen(report, causes, render, columns, verbose=verbose)

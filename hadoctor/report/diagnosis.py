@@ -21,7 +21,6 @@ def render_diagnosis(
     *,
     color: bool = False,
     verbose: bool = False,
-    only_some_rules: bool = False,
     plan: Plan | None = None,
     repairing: bool = False,
 ) -> None:
@@ -33,9 +32,7 @@ def render_diagnosis(
         columns_of(stream) or page_width(),
     )
     if snapshots.pasted:
-        lines = pasted_document(
-            diagnosis, snapshots.pasted, columns, verbose=verbose, only_some_rules=only_some_rules
-        )
+        lines = pasted_document(diagnosis, snapshots.pasted, columns, verbose=verbose)
     elif snapshots.is_local_only:
         name, seconds = snapshots.members[0].name, snapshots.seconds
         head = f"{name}: {describe_targets(report)} (checked in {seconds:.1f} s)"
@@ -43,7 +40,6 @@ def render_diagnosis(
             head,
             describe_state(diagnosis.facts),
             unused_layers(diagnosis.facts),
-            only_some_rules,
             plan,
             is_local_only=True,
         )
@@ -51,11 +47,5 @@ def render_diagnosis(
     else:
         from hadoctor.report.cluster_board import document
 
-        lines = document(
-            diagnosis,
-            columns,
-            verbose=verbose,
-            only_some_rules=only_some_rules,
-            repairing=repairing,
-        )
+        lines = document(diagnosis, columns, verbose=verbose, repairing=repairing)
     write_terminal(lines, stream, color=color, pipe_width=page_width())

@@ -37,6 +37,11 @@ def gaps(report: Report) -> Iterator[CheckGap]:
     yield from truncated_rule_gaps(report)
 
 
+def gap_sentences(report: Report) -> list[str]:
+    """Returns a sentence for each input, rule or part of a node's state that could not be checked."""
+    return [*(f"{gap.path}: {gap.text}" for gap in gaps(report)), *unchecked_by_node(report.unseen)]
+
+
 def truncated_rule_gaps(report: Report) -> Iterator[CheckGap]:
     """Yields a gap for each rule that was stopped because it had too many findings to list."""
     for skip in report.cut_off:

@@ -61,6 +61,7 @@ def document(report: Report, diagnosis: Diagnosis | None = None) -> dict[str, An
         ],
         **_unread_field(report),
         **_unseen_field(report),
+        **_health_field(report),
         **_invariants_field(report),
         **_source_fields(diagnosis),
         **_incidents_field(diagnosis),
@@ -248,6 +249,26 @@ def _unseen_field(report: Report) -> dict[str, Any]:
         for entry in report.unseen
     ]
     return {"unseen": unseen}
+
+
+def _health_field(report: Report) -> dict[str, Any]:
+    """Returns the `health` field, if nodes were diagnosed."""
+    if report.coverage is None:
+        return {}
+    from hadoctor.diagnosis.health import judge_health
+    from hadoctor.report.gaps import gap_sentences
+    from hadoctor.report.health import reasons_against_health
+
+    verdict = judge_health(report)
+    health = {
+        "status": verdict.status.value,
+        "reasons": list(reasons_against_health(verdict)),
+        "not_checked": [*(gap_sentences(report) or verdict.unobserved), *verdict.limits],
+        "not_examined": [
+            {"node": node.name, "services": list(node.services)} for node in verdict.unexamined
+        ],
+    }
+    return {"health": health}
 
 
 def _invariants_field(report: Report) -> dict[str, Any]:

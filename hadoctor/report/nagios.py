@@ -5,11 +5,18 @@ from __future__ import annotations
 from enum import IntEnum
 from typing import TextIO
 
+from hadoctor.diagnosis.health import judge_health
 from hadoctor.engine import Report
 from hadoctor.finding import Severity
-from hadoctor.report.gaps import gaps, unchecked_by_node
+from hadoctor.report.gaps import gap_sentences
+from hadoctor.report.health import (
+    describe_counts,
+    describe_ill_health,
+    describe_unexamined,
+    describe_verdict,
+)
 from hadoctor.report.planned_work import planned_clauses, wait_lines
-from hadoctor.report.text import plural, printable
+from hadoctor.report.text import printable
 from hadoctor.report.uncounted import uncounted_total
 
 MAX_MESSAGE_LENGTH = 300
@@ -26,16 +33,20 @@ class PluginState(IntEnum):
 
 def plugin_state(report: Report) -> PluginState:
     """Returns the plugin state. UNKNOWN outranks WARNING, as a warning must not hide that the cluster could
-    not be checked. With --wait, only what is missing counts."""
+    not be checked. With --wait, only what is missing counts. A run that the user has limited to some rules
+    or inputs is OK if these show no problem."""
     if report.wait:
         if any(unmet.was_checked for unmet in report.wait.missing):
             return PluginState.CRITICAL
         return PluginState.UNKNOWN if report.wait.missing else PluginState.OK
     if report.count(Severity.ERROR):
         return PluginState.CRITICAL
-    if _gaps(report):
+    verdict = judge_health(report)
+    if verdict.has_gaps:
         return PluginState.UNKNOWN
-    return PluginState.WARNING if report.count(Severity.WARNING) else PluginState.OK
+    if report.count(Severity.WARNING) or verdict.faults:
+        return PluginState.WARNING
+    return PluginState.UNKNOWN if verdict.unobserved else PluginState.OK
 
 
 def render_nagios(report: Report, stream: TextIO) -> None:
@@ -54,16 +65,19 @@ def _status_text(report: Report, status: PluginState) -> str:
     if report.wait:
         head, *details = map(str.strip, wait_lines(report, report.wait))
         return f"{head} {'; '.join(details)}" if report.wait.missing else head
+    verdict = judge_health(report)
+    unexamined = describe_unexamined(verdict)
     planned = "; ".join(planned_clauses(report.planned))
-    if status is PluginState.OK:
-        parts = "no errors or warnings", planned, report.account.headline, report.account.recent
-        return "; ".join(filter(None, (*parts, uncounted_total(report))))
     if status is PluginState.UNKNOWN:
-        return "; ".join(filter(None, (planned, _gaps(report)[0])))
-    levels = (Severity.ERROR, Severity.WARNING)
-    counts = ", ".join(
-        plural(report.count(level), level.word) for level in levels if report.count(level)
-    )
+        why = "; ".join(filter(None, (planned, (*gap_sentences(report), *verdict.unobserved)[0])))
+        return _with_ending(why, describe_ill_health(verdict), unexamined)
+    counts = describe_counts(report.count(Severity.ERROR), report.count(Severity.WARNING))
+    if not counts:
+        summary = describe_verdict(verdict)[1] if verdict.faults else "no errors or warnings"
+        limits = verdict.limits if report.coverage else ()
+        parts = summary, planned, report.account.headline, report.account.recent, *limits
+        text = "; ".join(filter(None, (*parts, uncounted_total(report))))
+        return _with_ending(text, unexamined)
     worst = max(
         report.findings,
         key=lambda reported: (reported.severity, reported.finding.blocks is not None),
@@ -76,12 +90,11 @@ def _status_text(report: Report, status: PluginState) -> str:
     incident = report.causes[0].incident if first and named is first[0] else None
     dated = {(node, "stopped") for node in incident.absent} if incident else set()
     undated = tuple(item for item in report.planned if (item.node, item.state) not in dated)
-    planned = "; ".join(planned_clauses(undated))
-    # A long finding must not push the planned work out of the line.
-    ending = f"; {planned}"[: MAX_MESSAGE_LENGTH // 2] if planned else ""
+    return _with_ending(text, *planned_clauses(undated), unexamined)
+
+
+def _with_ending(text: str, *clauses: str) -> str:
+    """Returns the text followed by the clauses. A long text is cut, so that it cannot push them out of the
+    line."""
+    ending = "".join(f"; {clause}" for clause in clauses if clause)[: MAX_MESSAGE_LENGTH // 2]
     return text[: MAX_MESSAGE_LENGTH - len(ending)] + ending
-
-
-def _gaps(report: Report) -> list[str]:
-    """Returns a sentence for each input, rule or part of a node's state that could not be checked."""
-    return [*(f"{gap.path}: {gap.text}" for gap in gaps(report)), *unchecked_by_node(report.unseen)]

@@ -7,17 +7,19 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.defect import KeptFromRunning
-from hadoctor.finding import Severity
+from hadoctor.diagnosis.health import ONLY_AN_EXCERPT, HealthStatus, judge_health
+from hadoctor.finding import Reported, Severity
 from hadoctor.phrase import listed
 from hadoctor.report.board import remaining_lines
 from hadoctor.report.causes import FoldedCause, fold_causes, full_cause_lines, select_causes
 from hadoctor.report.detail import Detail
 from hadoctor.report.entry import full_entry_lines
 from hadoctor.report.fold import fold
+from hadoctor.report.health import describe_verdict
 from hadoctor.report.node_messages import with_nodes
 from hadoctor.report.screen import fit_screen, last_cause_lines
 from hadoctor.report.short_entry import short_lines
-from hadoctor.report.text import HANG, Lines, plural, printable
+from hadoctor.report.text import HANG, Lines, Piece, printable
 
 if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Pasted
@@ -47,9 +49,7 @@ def requests_for_output(pasted: Pasted) -> Iterator[str]:
         yield f"To find the cause, add the output of this, from {node or 'the same node'}: {command}"
 
 
-def pasted_document(
-    diagnosis: Diagnosis, pasted: Pasted, columns: int, *, verbose: bool, only_some_rules: bool
-) -> Lines:
+def pasted_document(diagnosis: Diagnosis, pasted: Pasted, columns: int, *, verbose: bool) -> Lines:
     report, names = diagnosis.report, [member.name for member in diagnosis.snapshots.members]
     causes = fold_causes([with_nodes(cause, names, repeats=True) for cause in report.causes])
 
@@ -57,9 +57,7 @@ def pasted_document(
         yield [HANG, ("path", printable(describe_recognised(pasted)))]
         yield []
         yield from _pasted_causes(causes, detail, columns)
-        yield from _pasted_conclusion(
-            diagnosis, causes, detail, columns, only_some_rules=only_some_rules
-        )
+        yield from _pasted_conclusion(diagnosis, causes, detail, columns)
         if pasted.wanted_outputs:
             where = printable(pasted.wanted_outputs[0].node) or "the same node"
             yield [HANG, ("plain", f"to find the cause, run this on {where} and add the output:")]
@@ -96,19 +94,11 @@ def _pasted_causes(causes: Sequence[FoldedCause], detail: Detail, columns: int) 
 
 
 def _pasted_conclusion(
-    diagnosis: Diagnosis,
-    causes: Sequence[FoldedCause],
-    detail: Detail,
-    columns: int,
-    *,
-    only_some_rules: bool,
+    diagnosis: Diagnosis, causes: Sequence[FoldedCause], detail: Detail, columns: int
 ) -> Lines:
     """Yields the lines below the causes: the incident in the logs, and the verdict."""
     report, verbose = diagnosis.report, detail.verbose
-    infos = (reported for reported in report.findings if reported.severity is Severity.INFO)
-    # An info finding about a stopped resource is shown even without -v, as it says why the resource does
-    # not run.
-    stopped = [info for info in infos if isinstance(info.finding.data, KeptFromRunning)]
+    stopped = _stopped_resources(diagnosis)
     if stopped and not verbose:
         yield from full_entry_lines(list(fold(stopped)), columns)
         yield []
@@ -121,21 +111,30 @@ def _pasted_conclusion(
     yield from remaining_lines(report, verbose, columns)
     if detail.cause_last:
         yield from last_cause_lines(report, causes, columns)
-    shown = [reported.severity for cause in causes for reported in cause.findings]
-    if shown:
+    if causes:
         details = "" if verbose else ", -v (details)"
         yield [("dim", f"more: hadoctor rule {causes[0].shown.reported.code}{details}")]
-        counts = (
-            plural(shown.count(level), level.word) for level in sorted(set(shown), reverse=True)
-        )
-        yield [(max(shown).word, ", ".join(counts))]
-    elif report.broken or report.unreadable:
-        yield [("warning", "no problems found, but not everything could be checked")]
-    elif diagnosis.history:
-        yield [("warning", ONLY_PAST_INCIDENT)]
-    elif stopped:
-        yield [("good", "no problems found, if that is on purpose")]
-    else:
-        yield [
-            ("good", "the selected rules found no problems" if only_some_rules else LOOKS_NORMAL)
-        ]
+    yield [describe_pasted_verdict(diagnosis)]
+
+
+def _stopped_resources(diagnosis: Diagnosis) -> list[Reported]:
+    """Returns the info findings that say why a resource does not run. They are shown even without -v."""
+    return [
+        reported
+        for reported in diagnosis.report.findings
+        if reported.severity is Severity.INFO and isinstance(reported.finding.data, KeptFromRunning)
+    ]
+
+
+def describe_pasted_verdict(diagnosis: Diagnosis) -> Piece:
+    """Returns the verdict with its style. That the text is only an excerpt goes without saying."""
+    verdict = judge_health(diagnosis.report)
+    if verdict.status is HealthStatus.NOT_HEALTHY or verdict.has_gaps:
+        return describe_verdict(verdict)
+    if diagnosis.history:
+        return "warning", ONLY_PAST_INCIDENT
+    if _stopped_resources(diagnosis):
+        return "good", "no problems found, if that is on purpose"
+    if ONLY_AN_EXCERPT in verdict.limits:
+        return "good", LOOKS_NORMAL
+    return describe_verdict(verdict)

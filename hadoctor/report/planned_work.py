@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from hadoctor.diagnosis.health import HealthStatus, judge_health
 from hadoctor.engine import PlannedState, Report, Wait
-from hadoctor.finding import Severity
 from hadoctor.hint import HintKind
-from hadoctor.report.text import plural
+from hadoctor.report.health import describe_ill_health, describe_unexamined, describe_verdict
 
 _PLANNED_PHRASES = {
     "maintenance": "was put in maintenance",
@@ -46,6 +46,19 @@ def with_origins_in_messages(report: Report) -> Report:
     return report._replace(findings=tuple(findings))
 
 
+def _describe_ready_cluster(report: Report) -> str:
+    """Returns the state of a cluster that is ready. It need not be healthy: a node on standby is a warning,
+    but nothing to wait for."""
+    verdict, state = judge_health(report), "idle, and no running replica is behind"
+    if verdict.status is HealthStatus.HEALTHY:
+        state = f"healthy and {state}"
+    elif verdict.status is HealthStatus.NOT_HEALTHY:
+        state += f"; {describe_ill_health(verdict)} (see -v)"
+    else:
+        state += f"; {describe_verdict(verdict)[1]}"
+    return "; ".join(filter(None, (state, describe_unexamined(verdict))))
+
+
 def wait_lines(report: Report, wait: Wait) -> Iterator[str]:
     """Yields the result of --wait for people."""
     if wait.missing:
@@ -53,8 +66,6 @@ def wait_lines(report: Report, wait: Wait) -> Iterator[str]:
         # A stopped daemon hides several invariants for the same reason.
         yield from dict.fromkeys(f"  {unmet.text}" for unmet in wait.missing)
     else:
-        yield f"ready after {wait.seconds:.0f} s: healthy and idle, and no running replica is behind"
+        yield f"ready after {wait.seconds:.0f} s: {_describe_ready_cluster(report)}"
         yield from (f"  not checked: {text}" for text in wait.unchecked)
-        if count := report.count(Severity.ERROR) + report.count(Severity.WARNING):
-            yield f"  not waited for: {plural(count, 'finding')} (see -v)"
     yield from (f"  {clause}" for clause in planned_clauses(report.planned))

@@ -7,9 +7,9 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from typing import TextIO
 
+from hadoctor.diagnosis.health import HealthStatus, judge_health
 from hadoctor.engine import Report
 from hadoctor.finding import Severity
-from hadoctor.report.gaps import gaps
 from hadoctor.report.text import printable
 
 
@@ -25,6 +25,16 @@ def _cluster_gauges(
 ) -> Iterator[tuple[str, str, dict[str, int]]]:
     """Yields the name, the meaning and the samples of each gauge about a running cluster. An answer that may
     be unknown has two gauges, for yes and for no, and an unknown answer is 1 in neither."""
+    if report.coverage:
+        verdict = judge_health(report)
+        states = {_labels(status=item.value): int(item is verdict.status) for item in HealthStatus}
+        yield "health", "1 for the verdict on the cluster's health.", states
+        unexamined = {
+            _labels(node=node.name, service=service): 1
+            for node in verdict.unexamined
+            for service in node.services or ("",)
+        }
+        yield "not_examined", "1 for a node or service that the verdict does not cover.", unexamined
     if health := report.health:
         from hadoctor.facts.invariants import Health, Invariant, Status
 
@@ -73,7 +83,7 @@ def render_prometheus(
         f'{{code="{reported.code}",rule="{reported.name}",severity="{reported.severity.word}"}}'
         for reported in report.findings
     )
-    complete = not (any(gaps(report)) or report.unseen)
+    complete = not judge_health(report).has_gaps
     gauge("findings", "Findings by severity.", by_severity)
     gauge("rule_findings", "Findings by rule.", by_rule)
     if report.uncounted:

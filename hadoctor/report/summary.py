@@ -85,11 +85,24 @@ def summary(
         yield [HANG, ("warning", line)]
     for gap in truncated_rule_gaps(report):
         yield [HANG, ("warning", printable(f"{gap.path}: {gap.text}"))]
+    if report.coverage:
+        yield from _health_lines(report)
     if report.unseen:
         from hadoctor.report.gaps import unchecked_by_node
 
         for line in unchecked_by_node(report.unseen):
             yield [HANG, ("warning", line)]
+
+
+def _health_lines(report: Report) -> Iterator[list[Piece]]:
+    """Yields what the counts do not say about the health of saved nodes."""
+    from hadoctor.diagnosis.health import HealthStatus, judge_health
+    from hadoctor.report.health import verdict_line
+
+    verdict = judge_health(report)
+    is_plain = verdict.status is HealthStatus.HEALTHY or report.only_some_rules
+    if not verdict.has_findings and (verdict.unexamined or not is_plain):
+        yield verdict_line(verdict)
 
 
 def _describe_files_read(report: Report) -> str:

@@ -150,8 +150,10 @@ def test_a_remote_node_has_no_corosync() -> None:
 def test_selected_rules_say_nothing_about_the_rest() -> None:
     report = judged(without(QuorumState, why=DENIED))
     assert exit_code(report, Options(select=("SEC003",))) == 0
-    assert "the selected rules found no problems" in lines(
-        report, shown=BoardInfo("n1", only_some_rules=True)
+    said = "the selected rules found no problems"
+    assert lines(judged(node())._replace(only_some_rules=True))[-1] == said
+    assert f"{said}, but not everything could be checked" in lines(
+        report._replace(only_some_rules=True)
     )
 
 

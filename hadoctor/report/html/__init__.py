@@ -13,20 +13,20 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import TextIO
 
+from hadoctor.diagnosis.health import judge_health
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Report
 from hadoctor.finding import Severity
-from hadoctor.report.bundles import caveats, describe_collection_time, format_date, used_origins
+from hadoctor.report.bundles import describe_collection_time, format_date, used_origins
 from hadoctor.report.gaps import skipped_lines, unchecked_by_node, unread_lines
 from hadoctor.report.html import findings
 from hadoctor.report.html.clusters import DrawnCluster, clusters_of
-from hadoctor.report.html.headline import statements
+from hadoctor.report.html.headline import as_sentence, statements
 from hadoctor.report.html.incidents import incident_section
 from hadoctor.report.html.markup import Html, bullets, collapsible, join, page, styled, tag
 from hadoctor.report.html.table import picture
 from hadoctor.report.pasted import (
-    LOOKS_NORMAL,
-    ONLY_PAST_INCIDENT,
+    describe_pasted_verdict,
     describe_recognised,
     requests_for_output,
 )
@@ -35,20 +35,14 @@ from hadoctor.report.text import plural
 from hadoctor.report.uncounted import uncounted_lines, uncounted_total
 
 
-def render(
-    report: Report,
-    stream: TextIO,
-    diagnosis: Diagnosis | None = None,
-    *,
-    only_some_rules: bool = False,
-) -> None:
+def render(report: Report, stream: TextIO, diagnosis: Diagnosis | None = None) -> None:
     verdicts = {verdict.path: verdict for verdict in report.verdicts or ()}
     clusters = [
         cluster._replace(verdict=verdicts.get(cluster.path))
         for cluster in clusters_of(report.subjects)
     ]
     written_at = time.strftime("%Y-%m-%d %H:%M %Z")
-    stream.write(document(report, clusters, written_at, diagnosis, only_some_rules=only_some_rules))
+    stream.write(document(report, clusters, written_at, diagnosis))
 
 
 def document(
@@ -56,28 +50,20 @@ def document(
     clusters: Sequence[DrawnCluster],
     written_at: str,
     diagnosis: Diagnosis | None = None,
-    *,
-    only_some_rules: bool,
 ) -> str:
-    """Returns the whole page. `only_some_rules` says whether only some rules ran."""
+    """Returns the whole page."""
     sections = findings.sections(report, live=any(cluster.observed_nodes for cluster in clusters))
-    clusters = [
-        cluster._replace(has_problem=bool(sections.get(findings.NOW))) for cluster in clusters
-    ]
-    gaps = list(_gaps(report, diagnosis))
-    incomplete = bool(gaps) or not report.inputs
-    (tone, headline), *others = statements(
-        sections, clusters, incomplete=incomplete, only_some_rules=only_some_rules
-    )
+    verdict = judge_health(report)
+    # Without a finding, it is not known which cluster has the fault.
+    has_problem = bool(sections.get(findings.NOW) or (verdict.faults and not verdict.has_findings))
+    clusters = [cluster._replace(has_problem=has_problem) for cluster in clusters]
+    gaps = list(_gaps(report))
+    totals = findings.counts(report, sections, is_diagnosis=diagnosis is not None)
+    (tone, headline), *others = statements(report, sections, clusters, totals)
     pasted = diagnosis.snapshots.pasted if diagnosis else None
-    if pasted:
-        if tone == "good" and not only_some_rules:
-            past = diagnosis and diagnosis.history
-            tone, headline = (
-                ("warning", ONLY_PAST_INCIDENT.capitalize())
-                if past
-                else (tone, LOOKS_NORMAL.capitalize())
-            )
+    if diagnosis and pasted:
+        if not verdict.has_findings and tone != "error":
+            tone, headline = as_sentence(describe_pasted_verdict(diagnosis))
         others = [
             ("plain", describe_recognised(pasted)),
             *(("warning", text) for text in requests_for_output(pasted)),
@@ -106,7 +92,7 @@ def document(
     drawn = tag("div", *pictures, id="pictures") if any(pictures) else ""
     history = diagnosis.history if diagnosis and pasted else report.account.history
     incident = incident_section(history, report.account.incident) if history else ""
-    cards, infos = findings.cards(sections)
+    cards, infos = findings.cards(sections, totals)
     appendix = join(infos, *_background(report, diagnosis))
     main: list[str]
     if sections.get(findings.NOW) or incident:
@@ -133,11 +119,11 @@ def _severity_by_resource(report: Report, cluster: DrawnCluster) -> dict[str, Se
     }
 
 
-def _gaps(report: Report, diagnosis: Diagnosis | None) -> Iterator[str]:
+def _gaps(report: Report) -> Iterator[str]:
     yield from (f"{item.path}: not checked: {item.error}" for item in report.unreadable)
     yield from unchecked_by_node(report.unseen)
-    if diagnosis:
-        yield from caveats(diagnosis)
+    if report.coverage:
+        yield from report.coverage.caveats
     for broken in report.broken:
         yield f"{broken.code} failed on {broken.input}, which is a bug in hadoctor: {broken.error}"
 

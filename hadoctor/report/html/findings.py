@@ -71,16 +71,18 @@ def resources(*findings: Reported) -> list[str]:
     return list(dict.fromkeys(topic.name for topic in topics if topic.kind is ThingKind.RESOURCE))
 
 
-def counts(parts: Sections) -> dict[Severity, str]:
-    """Returns a phrase such as `2 errors` for each severity, the worst first."""
-    totals = Counter(cause.shown.reported.severity for part in parts.values() for cause in part)
+def counts(report: Report, parts: Sections, *, is_diagnosis: bool) -> dict[Severity, str]:
+    """Returns a phrase such as `2 errors` for each severity, the worst first. As on the terminal, a diagnosis
+    counts every finding, and `check` those that it shows."""
+    shown = (reported for part in parts.values() for cause in part for reported in cause.findings)
+    totals = Counter(reported.severity for reported in (report.findings if is_diagnosis else shown))
     return {
         level: plural(totals[level], "info finding" if level is Severity.INFO else level.word)
         for level in sorted(totals, reverse=True)
     }
 
 
-def cards(parts: Sections) -> tuple[Html, Html]:
+def cards(parts: Sections, totals: dict[Severity, str]) -> tuple[Html, Html]:
     """Returns the cards of the problems and those of a node's info findings. They are separate so that the
     pictures can go between them."""
     heading = tag("h2", "Findings")
@@ -88,7 +90,7 @@ def cards(parts: Sections) -> tuple[Html, Html]:
         return join(heading, tag("p", "No findings.")), Html()
     buttons = (
         tag("button", words, data_severity=level.word, class_=level.word)
-        for level, words in counts(parts).items()
+        for level, words in totals.items()
     )
     search = tag("input", type="search", placeholder="Search", aria_label="Search findings")
     reset = tag("button", "Show all", id="reset", hidden=True)
@@ -156,7 +158,9 @@ def _card(cause: FoldedCause, number: int) -> Html:
         *_hints(cause),
         join(tag("p", tag("b", "Consequences:")), bullets(follows)) if cause.consequences else "",
         id=anchor,
-        data_severity=reported.severity.word,
+        data_severity=" ".join(
+            dict.fromkeys(other.severity.word for other in (*cause.findings, *cause.shown.covered))
+        ),
         data_about=" ".join(resources(*cause.findings, *cause.shown.covered)),
     )
 

@@ -2,48 +2,66 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
+from hadoctor.diagnosis.health import judge_health
+from hadoctor.engine import Report
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.report.cluster_state import describe_state
+from hadoctor.report.health import describe_unexamined, describe_verdict
 from hadoctor.report.html.clusters import DrawnCluster
-from hadoctor.report.html.findings import NOW, Sections, counts
+from hadoctor.report.html.findings import NOW, Sections
 from hadoctor.report.text import Piece
 from hadoctor.thing import node
 
 STYLE_ORDER = ("error", "warning", "good")
+INCOMPLETE = "warning", "Not everything could be checked"
 
 
 def statements(
-    sections: Sections, clusters: Sequence[DrawnCluster], *, incomplete: bool, only_some_rules: bool
+    report: Report,
+    sections: Sections,
+    clusters: Sequence[DrawnCluster],
+    totals: Mapping[Severity, str],
 ) -> list[Piece]:
-    """Returns the styled statements for the top of the page. The first one is the headline."""
+    """Returns the styled statements for the top of the page. The first one is the headline. `totals` has the
+    number of findings of each severity, in words."""
     pieces = [
         (style, f"{cluster.name}: {words}" if len(clusters) > 1 else words)
         for cluster in clusters
         for style, words in _survival_statements(cluster)
     ]
+    verdict = judge_health(report)
+    problems = {level: words for level, words in totals.items() if level > Severity.INFO}
+    if problems:
+        style, words = max(problems).word, " and ".join(problems.values())
+    elif report.coverage:
+        observed = [cluster.observed_nodes[0] for cluster in clusters if cluster.observed_nodes]
+        state = describe_state(observed[0].facts) if len(observed) == 1 else ""
+        style, words = as_sentence(describe_verdict(verdict, state))
+    elif verdict.has_gaps or not report.inputs:
+        style, words = INCOMPLETE
+    elif report.only_some_rules:
+        style, words = as_sentence(describe_verdict(verdict))
+    else:
+        style, words = "good", "No errors or warnings"
+    summary = style, "; ".join(filter(None, (words, describe_unexamined(verdict))))
     if urgent := _urgent_statement(sections):
         # The good news about surviving the loss of a node assumes a cluster that works, so it is left out.
-        return [urgent, *(piece for piece in pieces if piece[0] != "good")]
-    problems = {level: words for level, words in counts(sections).items() if level > Severity.INFO}
-    if incomplete:
-        pieces.append(("warning", "Not everything could be checked"))
-    if problems:
-        words, worst = " and ".join(problems.values()), max(problems).word
-        if [style for style, _ in pieces] == ["good"]:
-            return [(worst, f"{pieces[0][1]}, but has {words}")]
-        pieces.append((worst, words))
-    elif only_some_rules:
-        pieces.append(("good", "The selected rules found no problems"))
-    elif not incomplete:
-        observers = clusters[0].observed_nodes if len(clusters) == 1 else ()
-        if observers:
-            pieces.insert(0, ("good", f"Healthy: {describe_state(observers[0].facts)}"))
-        else:
-            pieces.append(("good", "No errors or warnings"))
+        return [urgent, summary, *(piece for piece in pieces if piece[0] != "good")]
+    if problems and (verdict.has_gaps or (report.coverage and report.coverage.caveats)):
+        pieces.append(INCOMPLETE)
+    if problems and [style for style, _ in pieces] == ["good"]:
+        return [(summary[0], f"{pieces[0][1]}, but has {summary[1]}")]
+    # Of the statements with the same style, the verdict on live nodes comes first.
+    pieces.insert(0 if report.coverage and not problems else len(pieces), summary)
     return sorted(pieces, key=lambda piece: STYLE_ORDER.index(piece[0]))
+
+
+def as_sentence(piece: Piece) -> Piece:
+    style, words = piece
+    return style, words[:1].upper() + words[1:]
 
 
 def _urgent_statement(sections: Sections) -> Piece | None:

@@ -64,7 +64,7 @@ function filter() {
   if (search.value !== query) search.value = query;
   for (const { card, text, about } of cards) {
     card.hidden = !(
-      (!severity || card.dataset.severity === severity) &&
+      (!severity || card.dataset.severity.split(" ").includes(severity)) &&
       (!resource || resource.split(" ").some((id) => about.includes(id))) &&
       words.every((word) => text.includes(word))
     );

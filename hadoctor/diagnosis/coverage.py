@@ -1,0 +1,106 @@
+"""Says what a diagnosis does not cover: the nodes that were not examined with their services, and what
+support bundles lack."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from hadoctor.condition import Condition
+from hadoctor.diagnosis.graph import causal_role
+from hadoctor.diagnosis.member_view import best_member_view, matching_node, pacemaker_name
+from hadoctor.engine import Cause, Coverage, UnexaminedNode
+from hadoctor.facts.node.cluster import ClusterState, ResourceState, without_instance_number
+from hadoctor.facts.node.firewall import Firewall
+from hadoctor.model.pacemaker.agent_info import ADDRESS_AGENTS
+from hadoctor.model.pacemaker.services import UNIT_CLASSES, catalogue_entry
+from hadoctor.phrase import listed
+
+if TYPE_CHECKING:
+    from hadoctor.collect.snapshots import Snapshots
+
+FIREWALL_SYMPTOMS = Condition.NODE_ABSENT | Condition.LINK_DOWN
+"""The symptoms that a firewall can cause."""
+HELPER_AGENTS = ADDRESS_AGENTS | {"remote", "ping", "ethmonitor", "attribute", "azure-lb"}
+"""The types of agents whose resources only help clients or the cluster to reach a service."""
+
+
+def coverage_of(snapshots: Snapshots, causes: Sequence[Cause]) -> Coverage:
+    return Coverage(tuple(_unexamined_nodes(snapshots)), tuple(_caveats(snapshots, causes)))
+
+
+def _unexamined_nodes(snapshots: Snapshots) -> Iterator[UnexaminedNode]:
+    """Yields the nodes that did not answer or are in no bundle, and all others that run a service and were
+    not asked."""
+    missing = [*(host.name for host in snapshots.unreachable), *snapshots.absent]
+    view = best_member_view(snapshots)
+    if view is None:
+        yield from map(UnexaminedNode, missing)
+        return
+    state = view.state
+    examined = {pacemaker_name(member, state) for member in snapshots.members}
+    missing = [matching_node(name, state) or name for name in missing]
+    members = {node.name for node in state.nodes if node.type == "member"}
+    services = _services_by_node(state)
+    for name in sorted({*missing, *(services.keys() - examined)}):
+        # --all only asks the nodes that run corosync.
+        needs_all = snapshots.is_local_only and name in members
+        yield UnexaminedNode(name, services.get(name, ()), needs_all)
+
+
+def _services_by_node(state: ClusterState) -> dict[str, tuple[str, ...]]:
+    """Returns the services on each node that has any. Other resources, such as file systems, are only named
+    for a node without a known service."""
+    members = {node.name for node in state.nodes if node.type == "member"}
+    active: dict[str, list[ResourceState]] = {}
+    for resource in state.resources:
+        is_helper = resource.agent.rpartition(":")[2] in HELPER_AGENTS
+        if is_helper or resource.agent.startswith("stonith:"):
+            continue
+        for name in resource.nodes:
+            # A bundle is named for the host of its container, and not for the node inside it.
+            if name in members or resource.parent_kind != "bundle":
+                active.setdefault(name, []).append(resource)
+    services = {}
+    for name, resources in active.items():
+        known = [resource for resource in resources if _is_known_service(resource)]
+        services[name] = tuple(dict.fromkeys(map(_service_name, known or resources)))
+    return services
+
+
+def _is_known_service(resource: ResourceState) -> bool:
+    is_unit = resource.agent.partition(":")[0] in UNIT_CLASSES
+    return is_unit or resource.parent_kind == "bundle" or bool(catalogue_entry(resource.agent))
+
+
+def _service_name(resource: ResourceState) -> str:
+    if resource.parent_kind == "bundle" and resource.parents:
+        return resource.parents[0]
+    return without_instance_number(resource.id)
+
+
+def _caveats(snapshots: Snapshots, causes: Sequence[Cause]) -> Iterator[str]:
+    """Yields the limitations of a diagnosis from saved facts or bundles, other than unknown facts."""
+    if snapshots.absent:
+        yield f"{', '.join(snapshots.absent)}: not checked: no bundle has its data"
+    if not snapshots.bundle_origins:
+        return
+    # Live nodes do not need the readers of bundles.
+    from hadoctor.collect.bundle.collected_node import NOT_COLLECTED
+    from hadoctor.collect.bundle.layouts import SAME_STATE_SECONDS
+
+    no_firewall = [
+        member.name for member in snapshots.members if member.facts.get(Firewall) is NOT_COLLECTED
+    ]
+    if no_firewall and any(
+        causal_role(cause.finding).shows & FIREWALL_SYMPTOMS for cause in causes
+    ):
+        yield (
+            f"{listed(no_firewall)}: not checked: the firewall, which may be the cause;"
+            " 'hadoctor show facts' on the node saves its rules"
+        )
+    times = [origin.collected_at for origin in snapshots.bundle_origins if origin.used]
+    if times and max(times) - min(times) > SAME_STATE_SECONDS:
+        yield "the nodes were collected at different times, so they may show different states"
+    if any(origin.is_obfuscated and not origin.used for origin in snapshots.bundle_origins):
+        yield "reports that were cleaned separately have unrelated names: diagnose each alone"

@@ -1,0 +1,84 @@
+"""Decides whether a cluster is healthy. Every format prints this verdict, and decides nothing itself."""
+
+from __future__ import annotations
+
+from collections import Counter
+from enum import Enum
+from typing import NamedTuple
+
+from hadoctor.engine import Coverage, Report, UnexaminedNode
+from hadoctor.finding import Severity
+from hadoctor.phrase import listed
+
+ONLY_SOME_RULES = "only the selected rules ran"
+ONLY_AN_EXCERPT = "pasted text shows only a part of the cluster"
+NO_NODE = "no node was examined"
+
+
+class HealthStatus(Enum):
+    HEALTHY = "healthy"
+    NOT_HEALTHY = "not-healthy"
+    UNKNOWN = "unknown"
+
+
+class HealthVerdict(NamedTuple):
+    """The evidence for and against the health of the examined nodes."""
+
+    errors: int
+    warnings: int
+    faults: tuple[str, ...]
+    """The broken invariants and lost nodes. They count even if the rule that reports them is ignored."""
+    has_gaps: bool
+    """Whether an input could not be read, a rule did not finish, or a part of a node is unknown."""
+    unobserved: tuple[str, ...]
+    """Why invariants could not be observed."""
+    limits: tuple[str, ...]
+    """How the user's choice of input or rules keeps the run from showing that the cluster is healthy."""
+    unexamined: tuple[UnexaminedNode, ...]
+    """The nodes that the verdict does not cover."""
+
+    @property
+    def has_findings(self) -> bool:
+        return bool(self.errors or self.warnings)
+
+    @property
+    def status(self) -> HealthStatus:
+        if self.has_findings or self.faults:
+            return HealthStatus.NOT_HEALTHY
+        if self.has_gaps or self.unobserved or self.limits:
+            return HealthStatus.UNKNOWN
+        return HealthStatus.HEALTHY
+
+
+def judge_health(report: Report) -> HealthVerdict:
+    """Returns the verdict on the nodes of a report.
+
+    It is not stored in the report, as later steps still add to that. Only the findings in `causes` count:
+    those about an upgrade, or about files that were checked in the same run, say nothing about the nodes."""
+    coverage = report.coverage or Coverage()
+    counts = Counter(reported.severity for cause in report.causes for reported in cause.findings)
+    faults: list[str] = []
+    unobserved: list[str] = []
+    limits = list(coverage.caveats)
+    if report.only_some_rules:
+        # The user has asked about these rules, and not about the cluster as a whole.
+        limits.append(ONLY_SOME_RULES)
+    elif report.health is None:
+        limits.append(NO_NODE)
+    else:
+        if report.account.lost:
+            faults.append(f"it has just lost {listed(report.account.lost)}")
+        faults += (item.text for item in report.health.broken)
+        if coverage.is_excerpt:
+            limits.append(ONLY_AN_EXCERPT)
+        else:
+            unobserved += (item.text for item in report.health.not_seen)
+    return HealthVerdict(
+        counts[Severity.ERROR],
+        counts[Severity.WARNING],
+        tuple(dict.fromkeys(faults)),
+        bool(report.unreadable or report.broken or report.cut_off or report.unseen),
+        tuple(dict.fromkeys(unobserved)),
+        tuple(limits),
+        coverage.unexamined,
+    )
