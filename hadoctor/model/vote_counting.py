@@ -113,6 +113,10 @@ def quorum_without(cluster: ClusterVotes, leaving: Collection[str] = ()) -> Quor
                 f"{quorum.share} are enough only if the quorum device votes; {_ADD_STATE}"
             )
         quorum = with_device
+    if quorum.quorate and cluster.two_node and _fails_at_three_members(cluster, staying):
+        return quorum.unknown(
+            "two_node applies only once two members are left, and three are too few"
+        )
     for expected in cluster.other_expected:
         other = quorum_without(cluster._replace(expected=expected, other_expected=()), leaving)
         if quorum.quorate is not None and other.quorate != quorum.quorate:
@@ -122,6 +126,14 @@ def quorum_without(cluster: ClusterVotes, leaving: Collection[str] = ()) -> Quor
     return quorum
 
 
+def _fails_at_three_members(cluster: ClusterVotes, staying: Sequence[VotingMember]) -> bool:
+    """Returns whether a larger cluster may lose quorum while it shrinks to these one or two members."""
+    if not len(staying) < 3 < len(cluster.members):
+        return False
+    leaving = sorted(set(cluster.members) - set(staying), key=lambda member: member.votes or 0)
+    return not _count(cluster, [*staying, *leaving][:3], 0).quorate
+
+
 def _device_votes(cluster: ClusterVotes, leaving: Collection[str]) -> tuple[int, bool]:
     """Returns the votes that the quorum device may give to the other members, and whether it certainly
     does."""
@@ -129,7 +141,7 @@ def _device_votes(cluster: ClusterVotes, leaving: Collection[str]) -> tuple[int,
     views = {member.has_device_vote for member in staying}
     if not device or not staying or False in views or device.is_served_by(leaving):
         return 0, True
-    # ffsplit counts nodes, not votes, so it never gives quorum to fewer than half of the nodes.
+    # ffsplit never gives quorum to fewer than half of the nodelist, even if fewer votes are expected.
     is_refused = device.algorithm == "ffsplit" and 2 * len(staying) < (cluster.node_count or 0)
     if is_refused and _count(cluster, staying, device.votes).quorate:
         return 0, True
@@ -258,7 +270,12 @@ def votes_of_named_members(conf: Corosync, names: Collection[str]) -> ClusterVot
     ]
     at_start = configured_votes(conf)
     cluster = at_start.with_members(members)
-    if cluster.device and cluster.device.is_served_by(by_name.keys() - map(str.lower, names)):
+    absent = by_name.keys() - map(str.lower, names)
+    device = cluster.device
+    # With ffsplit, corosync-qdevice only runs if each node has one vote.
+    if device and (
+        device.is_served_by(absent) or (device.algorithm == "ffsplit" and weights != {1})
+    ):
         members = [member._replace(has_device_vote=False) for member in members]
     possible = (
         {at_start.with_members(map(listed_member, conf.nodes)).expected} if conf.nodes else set()

@@ -6,6 +6,7 @@ import pytest
 
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.scheduler.plan.stop import corosync_members, with_stopped_offline
 from hadoctor.scheduler.remaining_quorum import quorum_after_stop
 from tests.scheduler.plan.votes import cluster, conf, device, running, table
@@ -108,6 +109,11 @@ LISTED = (TIE_BREAKER, "auto_tie_breaker_node: 3 1")
         "a node that corosync.conf lacks": (UNKNOWN, 3, "n1", conf(2)),
         "the file of a single node": (UNKNOWN, 2, "n1", conf(1)),
         "another provider": (UNKNOWN, 3, "n1", conf(3, provider="corosync_ykd")),
+        "expected_votes rises to the votes present": (LOST, 2, "n1", conf(2, "expected_votes: 1")),
+        "two_node on four nodes": (HOLDS, 4, "n1 n2", conf(4, TWO_NODE)),
+        "two_node on six nodes": (UNKNOWN, 6, "n1 n2 n3 n4", conf(6, TWO_NODE)),
+        "a stop shifts the tie": (UNKNOWN, 4, "n3 n4", conf(4, TIE_BREAKER, "allow_downscale: 1")),
+        "ffsplit does not run with weights": (LOST, 2, "n1", conf([2, 2], device("ffsplit"))),
         "ffsplit is needed": (UNKNOWN, 2, "n1", conf(2, device("ffsplit"))),
         "ffsplit is not needed": (HOLDS, 4, "n1", conf(4, device("ffsplit"))),
         "ffsplit is not enough": (LOST, 4, "n1 n2 n3", conf(4, device("ffsplit"))),
@@ -129,6 +135,14 @@ def test_by_corosync_conf(row):
         "the heavy node": (LOST, cluster(4, "n1"), "n2", conf([2, 1, 1, 1])),
         "a light node": (HOLDS, cluster(4, "n4"), "n2", conf([2, 1, 1, 1])),
         "the tie breaker": (LOST, cluster(6, "n1"), "n2 n3", conf(6, TIE_BREAKER)),
+        "the next id breaks the tie": (HOLDS, cluster(4, "n1"), "n4", conf(4, TIE_BREAKER)),
+        "the next id stops": (LOST, cluster(4, "n1"), "n2", conf(4, TIE_BREAKER)),
+        "the next listed id": (HOLDS, cluster(4, "n3"), "n4", conf(4, *LISTED)),
+        "a tie among three": (HOLDS, cluster(3, "n3"), "n2", conf(3, TIE_BREAKER, WAIT)),
+        "last_man_standing may help": (UNKNOWN, cluster(4, "n4"), "n3", conf(4, LAST_MAN)),
+        "it cannot help": (LOST, cluster(4, "n4"), "n2 n3", conf(4, LAST_MAN)),
+        "nor with weights": (LOST, cluster(4, "n4"), "n1", conf([2, 1, 1, 1], LAST_MAN)),
+        "its vote may be expected": (UNKNOWN, cluster(4, "n4"), "n3", conf(4, "expected_votes: 3")),
         "the device's server": (LOST, cluster(3, "n3"), "n2", conf(3, device("lms", "n3"))),
         "it stops, and serves the device": (
             LOST,
@@ -152,6 +166,10 @@ TIED = running([1, 1, 1, 1], 4, 3, "AutoTieBreaker")
 FFSPLIT = running([1, 1], 3, 2, device_votes=1)
 LMS = running([1, 1, 1], 5, 3, device_votes=2)
 VOTES, SILENT = "A,V,NMW", "A,NV,NMW"
+
+
+def started(tie_breaker_type):
+    return RunningMap({"runtime.votequorum.atb_type": tie_breaker_type})
 
 
 def ffsplit(*sees):
@@ -195,6 +213,18 @@ def ffsplit(*sees):
         "the device's daemon is missing": (LOST, 2, "n1", ffsplit(VOTES, "NR")),
         "the device's server stops": (LOST, 2, "n1", FFSPLIT, conf(2, device("ffsplit", "n1"))),
         "the device's server stays": (HOLDS, 2, "n1", FFSPLIT, conf(2, device("ffsplit", "n2"))),
+        "ffsplit refuses a minority": (LOST, 4, "n1", FFSPLIT, conf(4, device("ffsplit"))),
+        "corosync started with another tie breaker": (
+            LOST,
+            4,
+            "n3 n4",
+            TIED,
+            conf(4, TIE_BREAKER),
+            started("2"),
+        ),
+        "it started with the lowest id": (HOLDS, 4, "n3 n4", TIED, conf(4, *HIGHEST), started("1")),
+        "it started with a list": (HOLDS, 4, "n1 n2", TIED, conf(4, *LISTED), started("3")),
+        "the list is gone": (UNKNOWN, 4, "n3 n4", TIED, conf(4, TIE_BREAKER), started("3")),
         "lms votes for the last node": (HOLDS, 3, "n1 n2", LMS),
         "lms votes for only one of the rest": (
             LOST,
