@@ -277,6 +277,7 @@ def _quorum(node: Node) -> str:
             f"Node ID: {node.nodeid}",
             f"Ring ID: {node.members[0].nodeid}.5",
             f"Quorate: {'Yes' if total >= needed else 'No'}",
+            f"Expected votes: {sum(votes) + device}",
             f"Quorum: {needed}",
             f"Flags: {' '.join(flag for flag, is_set in flags.items() if is_set)}",
             "Membership information",
@@ -389,7 +390,7 @@ def _history(node: Node) -> Iterator[str]:
         key = f"1:1:{code}:00000000-0000-0000-0000-000000000000"
         result = {"call-id": 1, "rc-code": code, "op-status": 0, "interval": 0}
         result |= {"transition-key": key, "transition-magic": f"0:{code};{key}"}
-        result["op-digest"] = md5(f"<parameters{pairs}/>\n".encode()).hexdigest()
+        result["op-digest"] = md5(f" <parameters{pairs}/>\n".encode()).hexdigest()
         operation = _tag(
             "lrm_rsc_op",
             id=f"{resource.id}_last_0",

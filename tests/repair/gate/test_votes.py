@@ -39,6 +39,8 @@ from tests.repair.tables import assert_objects, table
 
 ONE_OF_TWO = "without n1, n2 would lose quorum: 1 of 2 required votes"
 WAIT_FOR_ALL = "wait_for_all: 1"
+TIE_BREAKER = "auto_tie_breaker: 1"
+SERVED_BY_N1 = QDEVICE.replace("10.0.9.9", "10.0.0.1")
 RELOAD = Reload("n1")
 
 
@@ -67,7 +69,14 @@ def alone_with_device() -> Cluster:
     "both of two": (pair(""), "12", ""),
     "one of two with two_node": (pair(), "1", ""),
     "last_man_standing is not relied on": (pair("last_man_standing: 1"), "1", ONE_OF_TWO),
-    "auto_tie_breaker is not relied on": (pair("auto_tie_breaker: 1"), "1", ONE_OF_TWO),
+    "the tie breaker stops": (pair(TIE_BREAKER), "1", ONE_OF_TWO),
+    "the tie breaker stays": (pair(TIE_BREAKER), "2", ""),
+    "the highest id breaks the tie": (pair(f"{TIE_BREAKER}, auto_tie_breaker_node: highest"), "1", ""),
+    "the tie breaker hangs": (pair(TIE_BREAKER).on("1", hangs="corosync-quorumtool"), "1", ONE_OF_TWO),
+    "the tie breaker is unknown":
+        (pair(TIE_BREAKER).on("1", files={CONF: None}), "2", "cannot check quorum on n1"),
+    "the device's server stops": (pair(SERVED_BY_N1), "1", ONE_OF_TWO),
+    "the device's server stays": (pair(SERVED_BY_N1), "2", ""),
     "the device votes": (pair(QDEVICE), "1", ""),
     "the device does not vote": (pair(QDEVICE).on("2", device="A,NV,NMW"), "1", ONE_OF_TWO),
     "the device is not alive": (pair(QDEVICE).on("2", device="NA,V,NMW"), "1", ONE_OF_TWO),
@@ -245,6 +254,14 @@ def in_turn(nodes: str = "123"):
     "a reload without two_node, on both nodes": (pair(), [edit("12", conf(2)), RELOAD], ""),
     "a reload without two_node, on the last node":
         (corosync_only("1", down="2", quorum=TWO_NODE), [edit("1", conf(2)), RELOAD], "n1 has no quorum"),
+    "a reload does not add a tie breaker":
+        (pair(""), [edit("12", conf(2, TIE_BREAKER)), RELOAD, *in_turn("2")], "n1 would lose quorum"),
+    "a reload does not remove it": (pair(TIE_BREAKER), [edit("12", conf(2)), RELOAD, *in_turn("2")], ""),
+    "a reload to three nodes disables it":
+        (pair(TIE_BREAKER), [edit("12", conf(3, TIE_BREAKER)), RELOAD, *in_turn("2")],
+         "n1 would lose quorum"),
+    "too few expected votes rise with the members":
+        (pair(), [edit("12", conf(2, "expected_votes: 1")), RELOAD, *in_turn("1")], ONE_OF_TWO),
     "a reload that keeps the deciding device": (alone_with_device(), [RELOAD], ""),
     "a reload without the deciding device":
         (alone_with_device(), [edit("1", conf(2)), RELOAD], "n1 has no quorum"),
