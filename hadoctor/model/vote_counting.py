@@ -10,7 +10,6 @@ from typing import NamedTuple
 
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodelist import NodelistNode
-from hadoctor.model.pacemaker.node_names import corosync_names
 from hadoctor.model.qnetd_host import qnetd_node
 from hadoctor.model.votes import tie_breaker_ids
 
@@ -256,10 +255,11 @@ def configured_votes(conf: Corosync, started_with: Corosync | None = None) -> Cl
     )
 
 
-def votes_of_named_members(conf: Corosync, names: Collection[str]) -> ClusterVotes:
-    """Returns the votes of members that have run with this file for an unknown time. `names` are their
-    names in Pacemaker."""
-    by_name = corosync_names(conf)[0]
+def votes_of_named_members(
+    conf: Corosync, names: Collection[str], by_name: Mapping[str, NodelistNode]
+) -> ClusterVotes:
+    """Returns the votes of members that have run with this file for an unknown time. `by_name` has the
+    nodes that the file names, by their names in lower case."""
     weights = {node.votes for node in conf.nodes} or {conf.number("quorum.votes") or 1}
     common_weight = min(weights) if len(weights) == 1 else None
     members = [

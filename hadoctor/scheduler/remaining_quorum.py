@@ -75,13 +75,14 @@ def _assumed_votes(
 ) -> ClusterVotes:
     """Returns the votes before the loss, with the assumptions of the verdict in place of what is unknown."""
     gone = {name.lower() for name in (lost, *absent)}
-    named = [name for name in corosync_names(corosync)[0] if name not in gone] if corosync else []
+    by_name = corosync_names(corosync)[0] if corosync else {}
+    named = [name for name in by_name if name not in gone]
     size = len(corosync.nodes) if corosync and corosync.nodes else node_count
     others = [*named, *(f"node {number}" for number in range(size))][: max(0, size - len(gone))]
     if corosync is None:
         votes = votes_by_node_count([lost, *others], node_count)
         return votes._replace(two_node=node_count == 2, auto_tie_breaker=False)
-    votes = votes_of_named_members(corosync, [lost, *others])
+    votes = votes_of_named_members(corosync, [lost, *others], by_name)
     members = tuple(
         member._replace(has_device_vote=member.has_device_vote is not False)
         for member in votes.members
@@ -111,7 +112,7 @@ def cluster_votes(
     elif not corosync.nodes and not corosync.votes.expected_at_startup:
         return Unknown("corosync.conf has neither a nodelist nor expected_votes")
     else:
-        votes = votes_of_named_members(corosync, members)
+        votes = votes_of_named_members(corosync, members, corosync_names(corosync)[0])
     return votes._replace(quorate=cluster.quorate)
 
 

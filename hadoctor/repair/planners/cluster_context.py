@@ -16,7 +16,7 @@ from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF, Proxmox
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.shell import Shell, shell_of
-from hadoctor.facts.node.votequorum import QuorumState, running_votes
+from hadoctor.facts.node.votequorum import QuorumState, Voter, running_votes
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import DISTRIBUTIONS, Distribution
@@ -94,7 +94,9 @@ class ClusterContext(NamedTuple):
         """Returns whether the members keep quorum without any one of them, as far as is known."""
         if self.quorum is None:
             return False
-        votes = running_votes(self.quorum, {})
+        # If the members are not listed, each is assumed to have one vote.
+        voters = self.quorum.voters or tuple(Voter(id_ + 1, 1) for id_ in range(self.quorum.total))
+        votes = running_votes(self.quorum._replace(voters=voters), {})
         spared = [quorum_without(votes, [member.name]).quorate for member in votes.members]
         return bool(spared) and all(spared)
 
