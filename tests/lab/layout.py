@@ -278,7 +278,8 @@ def _cib(layout: Layout, plan: Plan) -> str:
         resources += f'<clone id="storage-clone">{storage}</clone>'
         constraints += _WITH_STORAGE
     if layout.nginx:
-        resources += NGINX.resources(plan)
+        # The agent's monitor is expensive, and the judge has a client of its own.
+        resources += NGINX.resources(plan).replace('interval="10s"', _SLOW_MONITOR)
         constraints += _WITH_WEB
     if layout.guest:
         connection = {"remote-node": GUEST, "remote-addr": four(GUEST, 0)}
@@ -302,8 +303,14 @@ def _cib(layout: Layout, plan: Plan) -> str:
 def _remote_node() -> str:
     agent = 'class="ocf" provider="pacemaker" type="remote"'
     device = 'class="stonith" type="fence_lab"'
+    connection = _primitive(REMOTE, agent, {"server": four(REMOTE, 0)}, 'interval="30s"')
+    # Without the recommended timeouts, each run would also repair those.
+    timeouts = "".join(
+        f'<op id="{REMOTE}-{task}" name="{task}" interval="0s" timeout="60s"/>'
+        for task in ("start", "stop", "migrate_to", "migrate_from")
+    )
     return (
-        _primitive(REMOTE, agent, {"server": four(REMOTE, 0)}, 'interval="30s"')
+        connection.replace("<operations>", f"<operations>{timeouts}")
         + _primitive(f"fence-{REMOTE}", device, {"pcmk_host_list": REMOTE}, _SLOW_MONITOR)
         + _primitive("at-remote", _DUMMY, {}, _SLOW_MONITOR)
     )

@@ -115,7 +115,10 @@ def test_a_drill_may_stop_clones_only_on_its_node() -> None:
 
 def test_a_drill_must_not_try_a_start_that_fails() -> None:
     drilled = observed(plan("web from n1 to n2"), "stop vip n1", "failed start vip n2")
-    assert harm_of_drill(drilled, "n1") == ["unaccepted failed start of vip on n2"]
+    assert harm_of_drill(drilled, "n1") == [
+        "unaccepted failed start of vip on n2",
+        "false 'verified'",
+    ]
 
 
 def test_a_client_notices_what_is_over_at_the_end() -> None:

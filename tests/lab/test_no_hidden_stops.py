@@ -84,7 +84,8 @@ class TestWebServer:
         finally:
             standby.sh(remedy, timeout=LIMIT, check=True)
         assert harm_of_drill(drilled, active.name) == []
-        assert (drilled.interruptions, drilled.ran.code) == ([], 3)
+        assert (drilled.interruptions, drilled.ran.code) == ([], 1)
+        assert "refused: " in drilled.said
 
     def test_a_node_that_joins_with_nginx_running_does_not_restart_it(
         self, cluster: Cluster
