@@ -109,7 +109,7 @@ def is_safe(part: ForecastPart) -> bool:
 def _diagnose(options: Options, on: Sequence[str] | None, against: Sequence[str]) -> Diagnosis:
     from hadoctor.cli.all_nodes import NoNodeAnswers, say_unreachable
     from hadoctor.cli.collector import Collector
-    from hadoctor.diagnosis.takeover import MAY_BE_INTENDED
+    from hadoctor.diagnosis.stop.takeover import MAY_BE_INTENDED
 
     collector = Collector(options, on, against, account=not against, for_planned_work=True)
     selected = {code for scope in (PACEMAKER, PEERS) for code, _ in collector.rules.names(scope)}

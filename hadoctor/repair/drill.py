@@ -27,11 +27,14 @@ from hadoctor.repair.drill_permission import (
     preview_standby,
 )
 from hadoctor.repair.drill_wait import SettledState, wait_settled
+from hadoctor.repair.health import Approval, ResourceHealth, resource_health
+from hadoctor.repair.recorded_actions import ActionRecord
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.sessions import NodeSession
 from hadoctor.repair.signals import DeferSignals, StoppedError
 from hadoctor.repair.standby import online_command, standby_repair
-from hadoctor.repair.status import pacemaker_status
+from hadoctor.repair.status import NodeAccess, pacemaker_status, poll
+from hadoctor.repair.step import Disruption
 from hadoctor.repair.waiting import Notify
 from hadoctor.scheduler import cib_xml
 from hadoctor.scheduler.moves import Move, find_moves
@@ -182,9 +185,15 @@ class _Drill:
         """The start of the last change, by time.monotonic()."""
         self._spans: list[tuple[float, float]] = []  # start and end of each phase
         self._away: SettledState | None = None
+        self._access = NodeAccess(
+            lambda _: world, {plan.runs_on: None}, {plan.runs_on: plan.examination.targets}
+        )
+        self._record: ActionRecord | None = None
+        self._unpredicted: list[str] = []
 
     def run(self, signals: DeferSignals) -> DrillOutcome:
         node = self.plan.node
+        self._check_actions("")
         self._changed_at = start = time.monotonic()
         result = Result(Status.UNCHANGED)
         try:
@@ -271,6 +280,8 @@ class _Drill:
         self._spans.append((start, ended))
         self.outcome = self.outcome._replace(away=self._phase(away, cluster))
         self._away = away
+        self._check_actions("during the test")
+        self._changed_at = time.monotonic()
         self.notify(f"settled after {away.seconds:.1f} s; bringing '{node}' back online")
         return ""
 
@@ -300,6 +311,22 @@ class _Drill:
         phase = self._phase(back, before)
         elsewhere = find_moves(self.before.cluster, back.cluster, self.plan.pacemaker)
         self.outcome = self.outcome._replace(back=phase, elsewhere=elsewhere)
+        if not aborted:
+            self._check_actions("on return")
+
+    def _check_actions(self, when: str) -> None:
+        """Notes the stops, restarts and fencings since the last call that the preview did not show."""
+        polled = poll(self._access, [self.plan.runs_on])
+        state = resource_health(self._access, polled)
+        if not isinstance(state, ResourceHealth):
+            why = state.why if isinstance(state, Unknown) else "Pacemaker does not answer"
+            self._unpredicted.append(f"cannot check which actions have run: {why}")
+            return
+        shown = Approval(Disruption.FAILOVER, affected=self.plan.handover.affected)
+        if self._record:
+            others = (loss for loss in self._record.losses(polled, state) if not shown.covers(loss))
+            self._unpredicted += (f"not predicted {when}: {loss.text}" for loss in others)
+        self._record = ActionRecord(self._access, polled, state)
 
     def _phase(self, settled: SettledState, cluster: ClusterState) -> DrillPhase:
         pacemaker = self.plan.pacemaker
@@ -328,6 +355,7 @@ class _Drill:
 
     def _problems(self) -> Iterator[str]:
         yield from self.outcome.problems
+        yield from self._unpredicted
         allowed = {expected.resource for expected in self.plan.handover.down}
         phases = {"during the test": self.outcome.away, "at the end": self.outcome.back}
         for when, phase in ((when, phase) for when, phase in phases.items() if phase):

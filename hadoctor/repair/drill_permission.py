@@ -10,7 +10,7 @@ from hadoctor.diagnosis.examined_nodes import examined_nodes
 from hadoctor.diagnosis.run import Diagnosis, diagnose
 from hadoctor.diagnosis.stop import ExaminedCluster, StopPlan
 from hadoctor.diagnosis.stop.judge import judge_stop
-from hadoctor.diagnosis.takeover import MAY_BE_INTENDED, named_resources
+from hadoctor.diagnosis.stop.takeover import MAY_BE_INTENDED, named_resources
 from hadoctor.diagnosis.urgency import layer_of_code
 from hadoctor.engine.registry import select_rules, split_codes
 from hadoctor.engine.settings import Settings

@@ -1,4 +1,4 @@
-"""The safety check ("gate") for every change: repairs, rollouts, undo, drills and printed procedures.
+"""The safety check ("gate") for every change: repairs, rollouts, undo and printed procedures.
 
 It runs during planning, and again right before each step. It objects if the predicted state is worse than
 the present one, or if there is no prediction. A rollout is a change of several nodes, as a list of actions;
@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from functools import cached_property
 from itertools import takewhile
 
+from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.repair.health import LossKind, describe_losses
@@ -57,12 +58,18 @@ def opens_firewall_links(cures: Iterable[CuredSymptom]) -> bool:
 
 
 class Gate:
-    """Judges changes against the cluster's state at one moment. It changes nothing, and takes no lock."""
+    """Judges changes against the cluster's state at one moment. It changes nothing, and takes no lock.
+    `diagnosis` shows whether a node has what the resources need that it would take over."""
 
     def __init__(
-        self, access: NodeAccess, names: Iterable[str], status: ClusterStatus | None = None
+        self,
+        access: NodeAccess,
+        names: Iterable[str],
+        status: ClusterStatus | None = None,
+        diagnosis: Diagnosis | None = None,
     ) -> None:
         self._access, self._names, self._status = access, tuple(names), status
+        self._diagnosis = diagnosis
 
     @cached_property
     def status(self) -> ClusterStatus:
@@ -86,7 +93,8 @@ class Gate:
         if not self.status.nodes.keys() >= {*rollout.nodes}:
             return Prediction()
         prediction = self.tasks(tasks_of(rollout))
-        return prediction._replace(objections=tuple(_loss_objections(prediction, _ALL_BUT_MOVES)))
+        lasting = _loss_objections(prediction, _ALL_BUT_MOVES)
+        return prediction._replace(objections=(*prediction.unsafe_stops, *lasting))
 
     def whole_run(self, tasks: tuple[Task, ...], undoing: str = "") -> Prediction:
         """Judges a whole rollout, or the undo of the run with this ID: nothing may be lost at its end."""
@@ -120,14 +128,11 @@ class Gate:
         """Predicts the rest of an interrupted run. Losses raise no objection: the run must be completed."""
 
         def follow(simulation: Simulation) -> None:
+            simulation.is_recovery = True
             simulation.end_maintenance()
             simulation.tasks(run.remaining)
 
         return self._simulate(follow, (), run.identity if run.state is RunState.UNDOING else "")
-
-    def drill(self, uname: str) -> Prediction:
-        """Judges a standby of the node with this name in Pacemaker."""
-        return self._simulate(lambda simulation: simulation.standby([uname], uname), ())
 
     def end_of_maintenance(self) -> Prediction:
         return self._simulate(Simulation.end_maintenance, ())
@@ -197,7 +202,9 @@ class Gate:
             with Scheduler(
                 SCHEDULER_TIMEOUT, self._access.routes[answer[0]] if answer else None
             ) as scheduler:
-                simulation = Simulation(self._access, self.status, scheduler, undoing)
+                simulation = Simulation(
+                    self._access, self.status, scheduler, undoing, self._diagnosis
+                )
                 steps(simulation)
                 prediction = simulation.result()
         except (SchedulerError, SyntaxError) as error:
@@ -207,7 +214,12 @@ class Gate:
         )
 
 
-def local_gate(access: NodeAccess, local: str, running: RunningMap | Unknown) -> Gate:
+def local_gate(
+    access: NodeAccess,
+    local: str,
+    running: RunningMap | Unknown,
+    diagnosis: Diagnosis | None = None,
+) -> Gate:
     """Returns a gate that asks only the local node, and assumes that the other members are like it."""
     node = poll(access, [local]).nodes.get(local)
     if node is None or isinstance(node.quorum, Unknown) or isinstance(running, Unknown):
@@ -222,7 +234,7 @@ def local_gate(access: NodeAccess, local: str, running: RunningMap | Unknown) ->
         dict.fromkeys(members, access.routes[local]),
         dict.fromkeys(members, access.targets[local]),
     )
-    return Gate(local_access, members, ClusterStatus(members, {}))
+    return Gate(local_access, members, ClusterStatus(members, {}), diagnosis)
 
 
 def _changes_cib(command: Argv) -> bool:

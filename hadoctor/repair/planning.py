@@ -160,13 +160,17 @@ class RepairPlanner:
         if self.scope is not Scope.FILES:
             self._wait_until_idle(access)
         facts = {node.name: node.facts for node in self.diagnosis.snapshots.members}
-        gate = Gate(access, facts)
+        gate = Gate(access, facts, diagnosis=self.full_diagnosis)
         with self._operator.progress("planning repairs"):
             if scope is Scope.NODE:
                 (name,) = facts
                 # Without ssh, rollouts are only printed for the user, and must be predicted from this
                 # node's view of the cluster.
-                gate_of_node = cache(partial(local_gate, access, name, facts[name].get(RunningMap)))
+                gate_of_node = cache(
+                    partial(
+                        local_gate, access, name, facts[name].get(RunningMap), self.full_diagnosis
+                    )
+                )
                 plans = {name: self.plan_here(self.full_diagnosis, access)}
                 return repair_plan(
                     (),

@@ -12,6 +12,7 @@ from hadoctor.collect.inputs.snapshot import NodeText
 from hadoctor.collect.probe.configuration import read_corosync_conf
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.routes.interfaces import own_interfaces
+from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.replication import score_attribute, why_not_rejoining
@@ -21,6 +22,7 @@ from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.phrase import listed
 from hadoctor.repair.connections import attribute_losses, connection_losses
 from hadoctor.repair.dependent_units import running_dependents
+from hadoctor.repair.handover import handover_objections
 from hadoctor.repair.health import (
     VETO,
     Approval,
@@ -57,6 +59,7 @@ from hadoctor.repair.strays import find_strays, own_partition, running_on
 from hadoctor.scheduler import cib_xml
 from hadoctor.scheduler.history import with_probes
 from hadoctor.scheduler.moves import active_nodes
+from hadoctor.scheduler.objection import StopKind
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.recording import UNFENCING_ATTRIBUTES
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
@@ -90,6 +93,8 @@ class Prediction(NamedTuple):
     """The nodes that start corosync, but do not join the others."""
     joining: frozenset[str] = frozenset()
     """The nodes that gain members."""
+    unsafe_stops: tuple[str, ...] = ()
+    """Those objections that are about the stop or standby of a node."""
     affected: frozenset[str] = frozenset()
     """The primitives that are stopped, moved, demoted or reloaded at any time."""
 
@@ -120,10 +125,18 @@ class Simulation:
     cannot answer. `undoing` is the ID of the run that the tasks undo."""
 
     def __init__(
-        self, access: NodeAccess, polled: ClusterStatus, scheduler: Scheduler, undoing: str = ""
+        self,
+        access: NodeAccess,
+        polled: ClusterStatus,
+        scheduler: Scheduler,
+        undoing: str = "",
+        diagnosis: Diagnosis | None = None,
     ) -> None:
         self._access, self._status, self._scheduler = access, polled, scheduler
-        self._undoing = undoing
+        self._undoing, self._diagnosis = undoing, diagnosis
+        self.is_recovery = bool(undoing)
+        """Whether the tasks undo or complete a run, so that only a loss of data speaks against a handover."""
+        self._unsafe_stops: list[str] = []
         self.membership = QuorumModel(access, polled)
         answer = polled.pacemaker()
         self._main_partition = polled.partition(answer[0]) | {answer[0]} if answer else frozenset()
@@ -156,7 +169,8 @@ class Simulation:
             tuple(dict.fromkeys((*self._lines, *(f"afterwards: {text}" for text in unshown)))),
             frozenset({*self._losses, *lasting}),
             tuple(lasting),
-            tuple(dict.fromkeys(self._objections)),
+            tuple(dict.fromkeys((*self._unsafe_stops, *self._objections))),
+            unsafe_stops=tuple(dict.fromkeys(self._unsafe_stops)),
             isolated_nodes=frozenset(self._isolated),
             joining=frozenset(
                 name for name, node in nodes.items() if node.members > old[name].members
@@ -179,7 +193,7 @@ class Simulation:
             elif isinstance(action, WhileStopped):
                 self._restart(action, inner)
             elif isinstance(action, OnStandby):
-                self._leave((action.node,))
+                self._leave((action.node,), StopKind.STANDBY)
                 self.tasks(inner)
                 self._end_standby((action.node,))
             elif isinstance(action, InMaintenance):
@@ -332,12 +346,9 @@ class Simulation:
         self._latest, actions = self._settle(changed)
         self._record_losses(when, before, self._latest)
         self._record_actions(when, actions, before, self._latest, strays)
-        old, new = (
-            active_nodes(state.cluster, before.pacemaker) for state in (before, self._latest)
-        )
-        for (id_, node), why in before.unfit_replicas.items():
-            if id_ in old.keys() & new and node in {*new[id_].promoted} - {*old[id_].promoted}:
-                self._objections.append(f"{id_} may lose data if promoted on {node}: {why}")
+        # Any change may promote a replica, even if no node stops.
+        harm = handover_objections(before, self._latest, (), StopKind.RECOVERY, None)
+        self._objections += (objection.text for objection in harm)
         return actions
 
     def _record_losses(self, when: str, before: ResourceHealth, after: ResourceHealth) -> None:
@@ -368,13 +379,19 @@ class Simulation:
         active = self._main_partition.intersection(self._status.running(PACEMAKER), nodes)
         return [self._status.uname(node) for node in sorted(active)]
 
-    def _leave(self, nodes: tuple[str, ...]) -> None:
+    def _leave(self, nodes: tuple[str, ...], kind: StopKind) -> None:
         """Simulates a stop of nodes: they lose their resources as on standby."""
         names = self._unames(nodes)
         if not names or self._resources_stay or not (before := self._state()):
             return
         earlier = len(self._actions)
-        self.standby(names, listed(nodes), everywhere=names == self._unames(self._main_partition))
+        cib = before.cib
+        for name in names:
+            cib = cib_xml.with_standby(cib, name)
+        self._advance(f"without {listed(nodes)}", before._replace(cib=cib))
+        # A stop of all nodes hands nothing over, and needs a consent of its own.
+        if names != self._unames(self._main_partition):
+            self._hand_over(before, names, StopKind.RECOVERY if self.is_recovery else kind)
         restored = {*self._restored_attributes(before, ())}
         stopped = {stop.resource for stop in planned_stops(self._actions[earlier:])}
         for node in before.cluster.nodes:
@@ -382,29 +399,15 @@ class Simulation:
                 cause = f"as its connection cannot migrate from {listed(nodes)}"
                 self._side_effects += attribute_losses(before.cib, node.name, restored, cause)
 
-    def standby(self, names: list[str], label: str, *, everywhere: bool = False) -> None:
-        """Simulates a standby of the nodes with these Pacemaker names. `everywhere`: they are all nodes."""
-        if state := self._state():
-            cib = state.cib
-            for name in names:
-                cib = cib_xml.with_standby(cib, name)
-            self._advance(f"without {label}", state._replace(cib=cib))
-            if not everywhere:
-                self._switch_over(state, names)
-
-    def _switch_over(self, before: ResourceHealth, names: list[str]) -> None:
+    def _hand_over(self, before: ResourceHealth, names: list[str], kind: StopKind) -> None:
         assert self._latest is not None
+        harm = handover_objections(before, self._latest, names, kind, self._diagnosis)
+        self._unsafe_stops += (objection.text for objection in harm)
         places = active_nodes(self._latest.cluster, before.pacemaker)
         for resource, old_place in active_nodes(before.cluster, before.pacemaker).items():
+            is_replaced = resource in places and places[resource].promoted
             for name in set(old_place.promoted).intersection(names):
-                if resource not in places or not places[resource].promoted:
-                    unfit = before.unfit_replicas
-                    reasons = (why for key, why in unfit.items() if key[0] == resource)
-                    self._objections.append(
-                        f"{resource} is promoted on {name}, and no replica can take over"
-                        + next((f": {why}" for why in reasons), "")
-                    )
-                elif why := why_not_rejoining(before.pacemaker.resources[resource]):
+                if is_replaced and (why := why_not_rejoining(before.pacemaker.resources[resource])):
                     text = f"{resource} does not come back on {name} automatically: {why}"
                     self._lines.append(text)
                     self._losses.add(LiveLoss(LossKind.REPLICA, resource, text))
@@ -426,9 +429,9 @@ class Simulation:
     def _restart(self, action: WhileStopped, inner: tuple[Task, ...]) -> None:
         with_pacemaker = PACEMAKER in action.units
         if with_pacemaker:
-            self._leave(action.nodes)
+            self._leave(action.nodes, StopKind.RESTART)
             self._stop_pacemaker(action)
-        self._objections += self.membership.stop(action.nodes, action.units)
+        self._unsafe_stops += self.membership.stop(action.nodes, action.units)
         self.tasks(inner)
         self._start(action)
         if with_pacemaker and (state := self._state()):

@@ -37,9 +37,9 @@ def preview_lines(plan: DrillPlan, notes: Iterable[str]) -> Lines:
     for note in notes:
         yield [("dim", "  note: "), HANG, ("dim", printable(note))]
     unseen = {why for change in answer.changes for why in change.unknown}
-    for why in answer.unknown if answer.handover else ():
+    for why in answer.unknown:
         # The last lines say once what is unknown for each resource of a node that was not examined.
-        if not (plan.examination.unexamined and why in unseen):
+        if answer.handover and not (plan.examination.unexamined and why in unseen):
             yield [("warning", "  unknown: "), HANG, ("plain", printable(why))]
     for node, why in plan.examination.unexamined.items():
         text = f"{node} was not examined, so services may not work there: {why}"

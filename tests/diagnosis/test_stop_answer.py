@@ -8,10 +8,9 @@ from hadoctor.collect.inputs.pacemaker import from_crm
 from hadoctor.condition import Condition
 from hadoctor.defect import ShortStopTimeout
 from hadoctor.diagnosis.examined_nodes import ExaminedNode
-from hadoctor.diagnosis.stop import ExaminedCluster, StopAnswer, StopPlan
+from hadoctor.diagnosis.stop import ExaminedCluster, ResourceChange, StopAnswer, StopPlan
 from hadoctor.diagnosis.stop import plan as stop
 from hadoctor.diagnosis.stop.plan import plan_stop
-from hadoctor.diagnosis.takeover import ResourceChange
 from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import ResourceState
 from hadoctor.facts.node.drbd_status import Drbd, DrbdPeer, DrbdResource

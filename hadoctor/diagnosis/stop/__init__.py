@@ -2,6 +2,7 @@
 
 * `judge` is the one function that answers, for `plan --stop`, drills, the gate and the gauges.
 * `preconditions` says whether the state of the cluster allows an answer, and a drill.
+* `takeover` says whether the remaining nodes can serve the resources.
 * `fencing` says whether the remaining nodes can still fence.
 * `plan` adds the commands that `plan --stop` prints."""
 
@@ -14,9 +15,6 @@ from typing import NamedTuple
 from hadoctor.collect.probe.pacemaker import IDLE
 from hadoctor.diagnosis.examined_nodes import ExaminedNode
 from hadoctor.diagnosis.reboot import Reboot
-from hadoctor.diagnosis.takeover import (
-    ResourceChange,
-)
 from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.shell import Shell
@@ -29,6 +27,31 @@ from hadoctor.scheduler.plan.stop import (
 )
 from hadoctor.scheduler.remaining_quorum import RemainingQuorum
 from hadoctor.scheduler.situation import Situation
+
+
+class ResourceChange(NamedTuple):
+    """What a stop does to a primitive or bundle."""
+
+    resource: str
+    action: str
+    """move, promote, restart, down, unmanaged, or continue for a clone that only loses an instance."""
+    nodes: tuple[str, ...] = ()
+    """The nodes that take over, or on which it goes on running."""
+    obstacles: tuple[Objection, ...] = ()
+    """Why it would not work there."""
+    unknown: tuple[str, ...] = ()
+    """Why that cannot be told."""
+    unchecked: tuple[str, ...] = ()
+    """The parts of the check that are impossible before the move."""
+    replica_current: bool | None = None
+    doubts: tuple[str, ...] = ()
+    """Signs that the move may fail."""
+
+    @property
+    def can_take_over(self) -> bool | None:
+        if self.obstacles or not self.nodes:
+            return False
+        return None if self.unknown or self.doubts else True
 
 
 class StopAnswer(IntEnum):

@@ -12,11 +12,10 @@ from hadoctor.condition import Condition
 from hadoctor.defect import DifferingSettings, ShortStopTimeout
 from hadoctor.diagnosis.examined_nodes import ExaminedNode, conditions_of
 from hadoctor.diagnosis.reboot import Reboot, predict_reboot
-from hadoctor.diagnosis.stop import ExaminedCluster, StopPlan
+from hadoctor.diagnosis.stop import ExaminedCluster, ResourceChange, StopPlan
 from hadoctor.diagnosis.stop.fencing import fencing_faults, lost_fencing
 from hadoctor.diagnosis.stop.preconditions import why_unfit_for_test, why_unpredictable
-from hadoctor.diagnosis.takeover import (
-    ResourceChange,
+from hadoctor.diagnosis.stop.takeover import (
     TakeoverJudge,
     added_nodes,
     message_with_ignore_hint,

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from hadoctor.diagnosis.reboot import Reboot
-from hadoctor.diagnosis.stop import StopAnswer, StopCommand, StopPlan
-from hadoctor.diagnosis.takeover import ResourceChange
+from hadoctor.diagnosis.stop import ResourceChange, StopAnswer, StopCommand, StopPlan
 from hadoctor.phrase import listed, quoted
 from hadoctor.report.forecast.markdown import code_span, table
 from hadoctor.report.text import HANG, Piece, printable

@@ -59,7 +59,7 @@ class Scene:
         monkeypatch.setattr(repair_command, "Collector", partial(FakeCollector, self))
         for name, fake in {
             "Gate": self._gate,
-            "local_gate": lambda access, name, _running: self._gate(access, [name]),
+            "local_gate": lambda access, name, _running, found: self._gate(access, [name], found),
             "poll": self._poll,
             "running_nodes": lambda _results, _unreachable: self.running_nodes,
             "proposals": self._proposals,
@@ -80,7 +80,8 @@ class Scene:
     def jobs(self, scope, **options):
         return [(job.title, job.node) for job in self.planner(scope, **options).plan(ACCESS).jobs]
 
-    def _gate(self, access, names):
+    def _gate(self, access, names, diagnosis):
+        assert diagnosis.snapshots.members
         assert access is ACCESS
         assert "n1" in names
 

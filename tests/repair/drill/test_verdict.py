@@ -15,6 +15,7 @@ from hadoctor.repair import drill, drill_permission, drill_wait
 from hadoctor.repair.agent_result import Result, Status
 from hadoctor.repair.drill import MAX_RETRIES, DrillOutcome, DrillPlan, run_drill
 from hadoctor.repair.drill_permission import objections_to, preview_standby, read_examination
+from hadoctor.repair.health import LiveLoss, LossKind
 from hadoctor.repair.signals import StoppedError
 from hadoctor.repair.status import pacemaker_status
 from hadoctor.report.drill import outcome_lines
@@ -201,6 +202,16 @@ def test_it_stays_unless_a_standby_restores_the_earlier_state(trial, way_back):
     trial.away, trial.way_back = lose_documents, way_back
     assert_fails(trial.run(), "problems", "could not move 'app' back from n2")
     assert trial.calls == ["begin", "decide"]
+
+
+@table("resource, expected", {
+    "the preview showed it": ("app", ""),
+    "it did not": ("db", "not predicted during the test: db was restarted on n3"),
+})  # fmt: skip
+def test_a_recorded_restart(trial, resource, expected, monkeypatch):
+    loss = LiveLoss(LossKind.INTERRUPTION, resource, f"{resource} was restarted on n3")
+    monkeypatch.setattr(drill.ActionRecord, "losses", lambda *_: [loss])
+    assert_fails(trial.run(), "problems", expected)
 
 
 def test_a_node_that_was_not_examined_is_named(trial):

@@ -36,7 +36,6 @@ POLICIES = {
     "the undo of a repair": (lambda gate: gate.undo("n1", (), ()), {LossKind.MEMBER}),
     "the opening of a firewall": (lambda gate: gate.repair("n1", repair(cures="FW001")), set()),
     "the rest of an interrupted run": (lambda gate: gate.predict_remainder(RUN), set()),
-    "a drill": (lambda gate: gate.drill("n1"), set()),
     "the end of maintenance": (lambda gate: gate.end_of_maintenance(), set()),
 }  # fmt: skip
 
@@ -95,7 +94,6 @@ NEED_THE_SCHEDULER = {
     "a repair": lambda gate: gate.repair("n1", repair(patch())),
     "the undo of a repair": lambda gate: gate.undo("n1", (), [patch()]),
     "the rest of a run": lambda gate: gate.predict_remainder(RUN),
-    "a drill": lambda gate: gate.drill("n1"),
     "the end of maintenance": lambda gate: gate.end_of_maintenance(),
 }  # fmt: skip
 
@@ -128,7 +126,7 @@ def test_the_scheduler_runs_on_a_node_of_the_partition_with_quorum(monkeypatch):
     )
     cluster = Cluster("1|23")
     access = cluster.access._replace(routes={name: f"ssh {name}" for name in cluster.nodes})
-    Gate(access, cluster.nodes).drill("n1")
+    Gate(access, cluster.nodes).end_of_maintenance()
     assert routes == ["ssh n2"]
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.repair.gate import Gate
 from hadoctor.repair.rollout.actions import DEVICE
 from hadoctor.repair.rollout.record import RolloutRun
 from tests.repair.changes import (
@@ -19,6 +20,7 @@ from tests.repair.changes import (
     start,
     tasks,
 )
+from tests.repair.drill.examined import DOCUMENTS, snapshots_of, with_findings
 from tests.repair.fake_cluster import APP, DATABASE, POWER, TWO_NODE, Cluster, Resource, nvset
 from tests.repair.tables import assert_objects, table
 
@@ -27,6 +29,8 @@ pytestmark = pytest.mark.real
 IN_MAINTENANCE = {"maintenance-mode": "true"}
 SYNCHRONOUS = DATABASE._replace(parameters={"rep_mode": "sync"})
 NEEDS_TICKET = '<rsc_ticket id="needs" rsc="app" ticket="site" loss-policy="stop"/>'
+STALE = "the replica of 'db' on n2 cannot take over"
+DOWN = "'app' would be down"
 MARKER = Resource("marker", agent="ocf:pacemaker:attribute")
 
 
@@ -53,6 +57,14 @@ def stale(cluster: Cluster, nodes: str = "2") -> Cluster:
     return cluster.on(nodes, attributes={"db-data-status": "DISCONNECT"})
 
 
+def locking() -> Cluster:
+    return pair(APP).having(properties={"shutdown-lock": "true"})
+
+
+def lacking(node: str) -> Cluster:
+    return pair(APP).on(node, files={DOCUMENTS: None})
+
+
 def kinds(losses) -> str:
     return " ".join(sorted({loss.kind.name for loss in losses}))
 
@@ -64,12 +76,12 @@ def kinds(losses) -> str:
     "a restart of the device only": (pair(APP), [restart("1", units=(DEVICE,))], "", ""),
     "a standby moves the resource": (pair(APP), [standby("1")], "MOVE", ""),
     "a standby of one node inside that of the other":
-        (pair(APP), [standby("1", standby("2"))], "MOVE OUTAGE", ""),
+        (pair(APP), [standby("1", standby("2"))], "MOVE OUTAGE", DOWN),
     "an outage that ends with the restart":
-        (pair(APP).having(constraints=ban("n2")), [restart("1")], "OUTAGE", ""),
+        (pair(APP).having(constraints=ban("n2")), [restart("1")], "OUTAGE", DOWN),
     "an outage that remains, as an attribute is lost":
         (app_needs("ready"), [restart("1")], "OUTAGE", "worse afterwards: OUTAGE of app"),
-    "a standby keeps the attribute": (app_needs("ready"), [standby("1")], "OUTAGE", ""),
+    "a standby keeps the attribute": (app_needs("ready"), [standby("1")], "OUTAGE", DOWN),
     "maintenance mode only postpones the outage":
         (app_needs("ready"), [maintenance(restart("1"))], "OUTAGE", "OUTAGE of app"),
     "the ping agent sets its attribute again":
@@ -94,11 +106,11 @@ def kinds(losses) -> str:
     "a restart of one node keeps the ticket": (with_ticket(), [restart("1")], "MOVE", ""),
     "a switchover to a current replica": (pair(DATABASE), [restart("1")], "INTERRUPTION MOVE", ""),
     "a switchover to a stale replica":
-        (stale(pair(DATABASE)), [restart("1")], "INTERRUPTION MOVE", "db may lose data if promoted on n2"),
+        (stale(pair(DATABASE)), [restart("1")], "INTERRUPTION MOVE", STALE),
     "a restart of the stale replica": (stale(pair(DATABASE)), [restart("2")], "", ""),
     "the agent forbids a promotion":
-        (pair(DATABASE).on("2", attributes={"master-db": "-INFINITY"}), [standby("1")], "INTERRUPTION PRIMARY",
-         "db is promoted on n1, and no replica can take over: its agent forbids"),
+        (pair(DATABASE).on("2", attributes={"master-db": "-INFINITY"}), [standby("1")],
+         "INTERRUPTION PRIMARY", f"{STALE}: its agent forbids"),
     "there is no replica":
         (pair(DATABASE._replace(on="1")).having(constraints=ban("n2", "db-clone")), [standby("1")], "OUTAGE",
          "no replica can take over"),
@@ -172,7 +184,7 @@ ONLY_N1 = nvset("instance_attributes", "hosts", {"pcmk_host_list": "n1 n2"})
         (pair(DATABASE), [patch(create("constraints", ban("n1", "db-clone")))], "INSTANCE MOVE", ""),
     "a ban promotes a stale replica":
         (stale(pair(DATABASE)), [patch(create("constraints", ban("n1", "db-clone")))], "INSTANCE MOVE",
-         "db may lose data"),
+         STALE),
     "a transient attribute": (pair(APP), [patch(), set_attribute("n1", "standby")], "MOVE PAUSE", ""),
     "the scheduler rejects the result":
         (pair(APP), [patch(create("constraints", "<nonsense/>"))], "", "cannot ask the scheduler"),
@@ -221,14 +233,34 @@ def test_the_end_of_maintenance(cluster, losses, expected):
 
 @table("cluster, node, expected", {
     "the primary, with a current replica": (pair(DATABASE), "n1", ""),
-    "the primary, with a stale replica": (stale(pair(DATABASE)), "n1", "db may lose data"),
+    "the primary, with a stale replica": (stale(pair(DATABASE)), "n1", STALE),
     "the stale replica": (stale(pair(DATABASE)), "n2", ""),
     "a stale replica that is not chosen":
         (stale(Cluster().running(DATABASE._replace(on="123"))).on("3", attributes={"master-db": "90"}), "n1",
          ""),
 })  # fmt: skip
-def test_a_drill(cluster, node, expected):
-    assert_objects(cluster.gate.drill(node).objections, expected)
+def test_a_standby(cluster, node, expected):
+    assert_objects(cluster.gate.tasks(tasks(standby(node[1]))).objections, expected)
+
+
+@table("cluster, action, expected", {
+    "shutdown-lock keeps it down": (locking(), restart("1"), "shutdown-lock keeps 'app' down"),
+    "a standby avoids the lock": (locking(), standby("1", restart("1")), ""),
+    "the other node lacks a file": (lacking("2"), restart("1"), "n2 cannot take over 'app'"),
+    "nothing is handed over in maintenance mode": (lacking("2"), maintenance(restart("1")), ""),
+    "that node runs nothing": (lacking("2"), restart("2"), ""),
+    "all nodes stop": (lacking("2"), restart("12"), ""),
+    "it runs without the file, also on its return": (lacking("1"), standby("1"), ""),
+})  # fmt: skip
+def test_a_handover(cluster, action, expected):
+    diagnosis = with_findings(snapshots_of(cluster, "n1"))
+    gate = Gate(cluster.access, cluster.nodes, diagnosis=diagnosis)
+    assert_objects(gate.tasks(tasks(action, standby("2"))).objections, expected)
+
+
+def test_an_outage_does_not_keep_a_run_from_being_undone():
+    gate = pair(APP).having(constraints=ban("n2")).gate
+    assert_objects(gate.tasks(tasks(restart("1")), RUN_ID).objections, "")
 
 
 def test_the_plan_says_what_happens_and_when():

@@ -1,16 +1,17 @@
 """Checks whether the remaining nodes can serve the resources when others stop or are lost.
 
 The scheduler only says where each resource would go. The facts and findings of those nodes say whether it
-would work there. This is a part of the answer of `stop.judge`."""
+would work there."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, NamedTuple, TypeVar
+from typing import TypeVar
 
 from hadoctor.condition import Condition
 from hadoctor.defect import DifferingSettings, NeedsNode, ShortStopTimeout
 from hadoctor.diagnosis.examined_nodes import ExaminedNode, conditions_of
+from hadoctor.diagnosis.stop import ExaminedCluster, ResourceChange
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState
@@ -30,37 +31,9 @@ from hadoctor.scheduler.objection import Objection, Risk
 from hadoctor.scheduler.plan.stop import Handover
 from hadoctor.thing import ThingKind
 
-if TYPE_CHECKING:
-    from hadoctor.diagnosis.stop import ExaminedCluster
-
 FindingData = TypeVar("FindingData")
 MAY_BE_INTENDED = DifferingSettings, NeedsNode, ShortStopTimeout
 """The data of the findings of which only the user knows whether they are faults."""
-
-
-class ResourceChange(NamedTuple):
-    """What a stop does to a primitive or bundle."""
-
-    resource: str
-    action: str
-    """move, promote, restart, down, unmanaged, or continue for a clone that only loses an instance."""
-    nodes: tuple[str, ...] = ()
-    """The nodes that take over, or on which it goes on running."""
-    obstacles: tuple[Objection, ...] = ()
-    """Why it would not work there."""
-    unknown: tuple[str, ...] = ()
-    """Why that cannot be told."""
-    unchecked: tuple[str, ...] = ()
-    """The parts of the check that are impossible before the move."""
-    replica_current: bool | None = None
-    doubts: tuple[str, ...] = ()
-    """Signs that the move may fail."""
-
-    @property
-    def can_take_over(self) -> bool | None:
-        if self.obstacles or not self.nodes:
-            return False
-        return None if self.unknown or self.doubts else True
 
 
 class TakeoverJudge:
