@@ -6,13 +6,15 @@ Source: pe_fence_node() in lib/pengine/unpack.c, and remote_node_up() in control
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
+from fnmatch import fnmatchcase
 
 from hadoctor.model.pacemaker.node_names import REMOTE_AGENT, is_connection, remote_name
+from hadoctor.model.pacemaker.services import agent_attributes
 from hadoctor.repair.health import LiveLoss, LossKind, ResourceHealth
 from hadoctor.scheduler import cib_xml
 
-_PACEMAKERS_ATTRIBUTES = ("#", "fail-count-", "last-failure-", "probe_complete")
-"""Prefixes of the transient attributes that no person or script has set."""
+_PACEMAKERS_ATTRIBUTES = ("#*", "fail-count-*", "last-failure-*", "probe_complete")
+"""Patterns for the transient attributes that no person or script has set."""
 
 
 def connection_losses(
@@ -27,15 +29,16 @@ def connection_losses(
         if is_guest:
             yield LiveLoss(LossKind.FENCED, node, f"the guest node {node} is fenced, {cause}")
         else:
-            yield from attribute_losses(state.cib, node, restored, cause)
+            yield from attribute_losses(state, node, restored, cause)
 
 
 def attribute_losses(
-    cib: bytes, node: str, restored: Collection[str], cause: str
+    state: ResourceHealth, node: str, restored: Collection[str], cause: str
 ) -> Iterator[LiveLoss]:
     """Yields the transient attributes that a new connection to this node removes for good."""
-    for name in cib_xml.attributes(cib, node):
-        if name not in restored and not name.startswith(_PACEMAKERS_ATTRIBUTES):
+    patterns = (*_PACEMAKERS_ATTRIBUTES, *agent_attributes(state.pacemaker))
+    for name in cib_xml.attributes(state.cib, node):
+        if name not in restored and not any(fnmatchcase(name, pattern) for pattern in patterns):
             text = f"{node} loses its transient attribute '{name}', {cause}"
             yield LiveLoss(LossKind.ATTRIBUTE, node, text)
 

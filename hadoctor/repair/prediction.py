@@ -215,7 +215,7 @@ class Simulation:
         elif words[:1] == ("ip",):
             self.join_all()
         elif starts_pacemaker(words) and node not in self._status.running(PACEMAKER):
-            self._join({node: self._strays(node, restarts=True)})
+            self._refuse_fencing(self._join({node: self._strays(node, restarts=True)}))
         elif words[:2] == ("cibadmin", "--patch") and (state := self._state(managed=False)):
             cib = cib_xml.patched(state.cib, words[-1])
             model = pacemaker_of(NodeText("cib.xml", cib), self._access.targets[node])
@@ -261,14 +261,15 @@ class Simulation:
         polled = self._status.nodes.get(node)
         return (polled and state.cluster.name_of(polled.nodeid)) or node
 
-    def _join(self, strays: Mapping[str, Mapping[str, bool]], *, quorate: bool = True) -> None:
+    def _join(self, strays: Mapping[str, Mapping[str, bool]], *, quorate: bool = True) -> list[str]:
         """Simulates that nodes join, each with the resources that run there and whether they are promoted.
+        Returns the nodes that the cluster then fences.
 
         A join raises no objection, as it may be the only thing that saves a node from being fenced. Its
         losses still need the user's consent."""
         live = self._state_if_readable() if strays and not self._stays_in_maintenance else None
         if live is None:
-            return
+            return []
         when, objections = f"once {listed(list(strays))} has joined", list(self._objections)
         named = {self._name_on_joining(node, live): running for node, running in strays.items()}
         instances = {(without_instance_number(id_), name) for name in named for id_ in named[name]}
@@ -292,8 +293,15 @@ class Simulation:
                 self._lines.append(
                     f"{stop.resource} may already run on {stop.node}; to avoid this, first stop it there"
                 )
-        for node in (action.node for action in actions if action.task == "fence"):
-            self._show(when, [LiveLoss(LossKind.FENCED, node, f"the cluster fences {node}")])
+        fenced = [action.node for action in actions if action.task == "fence"]
+        self._show(when, [LiveLoss(LossKind.FENCED, n, f"the cluster fences {n}") for n in fenced])
+        return fenced
+
+    def _refuse_fencing(self, fenced: Iterable[str]) -> None:
+        """Objects to a start of daemons that gets other nodes fenced. Pacemaker may know a node that is down
+        under another name, and the simulation then fences the very node that starts."""
+        known = {*self._status.nodes, *self._status.lost}
+        self._objections += (f"the scheduler would fence '{n}'" for n in fenced if n in known)
 
     def end_maintenance(self) -> None:
         if self._live_state and (state := self._state()):
@@ -397,7 +405,7 @@ class Simulation:
         for node in before.cluster.nodes:
             if node.type == "remote" and node.name in stopped:
                 cause = f"as its connection cannot migrate from {listed(nodes)}"
-                self._side_effects += attribute_losses(before.cib, node.name, restored, cause)
+                self._side_effects += attribute_losses(before, node.name, restored, cause)
 
     def _hand_over(self, before: ResourceHealth, names: list[str], kind: StopKind) -> None:
         assert self._latest is not None
@@ -484,7 +492,8 @@ class Simulation:
                 for node in outside
                 if node not in self._isolated
             }
-            self._join(joining, quorate=self.membership.nodes[outside[0]].quorate)
+            quorate = self.membership.nodes[outside[0]].quorate
+            self._refuse_fencing(self._join(joining, quorate=quorate))
 
     def _after_restart(self, state: ResourceHealth, nodes: tuple[str, ...]) -> bytes:
         """Returns the CIB without the parts of its status that Pacemaker only has in memory."""

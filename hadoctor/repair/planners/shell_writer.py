@@ -259,7 +259,9 @@ class ShellWriter(NamedTuple):
             yield from self._action_commands(step)
         yield from self._action_commands(Start(nodes, action.units))
         if dependents:
-            again = sh(r"xargs -r -d '\n' -a {0} systemctl start --no-block -- && rm {0}", _NOTED_UNITS)
+            again = sh(
+                r"xargs -r -d '\n' -a {0} systemctl start --no-block -- && rm {0}", _NOTED_UNITS
+            )
             yield self._on(nodes, again)
 
     def _on(self, nodes: tuple[str, ...], command: Command) -> Command:

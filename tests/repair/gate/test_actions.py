@@ -13,7 +13,7 @@ from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
 from tests.repair.changes import execute, maintenance, repair, restart, rollout, standby, start
 from tests.repair.drill.test_preview import cluster as unstarted
-from tests.repair.fake_cluster import APP, TWO_NODE, Cluster, Resource
+from tests.repair.fake_cluster import APP, POWER, TWO_NODE, Cluster, Resource
 from tests.repair.tables import assert_objects, table
 from tests.scheduler.test_transitions import SCSI
 from tests.scheduler.verdict.clusters import FENCED
@@ -92,6 +92,20 @@ def test_every_way_of_joining_is_predicted():
 def test_a_node_that_cannot_be_asked_may_run_the_same_resources(flags, expected):
     cluster = Cluster("1|2", quorum=TWO_NODE).running(APP).on("2", reachable=False, flags=flags)
     assert stopped(cluster.gate.repair("n1", OPEN_FIREWALL)) == expected
+
+
+def test_only_a_repair_of_the_network_may_bring_on_the_fencing_of_a_lost_node():
+    def without_quorum(*arguments, **settings) -> Cluster:
+        return (
+            Cluster(*arguments, **settings).running(POWER._replace(on="")).on("3", flags="unclean")
+        )
+
+    opening = without_quorum("1|2", down="3").gate.repair("n2", OPEN_FIREWALL)
+    assert (opening.objections, opening.disruption) == ((), Disruption.FAILOVER)
+    assert "once n2 has joined: the cluster fences n3" in opening.lines
+    starting = repair(("systemctl", "start", "pacemaker"))
+    objections = without_quorum("1", down="23").gate.repair("n2", starting).objections
+    assert_objects(objections, "would fence 'n3'")
 
 
 def test_a_restart_in_place_is_a_loss():
