@@ -30,7 +30,13 @@ pytestmark = pytest.mark.lab
 
 TIE_BREAKER, WAIT = "auto_tie_breaker: 1", "wait_for_all: 1"
 LAST_MAN = "last_man_standing: 1\nlast_man_standing_window: 500"
-START_DEVICE = "mkdir -p /run/corosync-qdevice; corosync-qdevice"
+START_DEVICE = """mkdir -p /run/corosync-qdevice
+while pid=$(pidof corosync-qdevice); do kill -KILL $pid; sleep 0.1; done
+until corosync-qdevice-tool -s 2>&1 | grep -q 'State:.*Connected'; do
+    pidof corosync-qdevice || setsid -f corosync-qdevice -f >> /run/qdevice.log 2>&1
+    sleep 0.5
+done"""
+"""A light node has no systemd to end the old daemon with corosync, or to start a failed one again."""
 START_SERVER = "mkdir -p /run/corosync-qnetd; corosync-qnetd -s off"
 STOP_SERVER = """pid=$(pidof corosync-qnetd) || exit 0
 kill $pid; while pidof corosync-qnetd; do sleep 0.1; done"""
@@ -143,7 +149,8 @@ class Scenario:
         nodes = [self.cluster[name] for name in names]
         at_once(lambda node: node.start("corosync"), nodes)
         if self.server:
-            at_once(lambda node: node.sh(START_DEVICE), nodes)
+            self.settle()
+            at_once(lambda node: node.sh(START_DEVICE, timeout=60, check=True), nodes)
         self.compare(predicted)
 
     def remove(self, action, names):
@@ -185,8 +192,10 @@ class Scenario:
 
         nodes = [self.cluster[name] for name in sorted(self.members)]
         for node in nodes:
-            assert is_settled(state := until(lambda n=node: quorum_state(n), is_settled)), state
-        if self.conf.votes.device:
+            assert is_settled(state := until(lambda n=node: quorum_state(n), is_settled)), str(
+                state
+            )
+        if self.server:
             time.sleep(1)  # The server may still change its vote.
         self.states = [quorum_state(node) for node in nodes]
 
