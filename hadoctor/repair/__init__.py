@@ -5,7 +5,8 @@
   result. `distribute` chooses among the `file_versions` and plans each `transfer`, `cluster_plan` plans
   for the whole cluster, and `jobs` orders it all. `planning` does this anew for each diagnosis, and
   `remote_plan` for another node. `cib_commands` shows a patch as commands.
-* Predicting: every change passes `gate`, which asks `prediction`, `quorum_model` and `objections`.
+* Predicting: every change passes `gate`, which asks `simulation`, `quorum_model` and `objections`, and
+  returns a `prediction`. The simulation knows the `restored_attributes` and the `named_links` of a command.
   `cib_prediction` asks the scheduler, `status` polls the nodes, and `health` compares two states.
   `interruptions` judges the stops between them, which `recorded_actions` reads afterwards. `strays` finds
   what runs on a node that joins, and `connections` and `dependent_units` what ends with its daemons.

@@ -15,7 +15,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.repair.health import LossKind, describe_losses
 from hadoctor.repair.objections import PACEMAKER_SILENT, state_objections, unmet_conditions
-from hadoctor.repair.prediction import Prediction, Simulation, starts_pacemaker
+from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.quorum_model import QuorumModel
 from hadoctor.repair.rollout.actions import (
     COROSYNC,
@@ -28,6 +28,7 @@ from hadoctor.repair.rollout.actions import (
 from hadoctor.repair.rollout.allowlist import violations
 from hadoctor.repair.rollout.record import RolloutRun, RunState
 from hadoctor.repair.rollout.tasks import Task, tasks_of
+from hadoctor.repair.simulation import Simulation, starts_pacemaker
 from hadoctor.repair.status import ClusterStatus, NodeAccess, poll
 from hadoctor.repair.step import Argv, CuredSymptom, Repair, Run
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
@@ -179,11 +180,11 @@ class Gate:
             if any(_QNETD in symptom.about for symptom in cures):
                 simulation.membership.lose_device(node)
             for command in commands:
-                simulation.command(node, command)
+                simulation.undo_command(node, command)
 
         if node not in self.status.nodes:
             return Prediction(objections=(self.status.lost.get(node, f"{node} does not answer"),))
-        prediction = self._simulate(follow, _MEMBER_LOSS, undoing="a repair")
+        prediction = self._simulate(follow, _MEMBER_LOSS)
         if blocked and prediction.objections:
             fencing_note = ", and a node would be fenced" if self._has_fencing() else ""
             why = f"it would cut {node} off from the other nodes{fencing_note}; stop the cluster there first"

@@ -4,7 +4,7 @@ Pacemaker probes that node, and by default restarts everything that it finds on 
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import NamedTuple
 
 from hadoctor.collect.probe.routes.interfaces import own_interfaces
@@ -12,12 +12,14 @@ from hadoctor.collect.probe.systemd.show import show_units
 from hadoctor.collect.probe.world import World, running_programs
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.votequorum import running_votes
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import UNIT_CLASSES, service_of, service_units
 from hadoctor.repair.health import ResourceHealth
-from hadoctor.repair.status import NodeStatus, PacemakerStatus
+from hadoctor.repair.status import ClusterStatus, NodeStatus, PacemakerStatus
+from hadoctor.scheduler.cib_xml import expected_members
 from hadoctor.scheduler.history import last_operations
 
 
@@ -37,11 +39,11 @@ def own_partition(node: NodeStatus) -> OwnPartition:
     cluster = node.pacemaker.cluster
     known = frozenset(without_instance_number(resource.id) for resource in cluster.resources)
     return OwnPartition(
-        known, running_on(cluster, cluster.name_of(node.nodeid)), cluster.maintenance
+        known, _running_on(cluster, cluster.name_of(node.nodeid)), cluster.maintenance
     )
 
 
-def running_on(cluster: ClusterState, name: str | None) -> dict[str, bool]:
+def _running_on(cluster: ClusterState, name: str | None) -> dict[str, bool]:
     """Returns whether each resource on this node is promoted, without fence devices."""
     return {
         resource.id: is_promoted(resource.role)
@@ -70,6 +72,35 @@ def find_strays(
         return {**dict.fromkeys(outside - own.known, False), **own.running}
     stopped = set(map(without_instance_number, own.running))
     return {**dict.fromkeys(outside - stopped, False), **(own.running if own.maintenance else {})}
+
+
+def name_on_joining(status: ClusterStatus, node: str, state: ResourceHealth) -> str:
+    """Returns the name that a node will have in Pacemaker."""
+    polled = status.nodes.get(node)
+    return (polled and state.cluster.name_of(polled.nodeid)) or node
+
+
+def unseen_partition(
+    status: ClusterStatus, read_state: Callable[[], ResourceHealth | None]
+) -> dict[str, dict[str, bool]]:
+    """Returns the lost nodes that cannot be asked, if they may run the same resources as this partition:
+    nothing has fenced them, and they do not need this side for quorum."""
+    answer = status.pacemaker()
+    if answer is None or answer[1].cluster.fencing_enabled:
+        return {}
+    cluster, quorum = answer[1].cluster, status.nodes[answer[0]].quorum
+    two_node = not isinstance(quorum, Unknown) and running_votes(quorum, {}).two_node
+    if not two_node and cluster.no_quorum_policy != "ignore":
+        return {}
+    asked = {str(node.nodeid) for node in status.nodes.values()} | {*status.nodes}
+    absent = {
+        node.name
+        for node in cluster.nodes
+        if node.type == "member" and not node.online and asked.isdisjoint((node.id, node.name))
+    }
+    state = read_state() if absent else None
+    lost = absent & expected_members(state.cib) if state else set()
+    return dict.fromkeys(sorted(lost), _running_on(cluster, status.uname(answer[0])))
 
 
 def _examine(world: World, pacemaker: Pacemaker) -> Iterator[tuple[str, bool]]:

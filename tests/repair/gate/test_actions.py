@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.repair import prediction as prediction_module
+from hadoctor.repair import simulation
 from hadoctor.repair.health import LossKind
 from hadoctor.repair.planners.restarts import with_standby
 from hadoctor.repair.step import Disruption
@@ -147,6 +147,6 @@ def test_a_cluster_that_does_not_settle(monkeypatch):
     def restless(scheduler, cib):
         return settle(scheduler, cib)._replace(finished=False)
 
-    monkeypatch.setattr(prediction_module, "settle", restless)
+    monkeypatch.setattr(simulation, "settle", restless)
     gate = Cluster().running(APP).gate
     assert_objects(gate.rollout(rollout(standby("1"))).objections, "would not settle")

@@ -6,8 +6,9 @@ import pytest
 
 from hadoctor.repair.gate import NOTHING_MOVES, Gate
 from hadoctor.repair.health import LiveLoss, LossKind
-from hadoctor.repair.prediction import Prediction, Simulation
+from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.rollout.record import RolloutRun, RunProgress, RunState
+from hadoctor.repair.simulation import Simulation
 from hadoctor.repair.step import Disruption, WriteFile
 from hadoctor.scheduler.simulate import Scheduler
 from tests.repair.changes import RUN_ID, execute, patch, repair, rollout, standby, tasks

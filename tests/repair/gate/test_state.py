@@ -13,7 +13,6 @@ from hadoctor.repair.objections import (
     why_not_joined,
     why_offline,
 )
-from hadoctor.repair.prediction import Simulation
 from hadoctor.repair.quorum_model import QuorumModel
 from hadoctor.repair.rollout.actions import (
     CONF,
@@ -27,6 +26,7 @@ from hadoctor.repair.rollout.actions import (
     Require,
     SetProperty,
 )
+from hadoctor.repair.simulation import Simulation
 from tests.repair.changes import (
     copy,
     edit,

@@ -9,7 +9,7 @@ import pytest
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import SYNC_TIME, Approval, LiveLoss, LossKind
-from hadoctor.repair.prediction import Prediction, Simulation
+from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollout.actions import (
     CONF,
@@ -28,6 +28,7 @@ from hadoctor.repair.rollout.monitor import ATTRIBUTE_TIMEOUT, WAIT_TIMEOUT
 from hadoctor.repair.rollout.record import RunOutcome, RunState
 from hadoctor.repair.rollout.run import predict_undo, read_runs, resume, run_rollout, undo_run
 from hadoctor.repair.signals import StoppedError
+from hadoctor.repair.simulation import Simulation
 from hadoctor.repair.step import FILE_ARG, Disruption
 from tests.repair.changes import (
     copy,
