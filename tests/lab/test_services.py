@@ -151,7 +151,8 @@ def test_a_drill_measures_the_port_and_says_why_a_start_failed(lab: Lab) -> None
     active, standby = HAPROXY.active(cluster), HAPROXY.standby(cluster)
     standby.run("mv", HAPROXY.certificate, "/root/certificate", check=True)
     try:
-        done = standby.hadoctor("drill", active.name, "--yes", "--format", "json", timeout=180)
+        options = "--yes", "--allow-down", "--format", "json"
+        done = standby.hadoctor("drill", active.name, *options, timeout=180)
     finally:
         standby.run("mv", "/root/certificate", HAPROXY.certificate, check=True)
         standby.run("systemctl", "reset-failed", "haproxy", check=True)

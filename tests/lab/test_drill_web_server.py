@@ -1,0 +1,31 @@
+"""A drill checks the node that has taken over, and does not leave a web server where it does not work."""
+
+from __future__ import annotations
+
+import pytest
+
+from .fixtures import lab
+from .lab import Lab
+from .layout import Layout, built
+from .mishaps import NO_WEB_ROOT
+from .services import NGINX
+
+__all__ = ["lab"]
+pytestmark = pytest.mark.lab
+DRILL = ("drill", "--yes", "--ignore", "TIM")
+
+
+def test_a_web_server_stays_only_where_it_works(lab: Lab) -> None:
+    with built(lab, Layout(nginx=True)) as cluster:
+        first, second = NGINX.active(cluster), NGINX.standby(cluster)
+        passed = first.hadoctor(*DRILL, timeout=180)
+        assert (passed.code, "not examined" in passed.out) == (0, False), passed
+        assert NGINX.active(cluster) is second
+
+        first.sh(NO_WEB_ROOT, check=True)
+        failed = second.hadoctor(*DRILL, "--allow-down", timeout=240)
+        print(passed.out, failed.out)
+        assert (failed.code, "moved back" in failed.out) == (1, True), failed
+        assert "/var/www/html is missing" in failed.out
+        assert NGINX.active(cluster) is second
+        assert NGINX.answers(cluster)
