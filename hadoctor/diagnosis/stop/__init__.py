@@ -22,9 +22,7 @@ from hadoctor.finding import Reported
 from hadoctor.scheduler.moves import Move
 from hadoctor.scheduler.objection import Objection
 from hadoctor.scheduler.plan import PlanOutcome
-from hadoctor.scheduler.plan.stop import (
-    Handover,
-)
+from hadoctor.scheduler.plan.stop import Handover
 from hadoctor.scheduler.remaining_quorum import RemainingQuorum
 from hadoctor.scheduler.situation import Situation
 

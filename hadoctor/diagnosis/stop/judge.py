@@ -15,19 +15,11 @@ from hadoctor.diagnosis.reboot import Reboot, predict_reboot
 from hadoctor.diagnosis.stop import ExaminedCluster, ResourceChange, StopPlan
 from hadoctor.diagnosis.stop.fencing import fencing_faults, lost_fencing
 from hadoctor.diagnosis.stop.preconditions import why_unfit_for_test, why_unpredictable
-from hadoctor.diagnosis.stop.takeover import (
-    TakeoverJudge,
-    added_nodes,
-    message_with_ignore_hint,
-)
+from hadoctor.diagnosis.stop.takeover import TakeoverJudge, added_nodes, message_with_ignore_hint
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.drbd_status import Drbd
 from hadoctor.facts.node.readiness import NeedKind, Readiness
-from hadoctor.facts.node.replication import (
-    CopyState,
-    ReplicaReports,
-    why_not_rejoining,
-)
+from hadoctor.facts.node.replication import CopyState, ReplicaReports, why_not_rejoining
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
@@ -37,10 +29,7 @@ from hadoctor.phrase import listed, quoted
 from hadoctor.scheduler.daemons import daemons_of, harm_on_leaving_node, harm_on_staying_node
 from hadoctor.scheduler.moves import ActiveNodes
 from hadoctor.scheduler.objection import Objection, Risk, StopKind
-from hadoctor.scheduler.plan.stop import (
-    Handover,
-    corosync_members,
-)
+from hadoctor.scheduler.plan.stop import Handover, corosync_members
 from hadoctor.scheduler.remaining_quorum import RemainingQuorum, quorum_after_stop
 
 _STACK_FAILS = (

@@ -9,10 +9,7 @@ from hadoctor.command import sh
 from hadoctor.diagnosis.stop import ExaminedCluster, StopAnswer, StopCommand, StopPlan
 from hadoctor.diagnosis.stop.judge import judge_stop
 from hadoctor.scheduler.objection import StopKind
-from hadoctor.scheduler.plan.stop import (
-    predict_handover,
-    with_stopped_offline,
-)
+from hadoctor.scheduler.plan.stop import predict_handover, with_stopped_offline
 from hadoctor.scheduler.simulate import Scheduler
 
 WAIT_SECONDS = 600

@@ -179,7 +179,8 @@ def _evidence(change: ResourceChange) -> str:
         return ", where it may not work"
     if change.action in ("down", "unmanaged", "continue"):
         return ""
-    if change.unknown:
+    # What restarts in a guest is never checked.
+    if change.unknown or (change.action == "restart" and change.unchecked):
         return " (not checked)"
     return ", whose replica is current" if change.replica_current else ", which passes the checks"
 
