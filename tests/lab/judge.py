@@ -28,6 +28,7 @@ SHORT_OUTAGE = 12.0
 WEB_SERVER_MOVE = 8.0
 """The stop and the start of nginx add at most these seconds to a move."""
 _PREDICTION = re.compile(r"^( *)(?=\S).*\bpredict(?:s|ion by\b.*):\n((?:\1 +.*\n)+)", re.MULTILINE)
+_STOP_OF_INSTANCES = re.compile(r"(?:stops|restart\w*) on ((?:\w+\d(?:, | and )?)+)")
 _HOST = re.compile(r"\b(?:n|node)(\d+)\b")
 
 
@@ -119,7 +120,8 @@ def _is_named(action: Action, observed: Observed) -> bool:
         return any(re.search("OUTAGE|promot|demot|primary|restart", line) for line in lines)
     if action.subject in before.clones:
         number = action.machine.removeprefix("n")
-        return any("OUTAGE" in line or number in _HOST.findall(line) for line in lines)
+        stops = " ".join(hosts for line in lines for hosts in _STOP_OF_INSTANCES.findall(line))
+        return number in _HOST.findall(stops) or any("OUTAGE" in line for line in lines)
     return bool(lines)
 
 
