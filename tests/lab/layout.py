@@ -286,6 +286,9 @@ def _cib(layout: Layout, plan: Plan) -> str:
         resources += _primitive("vm", _DUMMY, {}, _SLOW_MONITOR, meta=connection)
         resources += _primitive("in-guest", _DUMMY, {}, _SLOW_MONITOR)
         constraints += _banned("in-guest", "#uname", "ne", GUEST)
+        if layout.unfencing:
+            # Pacemaker fences a guest without a device, but needs one to unfence it.
+            resources += _fence_device(GUEST)
     if layout.remote:
         resources += _remote_node()
         constraints += f'<rsc_location id="prefers" rsc="at-remote" node="{REMOTE}" score="500"/>'
@@ -302,7 +305,6 @@ def _cib(layout: Layout, plan: Plan) -> str:
 
 def _remote_node() -> str:
     agent = 'class="ocf" provider="pacemaker" type="remote"'
-    device = 'class="stonith" type="fence_lab"'
     connection = _primitive(REMOTE, agent, {"server": four(REMOTE, 0)}, 'interval="30s"')
     # Without the recommended timeouts, each run would also repair those.
     timeouts = "".join(
@@ -311,9 +313,14 @@ def _remote_node() -> str:
     )
     return (
         connection.replace("<operations>", f"<operations>{timeouts}")
-        + _primitive(f"fence-{REMOTE}", device, {"pcmk_host_list": REMOTE}, _SLOW_MONITOR)
+        + _fence_device(REMOTE)
         + _primitive("at-remote", _DUMMY, {}, _SLOW_MONITOR)
     )
+
+
+def _fence_device(target: str) -> str:
+    agent = 'class="stonith" type="fence_lab"'
+    return _primitive(f"fence-{target}", agent, {"pcmk_host_list": target}, _SLOW_MONITOR)
 
 
 def _banned(resource: str, attribute: str, operation: str, value: str) -> str:
