@@ -17,6 +17,8 @@ _ALLOWANCE = re.compile(
 )
 _GATE = (
     re.compile(r"why not automatic: (.*)\n(?: +.*\n)*? +.*Do not follow these steps"),
+    # A refused rollout that has no commands for the administrator ends with the reason.
+    re.compile(r"why not automatic: (.*)\n\n"),
     re.compile(r"^ *not started: (.*)", re.MULTILINE),
     re.compile(r"not applied: (a node could be fenced)"),
 )
