@@ -16,9 +16,9 @@ if TYPE_CHECKING:
 def write_page(report: Report, diagnosis: Diagnosis | None, stream: TextIO) -> None:
     """Writes the HTML page. It first simulates the loss of each node for the clusters that have no such
     verdict yet."""
+    from hadoctor.diagnosis.verdicts import verdicts
     from hadoctor.report.html import render
     from hadoctor.report.html.clusters import clusters_of
-    from hadoctor.scheduler.verdict.configurations import verdicts
 
     all_verdicts = report.verdicts or ()
     known = {verdict.path for verdict in all_verdicts}

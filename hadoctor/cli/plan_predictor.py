@@ -25,6 +25,7 @@ from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
 from hadoctor.collect.inputs.notations import recognise
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
 from hadoctor.collect.pasted.corosync_conf import pasted_corosync_confs
+from hadoctor.diagnosis.stop.loss import objections_to_loss
 from hadoctor.engine.pipeline import run
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -215,7 +216,9 @@ class Predictor:
         )
         try:
             with showing_progress("asking the scheduler"), cluster.scheduler(TIMEOUT) as scheduler:
-                prediction, before, after = predict(scheduler, change, old, mode)
+                prediction, before, after = predict(
+                    scheduler, change, old, objections_to_loss, mode
+                )
         except SchedulerError as error:
             fail(str(error), Exit.INPUT)
         remarks = [remark for subject in new for remark in subject.suppression_comments]

@@ -17,6 +17,6 @@ which has the steps of `hadoctor check`.
 * `health` gives the verdict that every format prints, and `coverage` says what it does not cover.
 * `planned_states` lists the nodes that are out of service on purpose.
 * `stop/` says what the standby, stop or loss of nodes does, by what `examined_nodes` knows of them. It asks
-  `reboot` whether the nodes would come back.
+  `reboot` whether the nodes would come back. `verdicts` asks it for each configuration of a check.
 * `wait_conditions` says whether the cluster is ready after planned work, and `survival` whether it would
   survive the loss of a node. Both use the member that `member_view` chooses."""

@@ -52,7 +52,7 @@ def check_inputs(
         report = with_all_errors_counted(report)
     report = _with_inputs(report, inputs, subjects)
     if steps.simulate_node_losses:
-        from hadoctor.scheduler.verdict.configurations import verdicts
+        from hadoctor.diagnosis.verdicts import verdicts
 
         report = report._replace(verdicts=verdicts(subjects))
     if steps.baseline:

@@ -57,7 +57,7 @@ def test_pasted_journals(run, tmp_path, name):
 
 @pytest.mark.real
 def test_all_formats_of_a_bundle(run, monkeypatch):
-    monkeypatch.setattr("hadoctor.scheduler.verdict.configurations.verdicts", lambda files: ())
+    monkeypatch.setattr("hadoctor.diagnosis.verdicts.verdicts", lambda files: ())
     bundle = FIXTURES / "bundles" / "fenced-crmsh4.tar.xz"
     logged = run("history", bundle)["incidents"][-1]
     first, *others = run("diagnose", bundle)["findings"]

@@ -37,7 +37,7 @@ def said(tmp_path, capsys):
 
 @pytest.fixture(autouse=True)
 def without_predictions(monkeypatch):
-    monkeypatch.setattr("hadoctor.scheduler.verdict.configurations.verdicts", lambda files: ())
+    monkeypatch.setattr("hadoctor.diagnosis.verdicts.verdicts", lambda files: ())
 
 
 def saved(folder: Path, nodes) -> list[Path]:

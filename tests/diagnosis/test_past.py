@@ -124,7 +124,7 @@ def test_a_pasted_symptom_is_not_an_incident(line, tmp_path, capsys):
 @pytest.mark.real
 @pytest.mark.parametrize("name", ["fenced-crmsh4", "differs-crmsh4"])
 def test_pictures_come_before_info_findings(name, monkeypatch):
-    monkeypatch.setattr("hadoctor.scheduler.verdict.configurations.verdicts", lambda files: ())
+    monkeypatch.setattr("hadoctor.diagnosis.verdicts.verdicts", lambda files: ())
     page = html("diagnose", FIXTURES / "bundles" / f"{name}.tar.xz")
     pictures = page.index('class="lanes"'), page.index('id="pictures"')
     assert max(pictures) < page.index("For information")

@@ -14,6 +14,7 @@ from hadoctor.cli.options import DEFAULT_OPTIONS
 from hadoctor.diagnosis.run import diagnose
 from hadoctor.diagnosis.stop import StopAnswer
 from hadoctor.diagnosis.survival import survival
+from hadoctor.diagnosis.verdicts import verdicts
 from hadoctor.engine.registry import selection_of
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.node.running_corosync import RunningMap
@@ -23,7 +24,6 @@ from hadoctor.repair.drill_start import DrillRequest, prepare_drill
 from hadoctor.repair.gate import Gate, local_gate
 from hadoctor.repair.rollout.actions import UNITS
 from hadoctor.scheduler.objection import Risk
-from hadoctor.scheduler.verdict.configurations import verdicts
 from tests.generated import rounds
 from tests.repair.changes import restart, rollout, standby
 from tests.repair.drill.examined import DOCUMENTS, settled, snapshots_of

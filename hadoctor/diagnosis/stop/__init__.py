@@ -1,9 +1,10 @@
 """Says what the standby, stop or loss of nodes does. This module has the question and the answer.
 
-* `judge` is the one function that answers, for `plan --stop`, drills, the gate and the gauges.
+* `judge` is the one function that answers, for `plan --stop`, the verdict, the gauges, drills and the gate.
 * `preconditions` says whether the state of the cluster allows an answer, and a drill.
 * `takeover` says whether the remaining nodes can serve the resources.
 * `fencing` says whether the remaining nodes can still fence.
+* `loss` asks for the verdict, which knows only a configuration.
 * `plan` adds the commands that `plan --stop` prints."""
 
 from __future__ import annotations

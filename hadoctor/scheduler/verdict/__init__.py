@@ -2,7 +2,7 @@
 
 This module has the types that the reports show.
 
-* `configurations` selects the configurations of a run, and `survive` simulates each.
+* `survive` simulates a configuration. `diagnosis.verdicts` selects those of a run, and supplies the judge.
 * `slow_colocations` recognises those that the scheduler cannot place in time.
 * `takeovers` starts from the status of a running cluster, and checks the nodes that would take over."""
 

@@ -10,8 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.facts import Facts
-from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.cluster import ClusterState, ResourceState, without_instance_number
 from hadoctor.facts.reasons import Reasons, WhyDownQuestion
 from hadoctor.model.cib.releases import SCHEMA_NAMES, first_release_with_schema
 from hadoctor.model.corosync import Corosync
@@ -19,7 +18,7 @@ from hadoctor.model.pacemaker.fencing_coverage import FencingPredictor
 from hadoctor.model.pacemaker.node_attributes import marker_attributes
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.watchdog_fencing import is_sbd_running
-from hadoctor.scheduler.daemons import daemons_of, harm_on_staying_node, is_dlm
+from hadoctor.scheduler.daemons import is_dlm
 from hadoctor.scheduler.initial_cib import InitialCib, build_initial_cib
 from hadoctor.scheduler.moves import active_nodes, find_moves, guest_node_name
 from hadoctor.scheduler.node_loss import state_after_loss
@@ -69,8 +68,15 @@ class Configuration(NamedTuple):
     """Resources and the nodes where they run now, if the configuration comes from a node."""
 
 
+LossJudge = Callable[[Configuration, str, Transition, ClusterState], Iterable[Objection]]
+"""Returns the objections to the loss of a node, given the cluster before it and the state after it."""
+
+
 def simulate_losses(
-    configuration: Configuration, timeout: float = TIMEOUT, route: SshRoute | None = None
+    configuration: Configuration,
+    judge: LossJudge,
+    timeout: float = TIMEOUT,
+    route: SshRoute | None = None,
 ) -> Verdict:
     """Returns the verdict on a configuration.
 
@@ -86,7 +92,7 @@ def simulate_losses(
         with Scheduler(
             min(timeout, SHORT_TIMEOUT) if slow_colocation else timeout, route
         ) as scheduler:
-            return LossSimulator(configuration, scheduler, initial.nodes).verdict(initial)
+            return LossSimulator(configuration, scheduler, initial.nodes, judge).verdict(initial)
     except SchedulerError as error:
         if slow_colocation and isinstance(error, TooSlowError):
             return Verdict(
@@ -96,20 +102,24 @@ def simulate_losses(
 
 
 class LossSimulator:
-    """Runs the simulations for one configuration."""
+    """Runs the simulations for one configuration. Without a `judge`, a loss has only what the scheduler
+    sees."""
 
     def __init__(
-        self, configuration: Configuration, scheduler: Scheduler, nodes: tuple[str, ...]
+        self,
+        configuration: Configuration,
+        scheduler: Scheduler,
+        nodes: tuple[str, ...],
+        judge: LossJudge | None = None,
     ) -> None:
         self.configuration = configuration
+        self.judge = judge
         self.pacemaker = configuration.pacemaker
         self.corosync = configuration.corosync
         self.scheduler = scheduler
         self.nodes = nodes
         self.absent: Sequence[str] = ()
         """The nodes that are offline from the start."""
-        self.facts = Facts({})
-        """The facts of a member, which stand for those of the others."""
         self.is_explained: Callable[[str, str], bool] = lambda resource, lost: False
         """Tells whether the reason why a resource is down after the loss of a node needs no search."""
         self.is_large = len(self.pacemaker.primitives) >= LARGE_CLUSTER_PRIMITIVES
@@ -252,7 +262,8 @@ class LossSimulator:
             cause = "" if policy == "ignore" else no_quorum
         if not after.finished:
             notes.append("the cluster never settles: there are always new actions")
-        for objection in self._harm_by_daemons(node, before.state, quorate=quorum.quorate):
+        objections = self.judge(self.configuration, node, before, after.state) if self.judge else ()
+        for objection in objections:
             after = after._replace(state=self._state_after_harm(objection, after.state))
             if not cause:
                 cause = objection.text
@@ -269,23 +280,16 @@ class LossSimulator:
             placement=self._placement(after.state),
         )
 
-    def _harm_by_daemons(
-        self, lost: str, state: ClusterState, *, quorate: bool
-    ) -> Iterator[Objection]:
-        two_node = self.corosync is not None and self.corosync.votes.two_node_in_force
-        if quorate and not two_node:
-            return
-        for node in self.nodes:
-            if node != lost and node not in self.absent:
-                daemons = daemons_of(node, self.facts, self.pacemaker, state)
-                yield from harm_on_staying_node(
-                    daemons, two_node=two_node, loses_quorum=not quorate
-                )
-
     def _state_after_harm(self, objection: Objection, state: ClusterState) -> ClusterState:
         if objection.risk is Risk.WATCHDOG:
             return state_after_loss(state, objection.subject, self.pacemaker)
-        resources = (item._replace(nodes=()) if is_dlm(item) else item for item in state.resources)
+
+        def is_down(resource: ResourceState) -> bool:
+            if objection.risk is Risk.DLM:
+                return is_dlm(resource)
+            return without_instance_number(resource.id) == objection.subject
+
+        resources = (item._replace(nodes=()) if is_down(item) else item for item in state.resources)
         return state._replace(resources=tuple(resources))
 
     def _count_running(self, state: ClusterState) -> int:

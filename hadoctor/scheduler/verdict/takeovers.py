@@ -64,7 +64,6 @@ def check_takeovers(
         scheduler,
         tuple(node.name for node in members),
     )
-    simulator.facts = facts
     simulator.absent = [node.name for node in members if not node.online]
     checker = _TakeoverChecker(simulator, cluster, replications, readiness)
     simulator.is_explained = lambda resource, node: (

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from hadoctor.collect.inputs.files import from_bytes
+from hadoctor.diagnosis.verdicts import verdicts
 from hadoctor.facts.subject import Subject
 from hadoctor.scheduler.verdict import Loss, Verdict
-from hadoctor.scheduler.verdict.configurations import verdicts
 from hadoctor.target import DEFAULT_TARGETS
 
 FENCED = """

@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from bench.verdict import apart
+from hadoctor.diagnosis.stop.loss import objections_to_loss
 from hadoctor.scheduler import simulate
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.scheduler.verdict import survive
@@ -162,7 +163,7 @@ def test_judge_takes_the_first_schema_that_the_scheduler_knows() -> None:
     pacemaker = subject.facts.get(Pacemaker)
     assert isinstance(pacemaker, Pacemaker)
     given = Configuration("a.crm", pacemaker, None, None, ("pacemaker-9.9", "pacemaker-3.0"))
-    assert not simulate_losses(given).unchecked
+    assert not simulate_losses(given, objections_to_loss).unchecked
 
 
 @pytest.mark.real

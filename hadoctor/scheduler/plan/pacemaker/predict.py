@@ -54,7 +54,7 @@ from hadoctor.scheduler.plan.pacemaker.simulated_status import SimulatedStatus, 
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError
 from hadoctor.scheduler.situation import build_situation, has_status
 from hadoctor.scheduler.verdict import Verdict
-from hadoctor.scheduler.verdict.survive import Configuration, simulate_losses
+from hadoctor.scheduler.verdict.survive import Configuration, LossJudge, simulate_losses
 from hadoctor.scheduler.without_monitors import without_monitors
 from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.element import Element
@@ -93,7 +93,11 @@ class PredictionResult(NamedTuple):
 
 
 def predict(
-    scheduler: Scheduler, change: ProposedChange, old: OldCluster, mode: LoadMode | None = None
+    scheduler: Scheduler,
+    change: ProposedChange,
+    old: OldCluster,
+    judge: LossJudge,
+    mode: LoadMode | None = None,
 ) -> PredictionResult:
     """Predicts the effects of a change. `mode` overrides the automatic choice of how its text is
     applied."""
@@ -116,7 +120,7 @@ def predict(
     except ExistsError:
         # The script creates an object that already exists, so it is taken for a new version of the script
         # that built the cluster. Start again, and read it as the whole configuration.
-        return predict(scheduler, change, old, LoadMode.REPLACE)
+        return predict(scheduler, change, old, judge, LoadMode.REPLACE)
     except SchedulerError as error:
         simulation.unknown.append(PredictionNote(str(error)))
     except RejectedError as error:
@@ -127,10 +131,14 @@ def predict(
     if simulation.commits[1:]:
         simulation.assumed.append("the cluster is idle before each commit")
     verdict = (
-        _simulate_losses(simulation, simulation.pacemaker, old) if simulation.commits else None
+        _simulate_losses(simulation, simulation.pacemaker, old, judge)
+        if simulation.commits
+        else None
     )
     fails_on_loss = verdict is not None and not all(loss.survived for loss in verdict.losses)
-    earlier_losses = _simulate_losses(simulation, initial, old).losses if fails_on_loss else None
+    earlier_losses = (
+        _simulate_losses(simulation, initial, old, judge).losses if fails_on_loss else None
+    )
     prediction = PacemakerPrediction(
         load_mode,
         f"{CRM_SIMULATE} {version}".strip(),
@@ -365,11 +373,11 @@ def _note_masked_values(simulation: SimulatedCluster, old: OldCluster) -> None:
 
 
 def _simulate_losses(
-    simulation: SimulatedCluster, pacemaker: Pacemaker, old: OldCluster
+    simulation: SimulatedCluster, pacemaker: Pacemaker, old: OldCluster, judge: LossJudge
 ) -> Verdict:
     """Returns whether a cluster with this configuration would survive the loss of each node."""
     schema = simulation.status.attributes.get("validate-with") or newest_schema(pacemaker.target)
     # The schema `none` turns off validation, which takes half of the time of a run.
     schemas = ("none", schema) if simulation.status.schema_is_current else (schema,)
     configuration = Configuration("", pacemaker, old.corosync, old.text.file.cib, schemas)
-    return simulate_losses(configuration, route=old.route)
+    return simulate_losses(configuration, judge, route=old.route)

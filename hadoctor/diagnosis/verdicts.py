@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from hadoctor.collect.inputs.notations import NOTATIONS
+from hadoctor.diagnosis.stop.loss import objections_to_loss
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.pacemaker_file import PacemakerFile
@@ -36,7 +37,7 @@ def verdicts(subjects: Iterable[Subject]) -> tuple[Verdict, ...]:
         text = render(configuration.pacemaker.configuration)
         if text not in seen:
             seen.add(text)
-            results.append(simulate_losses(configuration))
+            results.append(simulate_losses(configuration, objections_to_loss))
     return tuple(results)
 
 
