@@ -27,6 +27,19 @@ def configuration(cib: bytes) -> str:
     return f"{version(cib)} {'' if section is None else ET.canonicalize(ET.tostring(section))}"
 
 
+def without_guest_connections(cib: bytes) -> bytes:
+    """Returns the CIB without the primitives that the scheduler adds for the connections to guests.
+
+    crm_simulate saves them with its input. The next run would add them again, and fence the guests."""
+    if b"internal_rsc" not in cib:
+        return cib
+    root = ET.fromstring(cib)
+    for resources in root.iterfind("configuration/resources"):
+        marker = "meta_attributes/nvpair[@name='internal_rsc']"
+        resources[:] = [resource for resource in resources if resource.find(marker) is None]
+    return ET.tostring(root)
+
+
 def was_edited(before: bytes, after: bytes, agent_attributes: Sequence[str]) -> bool:
     """Returns whether a configuration has changed, apart from the properties and node attributes that agents
     write. `agent_attributes` are shell patterns for their names. If there are any, the version of the CIB is

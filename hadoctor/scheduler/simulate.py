@@ -21,6 +21,7 @@ from hadoctor.collect.probe.crm_mon_xml import read_cluster
 from hadoctor.collect.probe.world import ENVIRONMENT, PROGRAM_FOLDERS, SCRATCH_VARIABLES
 from hadoctor.collect.probe.xml_output import parse_xml_output
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.scheduler.cib_xml import without_guest_connections
 from hadoctor.scheduler.graph import GraphAction, parse_graph
 from hadoctor.scheduler.graph_summary import summarize_graph
 from hadoctor.scheduler.recording import record_unfencing
@@ -171,7 +172,7 @@ class Scheduler:
     def plan(self, cib: bytes, *options: str) -> tuple[bytes, bytes]:
         """Returns the CIB with the changes that the options make, and the graph of its next transition."""
         result = self._run(cib, ("--run", *options), (_INPUT, _GRAPH))
-        return _saved_file(result, _INPUT), _saved_file(result, _GRAPH)
+        return _saved_input(result), _saved_file(result, _GRAPH)
 
     def plan_and_record(self, cib: bytes) -> tuple[bytes | None, list[GraphAction]]:
         """Returns the CIB after its next transition, and the graph of that transition, from a single run.
@@ -206,7 +207,7 @@ class Scheduler:
             return result
         if self._truncates_xml and options:
             # Apply the options in a run of their own, so that the simulation needs none.
-            cib, options = _saved_file(self._run(cib, ("--run", *options), (_INPUT,)), _INPUT), ()
+            cib, options = _saved_input(self._run(cib, ("--run", *options), (_INPUT,))), ()
         result = self._run(cib, ("--simulate", "--output-as=xml", *options), (_OUTPUT, _GRAPH))
         if _FINAL_STATE in result.out:
             return result
@@ -256,6 +257,10 @@ def _saved_file(result: SandboxResult, option: str) -> bytes:
     if option not in result.written:
         raise _rejection_error(result)
     return result.written[option]
+
+
+def _saved_input(result: SandboxResult) -> bytes:
+    return without_guest_connections(_saved_file(result, _INPUT))
 
 
 def _saved_graph(result: SandboxResult) -> list[GraphAction]:

@@ -45,3 +45,11 @@ def test_a_guest_is_fenced_by_a_restart_of_its_machine():
     transition = after(GUEST + FENCED, "--op-inject", "guest_monitor_30000@alice=1")
     assert transition.fenced == {"guest"}
     assert {"restart vm on alice", "restart inside on guest"} <= {*map(str, transition.actions)}
+
+
+def test_an_event_that_is_saved_first_does_not_fence_a_guest():
+    with Scheduler(120.0) as scheduler:
+        rested = settle(scheduler, cluster(TWO + GUEST + FENCED)[1])
+        alone = settle(scheduler, rested.cib, "--node-fail", "bob")
+        joined = settle(scheduler, scheduler.plan(alone.cib, "--node-up", "bob")[0])
+    assert (alone.fenced, joined.fenced, joined.finished) == ({"bob"}, set(), True)
