@@ -80,6 +80,8 @@ class DrillOutcome(NamedTuple):
     """The nodes that were not examined, each with the reason."""
     brought_back: tuple[Move, ...] = ()
     """The moves with which resources that did not work on their new node were brought back."""
+    answering_again: tuple[DrillOutage, ...] = ()
+    """The addresses and ports that were silent until those moves."""
 
     @property
     def passed(self) -> bool:
@@ -234,12 +236,16 @@ class _Drill:
             problems=(*outcome.problems, *(fault.text for fault in faults)),
             unexamined={**after.unexamined, **outcome.unexamined},
         )
-        silent = (gap.resource for gap in outcome.gaps if gap.back and not gap.back.ended)
-        broken = sorted({*silent, *(fault.subject for fault in faults)})
+        silent = [gap for gap in outcome.gaps if gap.back and not gap.back.ended]
+        broken = sorted({*(gap.resource for gap in silent), *(fault.subject for fault in faults)})
         nodes = sorted(stranded_on(plan.examination, after, broken))
         if nodes and (why := self._bring_back(nodes, after, signals)):
             text = f"could not move {quoted(broken)} back from {listed(nodes)}: {why}"
             return self.outcome._replace(problems=(*self.outcome.problems, text))
+        if nodes and silent:
+            still_silent = self.meter.silent_since(self._changed_at)
+            again = tuple(gap for gap in silent if gap.resource not in still_silent)
+            return self.outcome._replace(answering_again=again)
         return self.outcome
 
     def _bring_back(self, nodes: list[str], after: Examination, signals: DeferSignals) -> str:
@@ -258,6 +264,7 @@ class _Drill:
         start = _InitialState(state._replace(resources=expected.before.resources), cib)
         second = _Drill(self.world, self.session, plan, start, self.notify, self._stack)
         result = second.run(signals)
+        self._changed_at = second._changed_at
         moved = {move.resource for move in result.elsewhere}
         self.outcome = self.outcome._replace(
             brought_back=result.elsewhere,

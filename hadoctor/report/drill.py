@@ -79,10 +79,12 @@ def outcome_lines(outcome: DrillOutcome) -> Lines:
                 ("plain", printable(stays)),
                 ("dim", ": the cluster does not move it back"),
             ]
-    for move in outcome.brought_back:
-        yield [HANG, ("plain", f"  moved back: {_format_move(move)}")]
     for problem in outcome.problems:
         yield [("error", "  problem"), ("plain", ": "), HANG, ("plain", printable(problem))]
+    for move in outcome.brought_back:
+        yield [HANG, ("plain", f"  then moved back: {_format_move(move)}")]
+    for gap in outcome.answering_again:
+        yield [HANG, ("plain", f"  {gap.target} ({printable(gap.resource)}) answers again")]
     style, verdict = _verdict(outcome)
     if outcome.unexamined and not outcome.refused:
         verdict += f"; not examined: {printable(listed(list(outcome.unexamined)))}"

@@ -192,6 +192,19 @@ def test_a_service_that_does_not_work_on_its_new_node_is_moved_back(trial):
     assert len(outcome.problems) == 1
 
 
+@table("still_silent", {"it answers": set(), "it does not": {"app"}})
+def test_it_is_measured_again_after_it_was_moved_back(trial, monkeypatch, still_silent):
+    silence = Silence(9.0, 0.05, ended=False)
+    gap = DrillOutage("app", "10.0.0.9", silence, silence, port=80)
+    monkeypatch.setattr(
+        OutageMeter, "gaps", lambda meter, *_: [gap] if trial.calls[2:] == [] else []
+    )
+    monkeypatch.setattr(OutageMeter, "silent_since", lambda *_: still_silent)
+    outcome = trial.run()
+    assert (outcome.passed, bool(outcome.brought_back)) == (False, True)
+    assert outcome.answering_again == (() if still_silent else (gap,))
+
+
 @table("way_back", {
     "it would go to a third node": Handover(ON_N2, {"app": ActiveNodes(("n3",))}),
     "it would be down": Handover(ON_N2, {}, {"app": False}, DOWN),

@@ -151,6 +151,15 @@ class OutageMeter:
             time.sleep(REQUEST_INTERVAL)
         return time.monotonic()
 
+    def silent_since(self, moment: float) -> set[str]:
+        """Returns the resources whose address or port has answered before, but not since this moment."""
+        self.wait_for_ports()
+        return {
+            target.resource
+            for target, poller in self._pollers.items()
+            if poller.reply_times and poller.reply_times[-1] < moment
+        }
+
     def gaps(
         self,
         spans: Sequence[tuple[float, float]],
