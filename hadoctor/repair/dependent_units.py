@@ -1,4 +1,4 @@
-"""Asks systemd which other units stop with corosync or Pacemaker. Nothing starts them again by itself."""
+"""Asks systemd which units stop with corosync or Pacemaker, and whether they have started again."""
 
 from __future__ import annotations
 
@@ -10,13 +10,17 @@ from hadoctor.collect.probe.identity.host import runs_systemd
 from hadoctor.collect.probe.systemd.show import read_show
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import without_instance_number
+from hadoctor.model.pacemaker.services import UNIT_CLASSES, service_units
+from hadoctor.repair.health import ResourceHealth
 from hadoctor.repair.rollout.actions import UNITS
 from hadoctor.repair.rollout.allowlist import is_unit_name
 
 UnitsByNode = Mapping[str, tuple[str, ...]]
-_STOPS_THESE = ("RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf")
-_STOPS_WITH = ("Requires", "Requisite", "BindsTo", "PartOf")
-_PROPERTIES = ("Id", "ActiveState", "RefuseManualStart", "DropInPaths", *_STOPS_THESE, *_STOPS_WITH)
+_STOPS_THESE = ("RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo")
+_STOPS_WITH = ("Requires", "Requisite", "BindsTo", "PartOf", "StopPropagatedFrom")
+_STATE = ("Id", "ActiveState", "InvocationID", "RefuseManualStart", "DropInPaths")
+_PROPERTIES = (*_STATE, *_STOPS_THESE, *_STOPS_WITH)
 _STACK = frozenset(f"{unit}.service" for unit in UNITS)
 _MANAGED = re.compile(r"/50-pacemaker\.conf(?: |$)")
 """The drop-in that Pacemaker adds to a unit while it runs that unit."""
@@ -44,10 +48,12 @@ def running_dependents(
     )
 
 
-def confirmed_dependents(world: World, names: Collection[str]) -> tuple[str, ...]:
-    """Returns those of the units that stop with the cluster according to this node's systemd. The names come
-    from the record of a run, which another node could forge."""
-    shown, confirmed = _show(world, names), set(_STACK)
+def confirmed_dependents(
+    world: World, names: Collection[str], daemons: Iterable[str] = UNITS
+) -> tuple[str, ...]:
+    """Returns those of the named units that stop with these daemons according to this node's systemd, whether
+    they are active or not. The names may come from the record of a run, which another node could forge."""
+    shown, confirmed = _show(world, names), {f"{daemon}.service" for daemon in daemons}
     while more := {
         name
         for name, unit in shown.items()
@@ -55,6 +61,33 @@ def confirmed_dependents(world: World, names: Collection[str]) -> tuple[str, ...
     }:
         confirmed |= more
     return tuple(sorted(confirmed - _STACK))
+
+
+def managed_units(state: ResourceHealth, node: str) -> dict[str, str]:
+    """Returns the unit of each resource that Pacemaker runs through systemd on a node."""
+    units = {}
+    for resource in state.cluster.resources:
+        service = state.pacemaker.resources.get(without_instance_number(resource.id))
+        agent = service and service.agent
+        if service and agent and agent.class_ in UNIT_CLASSES and node in resource.nodes:
+            units[service.id] = service_units(service)[0]
+    return {id_: unit for id_, unit in units.items() if is_unit_name(unit)}
+
+
+def managed_dependents(world: World, names: Collection[str], daemons: Collection[str]) -> list[str]:
+    """Returns the units of resources that stop with these daemons. `names` are those on the node.
+
+    A printed procedure can only ask the node that prints it, where they may not be active."""
+    if not names:
+        return []
+    active = running_dependents(world, daemons, managed=True)
+    return sorted({*active, *confirmed_dependents(world, names, daemons)} & {*names})
+
+
+def invocations(world: World, names: Collection[str]) -> dict[str, str]:
+    """Returns systemd's ID of the last start of each unit that has one."""
+    ids = {name: unit.get("InvocationID", "") for name, unit in _show(world, names).items()}
+    return {name: id_ for name, id_ in ids.items() if id_}
 
 
 def stopped_units(world: World, names: Collection[str]) -> tuple[str, ...]:

@@ -2,12 +2,13 @@
 
 The CIB has the last operation of each resource on all nodes, even those that hadoctor cannot reach. But a
 restart of Pacemaker or a cleanup replaces that entry with a probe. The logs have every operation, so they are
-needed where that has happened."""
+needed where that has happened. Only systemd knows of a unit that was restarted without Pacemaker."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
+from contextlib import suppress
 from typing import NamedTuple
 
 from hadoctor.collect.probe.fencing.fencer import fence_history
@@ -21,6 +22,7 @@ from hadoctor.facts.logs.records import Record
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.facts.node.fencing import FenceEvent
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
+from hadoctor.repair.dependent_units import invocations, managed_units
 from hadoctor.repair.health import LiveLoss, LossKind, ResourceHealth
 from hadoctor.repair.interruptions import Instance, Stop, active_instances, interruptions
 from hadoctor.repair.refusal import RefusedError
@@ -59,6 +61,7 @@ class ActionRecord:
             for name, log in earlier.items()
         }
         self._old_fencings = set(self._fence_events(polled))
+        self._old_invocations = self._invocations(polled)
 
     def losses(self, polled: ClusterStatus, after: ResourceHealth) -> Iterator[LiveLoss]:
         """Yields the recorded actions that a comparison of the two states does not show."""
@@ -82,6 +85,11 @@ class ActionRecord:
         stops = {stop for runs in logged for stop in _logged_stops(runs, running)}
         stops.update(
             _stops_in_cib({key: changed[key] for key in changed.keys() - harmless}, running)
+        )
+        stops.update(
+            Stop(*instance)
+            for instance, invocation in self._invocations(polled).items()
+            if invocation != self._old_invocations.get(instance, invocation)
         )
         strays = {key for key, op in unexpected.items() if op.found_running and key not in running}
         yield from interruptions(stops, before, after.cluster, strays, "was")
@@ -122,6 +130,19 @@ class ActionRecord:
 
         operations = last_operations(after.cib, entry)
         return {instance: op for instance, op in operations.items() if is_new(instance, op)}
+
+    def _invocations(self, polled: ClusterStatus) -> dict[Instance, str]:
+        """Returns systemd's ID of the last start for each instance that ran as a unit at the beginning."""
+        ids: dict[Instance, str] = {}
+        for name in polled.nodes:
+            node = polled.uname(name)
+            units = managed_units(self._before, node) if self._before else {}
+            with suppress(RefusedError):
+                by_unit = invocations(self._access.world(name), units.values())
+                ids |= {
+                    (id_, node): by_unit[unit] for id_, unit in units.items() if unit in by_unit
+                }
+        return ids
 
     def _fenced(self, polled: ClusterStatus, lines: list[str], stops: set[Stop]) -> set[str]:
         start = min(self._since.values(), default=0.0)

@@ -15,7 +15,7 @@ from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.replication import score_attribute, why_not_rejoining
 from hadoctor.phrase import listed
 from hadoctor.repair.connections import attribute_losses, connection_losses
-from hadoctor.repair.dependent_units import running_dependents
+from hadoctor.repair.dependent_units import managed_dependents, managed_units
 from hadoctor.repair.handover import handover_objections
 from hadoctor.repair.health import (
     VETO,
@@ -62,7 +62,6 @@ from hadoctor.scheduler.transition import ClusterAction
 
 _LOSSES_OF_ANY_STANDBY = (LossKind.PAUSE, LossKind.INSTANCE, LossKind.REPLICA)
 """The losses that every standby causes, so they need no consent of their own."""
-_AGENTS_OF_UNITS = ("systemd:", "service:")
 
 
 def starts_pacemaker(command: Argv) -> bool:
@@ -401,16 +400,13 @@ class Simulation:
         if state is None:
             return
         self._side_effects += connection_losses(state, names, self._restored(state))
-        running = (resource for resource in state.cluster.resources if {*resource.nodes} & {*names})
-        if self._resources_stay and any(
-            resource.agent.startswith(_AGENTS_OF_UNITS) for resource in running
-        ):
-            for node in action.nodes:
-                for unit in running_dependents(
-                    self._access.world(node), action.units, managed=True
-                ):
-                    text = f"{unit} stops with the cluster on {node}, even in maintenance mode"
-                    self._side_effects.append(LiveLoss(LossKind.UNIT, unit, text))
+        if not self._resources_stay:
+            return
+        for node in action.nodes:
+            units = managed_units(state, self._status.uname(node)).values()
+            for unit in managed_dependents(self._access.world(node), units, action.units):
+                text = f"{unit} stops with the cluster on {node}, even in maintenance mode"
+                self._side_effects.append(LiveLoss(LossKind.UNIT, unit, text))
 
     def _start(self, action: Start | WhileStopped) -> None:
         nodes = action.nodes

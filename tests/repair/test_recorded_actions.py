@@ -6,11 +6,12 @@ import re
 import time
 
 from hadoctor.collect.probe.tasks.action_logs import PACEMAKER_LOG
+from hadoctor.repair import dependent_units
 from hadoctor.repair.health import Approval
 from hadoctor.repair.step import Disruption
 from hadoctor.repair.verification import Baseline
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
-from tests.repair.fake_cluster import APP, DATABASE, POWER, Cluster
+from tests.repair.fake_cluster import APP, DATABASE, POWER, Cluster, Resource
 from tests.repair.tables import table
 
 NEW_YEAR = time.mktime((2026, 1, 1, 0, 0, 0, 0, 0, -1))
@@ -78,6 +79,18 @@ def test_what_the_cib_shows(task, messages, expected):
     cluster, baseline = watched()
     record_in_cib(cluster, task)
     log(cluster, *messages)
+    assert texts(baseline) == expected
+
+
+@table("later, expected", {
+    "the same start": ("first", ""),
+    "another start": ("second", "shop was restarted on n1"),
+})  # fmt: skip
+def test_a_restart_that_bypasses_pacemaker(monkeypatch, later, expected):
+    unit = {"InvocationID": "first"}
+    monkeypatch.setattr(dependent_units, "_show", lambda _, names: dict.fromkeys(names, unit))
+    baseline = Baseline(Cluster().running(Resource("shop", agent="systemd:shop")).access, [].append)
+    unit["InvocationID"] = later
     assert texts(baseline) == expected
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.repair import simulation
+from hadoctor.repair import dependent_units, simulation
 from hadoctor.repair.health import LossKind
 from hadoctor.repair.planners.restarts import with_standby
 from hadoctor.repair.step import Disruption
@@ -150,3 +150,18 @@ def test_a_cluster_that_does_not_settle(monkeypatch):
     monkeypatch.setattr(simulation, "settle", restless)
     gate = Cluster().running(APP).gate
     assert_objects(gate.rollout(rollout(standby("1"))).objections, "would not settle")
+
+
+@table("requires, objection", {
+    "it needs corosync": ("corosync.service", "shop.service stops with the cluster on n2"),
+    "it does not": ("network.target", ""),
+})  # fmt: skip
+def test_maintenance_mode_does_not_keep_a_unit_that_needs_corosync(
+    monkeypatch, requires, objection
+):
+    def show(_, names):
+        return {name: {"Requires": requires} if name == "shop.service" else {} for name in names}
+
+    monkeypatch.setattr(dependent_units, "_show", show)
+    cluster = Cluster("12", quorum=TWO_NODE).running(Resource("shop", "2", "systemd:shop"))
+    assert_objects(cluster.gate.predict_printed(ROLLING).objections, objection)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hadoctor.collect.probe.world import CommandResult
-from hadoctor.repair.dependent_units import running_dependents
+from hadoctor.repair.dependent_units import managed_dependents, running_dependents
 from hadoctor.repair.health import Approval
 from hadoctor.repair.planners.script import script
 from hadoctor.repair.rollout.record import RunState, encode_record, read_record
@@ -56,6 +56,21 @@ def test_systemd_says_which_units_stop():
     _, node = with_units()
     assert running_dependents(node) == (NOTIFYD, "traps.service")
     assert running_dependents(node, managed=True) == ("web.service",)
+
+
+def test_a_unit_to_which_the_stop_is_propagated(monkeypatch):
+    monkeypatch.setitem(UNITS, NOTIFYD, "Requires=corosync.service\nPropagatesStopTo=traps.service")
+    monkeypatch.setitem(UNITS, "traps.service", f"StopPropagatedFrom={NOTIFYD}")
+    sessions, node = with_units()
+    run(sessions, restart_corosync("1"))
+    assert node.runs("traps.service")
+
+
+def test_the_unit_of_a_resource_need_not_be_active_on_the_node_that_is_asked():
+    _, node = with_units()
+    names = ["idle.service", "other.service"]
+    assert managed_dependents(node, names, ["corosync"]) == ["idle.service"]
+    assert managed_dependents(node, names, ["pacemaker"]) == []
 
 
 def test_a_rollout_and_its_undo_start_them_again():
