@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 def write_page(report: Report, diagnosis: Diagnosis | None, stream: TextIO) -> None:
     """Writes the HTML page. It first simulates the loss of each node for the clusters that have no such
     verdict yet."""
+    from hadoctor.diagnosis.running_verdicts import with_present_state
     from hadoctor.diagnosis.verdicts import verdicts
     from hadoctor.report.html import render
     from hadoctor.report.html.clusters import clusters_of
@@ -24,7 +25,7 @@ def write_page(report: Report, diagnosis: Diagnosis | None, stream: TextIO) -> N
     known = {verdict.path for verdict in all_verdicts}
     for cluster in clusters_of(report.subjects):
         if cluster.path not in known:
-            all_verdicts += verdicts(cluster.files)
+            all_verdicts += with_present_state(verdicts(cluster.files), report, diagnosis)
     render(report._replace(verdicts=all_verdicts), stream, diagnosis)
 
 

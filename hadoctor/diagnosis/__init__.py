@@ -19,4 +19,5 @@ which has the steps of `hadoctor check`.
 * `stop/` says what the standby, stop or loss of nodes does, by what `examined_nodes` knows of them. It asks
   `reboot` whether the nodes would come back. `verdicts` asks it for each configuration of a check.
 * `wait_conditions` says whether the cluster is ready after planned work, and `survival` whether it would
-  survive the loss of a node. Both use the member that `member_view` chooses."""
+  survive the loss of a node. Both use the member that `member_view` chooses. `running_verdicts` adds
+  the answers of `survival` to the verdicts."""

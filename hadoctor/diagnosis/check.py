@@ -52,9 +52,10 @@ def check_inputs(
         report = with_all_errors_counted(report)
     report = _with_inputs(report, inputs, subjects)
     if steps.simulate_node_losses:
+        from hadoctor.diagnosis.running_verdicts import with_present_state
         from hadoctor.diagnosis.verdicts import verdicts
 
-        report = report._replace(verdicts=verdicts(subjects))
+        report = report._replace(verdicts=with_present_state(verdicts(subjects), report))
     if steps.baseline:
         report = steps.baseline.apply(report, inputs.given_names)
     if steps.find_causes and any(subject.saved_facts_path for subject in subjects):

@@ -20,11 +20,7 @@ from hadoctor.host_name import short_name
 def with_causes(report: Report) -> Report:
     """Returns the report with the findings about saved nodes arranged as causes, cluster by cluster. The
     other findings follow unchanged."""
-    clusters = [
-        _with_unique_names(cluster)
-        for cluster in group_by_cluster(list(_saved_members(report)))
-        if cluster
-    ]
+    clusters = saved_clusters(report)
     cluster_number_by_file = {
         member.subject.saved_facts_path: n
         for n, cluster in enumerate(clusters)
@@ -67,6 +63,12 @@ def with_causes(report: Report) -> Report:
         account=account,
         coverage=_combined_coverage(cluster_reports),
     )
+
+
+def saved_clusters(report: Report) -> list[tuple[Member, ...]]:
+    """Returns the nodes whose saved facts the report covers, cluster by cluster."""
+    clusters = group_by_cluster(list(_saved_members(report)))
+    return [_with_unique_names(cluster) for cluster in clusters if cluster]
 
 
 def _combined_coverage(reports: Sequence[Report]) -> Coverage | None:

@@ -353,6 +353,7 @@ def _cluster_verdict(verdict: Verdict) -> dict[str, Any]:
                 ],
                 "down": [down._asdict() for down in loss.down],
                 "notes": list(loss.notes),
+                "unverified": list(loss.unverified),
             }
             for loss in verdict.losses
         ],

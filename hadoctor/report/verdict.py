@@ -64,12 +64,18 @@ def _loss_lines(loss: Loss, limit: int) -> Iterator[list[Piece]]:
     for note in loss.notes:
         if note not in explained:
             yield [("dim", f"    {printable(note)}")]
+    for doubt in loss.unverified[:limit]:
+        yield [("dim", f"    not checked: {printable(doubt)}")]
+    if more := loss.unverified[limit:]:
+        yield [("dim", f"    not checked: {len(more)} more (-v shows them)")]
 
 
 def loss_outcome(loss: Loss) -> Piece:
     """Returns the styled result of losing a node, in a few words."""
     if loss.survived:
-        return "good", "survives"
+        return "good", "survives, as far as checked" if loss.unverified else "survives"
+    if not loss.down:
+        return "error", "outage"
     if not loss.running:
         return "error", "everything stops"
     return "error", f"{plural(len(loss.down), 'resource')} down"

@@ -12,6 +12,7 @@ import pytest
 from hadoctor.cli import plan_stop
 from hadoctor.cli.options import DEFAULT_OPTIONS
 from hadoctor.diagnosis.run import diagnose
+from hadoctor.diagnosis.running_verdicts import with_present_state
 from hadoctor.diagnosis.stop import StopAnswer
 from hadoctor.diagnosis.survival import survival
 from hadoctor.diagnosis.verdicts import verdicts
@@ -169,7 +170,8 @@ def ask_all(cluster: Cluster, monkeypatch) -> SimpleNamespace:
     printer = local_gate(cluster.access, "n1", local.facts.get(RunningMap), diagnosis)
     running = tuple(member.name for member in snapshots.members)
     request = DrillRequest("n1", 60.0, dry_run=True)
-    (verdict,) = verdicts(source for source in local.inputs if isinstance(source, Subject))
+    configured = verdicts(source for source in local.inputs if isinstance(source, Subject))
+    (verdict,) = with_present_state(configured, diagnosis.report, diagnosis)
     return SimpleNamespace(
         plan=plan_stop.answer_stop(["n1"], DEFAULT_OPTIONS, (), (), ()),
         drill=prepare_drill(cluster.nodes["n1"], lambda: diagnosis, request)[1],
@@ -194,8 +196,9 @@ def test_nobody_disagrees(monkeypatch):
         # A drill also needs all nodes, as it is not necessary.
         is_whole = all(node.daemons.strip() for node in cluster.nodes.values())
         assert any(answers.drill) == (is_unsafe or not is_whole), (case, answers)
-        # The verdict reads only the configuration, and starts with all nodes online.
-        if is_whole and answers.gauge is not None and not risks & {Risk.TAKEOVER, Risk.REPLICA}:
+        if answers.gauge is None:
+            assert answers.verdict.unverified or not answers.verdict.survived, (case, answers)
+        else:
             assert answers.gauge == answers.verdict.survived, (case, answers)
             seen[f"a loss is survived: {answers.gauge}"] += 1
         if risks & {Risk.TAKEOVER, Risk.REPLICA, Risk.WATCHDOG, Risk.OUTAGE}:

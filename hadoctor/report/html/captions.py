@@ -72,6 +72,7 @@ def _degraded_warning(cluster: DrawnCluster) -> Html:
 def _loss_details(loss: Loss, more: str) -> Html:
     explained = {down.why for down in loss.down}
     notes = [note for note in (loss.unchecked, *loss.notes) if note and note not in explained]
+    notes += (f"not checked: {doubt}" for doubt in loss.unverified)
     head = tag("b", f"Without {loss.node}: ", styled([loss_result(loss)]))
     return join(tag("p", head, more), _down_list(loss.down), bullets(notes))
 

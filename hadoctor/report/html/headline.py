@@ -97,7 +97,7 @@ def _survival_statements(cluster: DrawnCluster) -> Iterator[Piece]:
         for down in verdict.always_down
         if not pacemaker.resources[down.resource].is_left_inactive
     ]
-    fatal = [loss.node for loss in verdict.losses if loss.down]
+    fatal = [loss.node for loss in verdict.losses if loss.has_outage]
     unknown = [loss.node for loss in verdict.losses if loss.unchecked]
     if never:
         yield "error", f"Down even with all nodes online: {listed(never)}"
@@ -107,4 +107,5 @@ def _survival_statements(cluster: DrawnCluster) -> Iterator[Piece]:
     if unknown:
         yield "warning", f"The loss of {listed(unknown)} was not checked"
     if verdict.losses and not (never or fatal or unknown or cluster.degraded):
-        yield "good", "Survives the loss of any one node"
+        caveat = ", as far as checked" if any(loss.unverified for loss in verdict.losses) else ""
+        yield "good", f"Survives the loss of any one node{caveat}"

@@ -40,11 +40,19 @@ class Loss(NamedTuple):
     """Why this loss was not simulated."""
     placement: tuple[Placement, ...] = ()
     """Where every resource runs afterwards."""
+    has_cluster_fault: bool = False
+    """Whether `notes` has a reason for an outage that is not about one resource."""
+    unverified: tuple[str, ...] = ()
+    """What the result takes for granted, although the running cluster does not show it."""
+
+    @property
+    def has_outage(self) -> bool:
+        return bool(self.down) or self.has_cluster_fault
 
     @property
     def survived(self) -> bool:
         """Returns whether everything that ran before runs again."""
-        return not self.down and not self.unchecked
+        return not self.has_outage and not self.unchecked
 
 
 class Verdict(NamedTuple):

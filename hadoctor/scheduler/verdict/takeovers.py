@@ -36,13 +36,16 @@ def check_takeovers(
     facts: Facts,
     readiness: Mapping[str, Readiness],
     lost: Sequence[str] | None = None,
+    *,
+    search_all_reasons: bool = False,
 ) -> Takeovers | Unknown:
     """Asks the scheduler about the loss of each node in `lost`, by default of every member that is online,
     and checks whether the nodes that would take over can start the resources. It starts from the present
     status, and changes nothing.
 
     `facts` are those of any member. `readiness` is keyed by Pacemaker's name of each node. It lists the
-    "needs" of each resource, such as files, accounts and ports, and says whether the node has them."""
+    "needs" of each resource, such as files, accounts and ports, and says whether the node has them.
+    Without `search_all_reasons`, a resource's reason is only searched for if its `OutageCause` is unknown."""
     pacemaker, file, cluster = (
         facts.get(Pacemaker),
         facts.get(PacemakerFile),
@@ -66,9 +69,10 @@ def check_takeovers(
     )
     simulator.absent = [node.name for node in members if not node.online]
     checker = _TakeoverChecker(simulator, cluster, replications, readiness)
-    simulator.is_explained = lambda resource, node: (
-        checker.cause(resource, node) is not OutageCause.OTHER
-    )
+    if not search_all_reasons:
+        simulator.is_explained = lambda resource, node: (
+            checker.cause(resource, node) is not OutageCause.OTHER
+        )
     before = Transition(cluster, file.source.data.lstrip(), (), frozenset(), finished=True)
     nodes = [node.name for node in members if node.online] if lost is None else lost
     failovers = scheduler.in_parallel(lambda node: checker.failover(node, before), nodes)
