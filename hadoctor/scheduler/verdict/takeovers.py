@@ -23,7 +23,7 @@ from hadoctor.model.pacemaker.bans import make_exclusion_test
 from hadoctor.model.pacemaker.dependencies import prerequisites
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.scheduler.moves import active_nodes
+from hadoctor.scheduler.moves import ActiveNodes, active_nodes
 from hadoctor.scheduler.simulate import Scheduler
 from hadoctor.scheduler.situation import has_status
 from hadoctor.scheduler.transition import Transition
@@ -131,7 +131,9 @@ class _TakeoverChecker:
 
     def _targets(self, loss: Loss) -> Iterator[TakeoverTarget]:
         for resource, nodes, promoted in loss.placement:
-            before, configured = self.now[resource], self.pacemaker.resources[resource]
+            # A pasted status may lack resources that the CIB has.
+            before = self.now.get(resource, ActiveNodes())
+            configured = self.pacemaker.resources[resource]
             if before.nodes and not configured.is_fencing and configured.outermost.kind != "bundle":
                 for node in nodes:
                     if node not in before.nodes or node in {*promoted} - {*before.promoted}:
