@@ -64,7 +64,7 @@ class Cluster:
         if not state or not places.alive(state["pid"], state["birth"]):
             raise LabError(f"there is no cluster {name!r}")
         plan = Plan(**state["plan"])
-        return cls(plan._replace(services=tuple(plan.services)), name)
+        return cls(plan._replace(services=tuple(plan.services), remotes=tuple(plan.remotes)), name)
 
     def __enter__(self) -> Cluster:
         self.start()
