@@ -51,7 +51,13 @@ from hadoctor.repair.rollout.store import backup_of
 from hadoctor.repair.rollout.tasks import Task
 from hadoctor.repair.status import ClusterStatus, NodeAccess
 from hadoctor.repair.step import Argv
-from hadoctor.repair.strays import find_strays, name_on_joining, own_partition, unseen_partition
+from hadoctor.repair.strays import (
+    find_strays,
+    name_on_joining,
+    own_partition,
+    services_of_new_node,
+    unseen_partition,
+)
 from hadoctor.scheduler import cib_xml
 from hadoctor.scheduler.history import with_probes
 from hadoctor.scheduler.moves import active_nodes
@@ -185,6 +191,9 @@ class Simulation:
         outside = sorted(set(self._status.running(PACEMAKER)) - self._main_partition - self._joined)
         joining = {node: self._strays(node, restarts=False) for node in outside}
         self._join(joining | unseen_partition(self._status, self._state_if_readable))
+        for service, node in services_of_new_node(self._status, self._access):
+            text = f"{service} is restarted if the cluster runs it too; to avoid this, first stop it there"
+            self._show(f"once {node} has joined", [LiveLoss(LossKind.INTERRUPTION, service, text)])
 
     def _strays(self, node: str, *, restarts: bool) -> dict[str, bool]:
         state, own = self._state_if_readable(), own_partition(self._status.nodes[node])

@@ -16,9 +16,9 @@ from hadoctor.facts.node.votequorum import running_votes
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.services import UNIT_CLASSES, service_of, service_units
+from hadoctor.model.pacemaker.services import UNIT_CLASSES, catalogue, service_of, service_units
 from hadoctor.repair.health import ResourceHealth
-from hadoctor.repair.status import ClusterStatus, NodeStatus, PacemakerStatus
+from hadoctor.repair.status import ClusterStatus, NodeAccess, NodeStatus, PacemakerStatus
 from hadoctor.scheduler.cib_xml import expected_members
 from hadoctor.scheduler.history import last_operations
 
@@ -101,6 +101,19 @@ def unseen_partition(
     state = read_state() if absent else None
     lost = absent & expected_members(state.cib) if state else set()
     return dict.fromkeys(sorted(lost), _running_on(cluster, status.uname(answer[0])))
+
+
+def services_of_new_node(status: ClusterStatus, access: NodeAccess) -> list[tuple[str, str]]:
+    """Returns each known service that runs on a node which waits to join with an empty CIB, and that node.
+
+    If no other Pacemaker can be asked, it is unknown which of them the cluster runs too."""
+    answer = status.pacemaker()
+    if answer is None or answer[1].cluster.resources or status.nodes[answer[0]].quorate:
+        return []
+    names = {program: entry.name for entry in catalogue() for program in entry.processes}
+    running = running_programs(access.world(answer[0]), names)
+    services = () if isinstance(running, Unknown) else {names[program] for program in running}
+    return [(service, answer[0]) for service in sorted(services)]
 
 
 def _examine(world: World, pacemaker: Pacemaker) -> Iterator[tuple[str, bool]]:

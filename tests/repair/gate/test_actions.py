@@ -76,6 +76,16 @@ def test_the_plan_names_the_restart_and_how_to_avoid_it():
     assert "web may already run on n3; to avoid this, first stop it there" in lines
 
 
+@table("cluster, expected", {
+    "it runs nginx": (Cluster("1", down="23").on("1", also="nginx"), {"nginx"}),
+    "it runs no known service": (Cluster("1", down="23"), set()),
+    "it has a CIB": (Cluster("1", down="23").running(APP._replace(on="")).on("1", also="nginx"), set()),
+    "it has quorum": (Cluster("12", down="3").on("12", also="nginx"), set()),
+})  # fmt: skip
+def test_a_new_node_that_cannot_ask_the_cluster(cluster, expected):
+    assert stopped(cluster.gate.repair("n1", OPEN_FIREWALL)) == expected
+
+
 def test_every_way_of_joining_is_predicted():
     down = Cluster("12", down="3").running(WEB).on("3", also="nginx").gate
     apart = new_node(WEB).on("3", also="nginx").gate
