@@ -16,7 +16,7 @@ _ALLOWANCE = re.compile(
     r"not applied: .*?needs (--allow \w+|--stop-cluster|--select|a confirmation)"
 )
 _GATE = (
-    re.compile(r"why not automatic: (.*)\n(?: +.*\n)*? +.*Do not follow these steps"),
+    re.compile(r"why not automatic: (.*)\n(?: .*\n)*? .*Do not follow these steps"),
     # A refused rollout that has no commands for the administrator ends with the reason.
     re.compile(r"why not automatic: (.*)\n\n"),
     re.compile(r"^ *not started: (.*)", re.MULTILINE),
