@@ -19,7 +19,7 @@ _OF_RESOURCES = (
 )
 _FAILED_START = re.compile(r"(\S+) start \(call .*\) exited with status [1-9]")
 _FENCING = re.compile(r"Operation '(?:reboot|off)' targeting (\S+) (?:by|on) .*: OK")
-_FENCING_OF_A_GUEST = re.compile(r"\bFence \(\w+\) (\S+) \(resource: (\S+)\)")
+_FENCING_OF_A_GUEST = re.compile(r"\bFence \((?:reboot|off)\) (\S+) \(resource: (\S+)\)")
 
 
 class Action(NamedTuple):
