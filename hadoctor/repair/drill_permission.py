@@ -72,9 +72,9 @@ class Examination(NamedTuple):
     def ignores(self, objection: Objection) -> bool:
         """Returns whether the user has overridden a finding that reports the same fault."""
         if objection.risk in (Risk.TAKEOVER, Risk.FAILED_STOP):
-            return any(objection.subject in named_resources(found) for found in self.ignored)
+            return any(objection.subject in named_resources(reported) for reported in self.ignored)
         layers = _REPORTING_LAYERS.get(objection.risk, ())
-        errors = (found for found in self.ignored if found.severity is Severity.ERROR)
+        errors = (reported for reported in self.ignored if reported.severity is Severity.ERROR)
         return any(layer_of_code(error.code) in layers for error in errors)
 
 
@@ -113,7 +113,7 @@ def read_examination(
     # A fault that the settings hide from reports would still take a service down.
     full = diagnose(snapshots, select_rules(), Settings())
     ignored = tuple(_overridden(full.report.findings, shown, split_codes(ignore)))
-    kept = tuple(found for found in full.report.findings if found not in ignored)
+    kept = tuple(reported for reported in full.report.findings if reported not in ignored)
     full = full._replace(report=full.report._replace(findings=kept))
     cluster = ExaminedCluster(
         Situation(pacemaker, cib),
@@ -131,18 +131,18 @@ def _overridden(
 ) -> Iterator[Reported]:
     """Yields the findings that --ignore names. The settings only override errors, and what may be
     intended."""
-    codes = {found.code for found in shown}
-    errors = {found.code for found in shown if found.severity is Severity.ERROR}
-    for found in findings:
-        if found.severity is Severity.ERROR:
-            is_overridden = found.code not in errors
+    codes = {reported.code for reported in shown}
+    errors = {reported.code for reported in shown if reported.severity is Severity.ERROR}
+    for reported in findings:
+        if reported.severity is Severity.ERROR:
+            is_overridden = reported.code not in errors
         else:
-            may_hide = found.code.startswith(ignore) or isinstance(
-                found.finding.data, MAY_BE_INTENDED
+            may_hide = reported.code.startswith(ignore) or isinstance(
+                reported.finding.data, MAY_BE_INTENDED
             )
-            is_overridden = may_hide and found.code not in codes
+            is_overridden = may_hide and reported.code not in codes
         if is_overridden:
-            yield found
+            yield reported
 
 
 def preview_standby(

@@ -21,7 +21,7 @@ RUNTIME_PREFIX = "RUN"
 
 
 def why_unpredictable(cluster: ExaminedCluster) -> Iterator[str]:
-    """Yields why the status is no basis for a prediction."""
+    """Yields why nothing can be predicted from the current status."""
     state = cluster.state
     joining = [node.name for node in state.nodes if node.pending or (node.online and node.leaving)]
     views = (state, *(node.fact(ClusterState) for node in cluster.nodes.values()))

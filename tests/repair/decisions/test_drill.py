@@ -89,7 +89,7 @@ class Scene(AbstractContextManager):
 
     def poll(self, **_):
         snapshots = Snapshots(tuple(map(self.member, self.reached)), local_member_name="n1")
-        shown = (found for found in self.findings if found.code not in self.ignored)
+        shown = (error for error in self.findings if error.code not in self.ignored)
         return with_findings(snapshots, *shown)
 
     def with_all_rules(self, snapshots, *_):
