@@ -28,9 +28,9 @@ COUNTS = st.sampled_from((0, 5))
 TRAILS = st.builds(
     partial(PacketPath, "n2", 2, ROUTE, 5405),
     arrived=COUNTS,
-    passed=st.none() | COUNTS,
+    passed_firewall=st.none() | COUNTS,
     accepted=st.none() | COUNTS,
-    left=st.none() | COUNTS,
+    left_host=st.none() | COUNTS,
     silent=st.booleans(),
     refusal=st.sampled_from((None, REFUSED)),
     multicast=st.booleans(),
@@ -195,7 +195,7 @@ def test_an_arp_entry_counts_only_if_it_is_newer_than_the_loss(seconds, counts):
 
 def test_a_host_that_only_answers_arp_is_not_said_to_have_a_firewall():
     found = reason(
-        *peer(2, left=5, silent=True),
+        *peer(2, left_host=5, silent=True),
         Ping(0, PEER, 1500, False, False, 20, 0, answering_macs=("a",)),
     )
     assert "firewall" not in found.guess
@@ -233,7 +233,7 @@ def test_the_multicast_of_a_neighbour_says_nothing_about_the_router():
 
 
 def test_packets_that_arrive_point_to_the_keys_only_if_knet_rejects_them():
-    gone, trail = peer(2, arrived=5, passed=5)
+    gone, trail = peer(2, arrived=5, passed_firewall=5)
     assert reason(gone, trail._replace(accepted=0)).guess.startswith("the nodes have different")
     found = reason(gone, trail._replace(multicast=True), keys=MULTICAST)
     assert not found.guess
