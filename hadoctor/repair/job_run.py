@@ -8,7 +8,7 @@ from hadoctor.repair.agent_result import Status
 from hadoctor.repair.distribute import why_unverified
 from hadoctor.repair.health import Approval, LiveLoss, LossKind, describe_losses
 from hadoctor.repair.job_result import JobResult
-from hadoctor.repair.jobs import Job, Scope
+from hadoctor.repair.jobs import Job
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.operator import RepairOperator
 from hadoctor.repair.planning import RepairPlanner
@@ -108,7 +108,7 @@ class JobRun:
                     not why
                     and may_cut_connection
                     and ask
-                    and self._planner.scope is Scope.NODE
+                    and self._planner.scope.is_local
                     and not self._operator.confirm_keeping()
                 ):
                     why = "nobody confirmed it"

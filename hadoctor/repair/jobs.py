@@ -47,10 +47,18 @@ class Scope(Enum):
 
     NODE = auto()
     """`--fix`: the repairs of this node."""
+    OWN_SHARE = auto()
+    """`--fix` on a terminal, without ssh: the repairs of this node, and its share of the changes that
+    concern all nodes."""
     FILES = auto()
     """`--all --fix`: copies of corosync.conf and the key."""
     CLUSTER = auto()
     """`--fix-cluster`: all of them."""
+
+    @property
+    def is_local(self) -> bool:
+        """Returns whether only this node is diagnosed and changed."""
+        return self in (Scope.NODE, Scope.OWN_SHARE)
 
 
 class Job(NamedTuple):
@@ -108,6 +116,8 @@ class RepairPlan(NamedTuple):
     jobs: tuple[Job, ...] = ()
     by_node: Mapping[str, Plan] = {}
     """The plan of each node, as it is shown to somebody who works there."""
+    nodes_with_share: tuple[str, ...] = ()
+    """With Scope.OWN_SHARE, the other nodes on which `diagnose --fix` may still have something to do."""
 
     @property
     def by_hand(self) -> dict[str, Plan]:
@@ -125,7 +135,7 @@ class RepairPlan(NamedTuple):
     def within(self, scope: Scope) -> RepairPlan:
         """Returns the plan without the jobs that this scope must not carry out."""
         jobs = self.jobs
-        if scope is Scope.NODE:
+        if scope.is_local:
             (node_plan,) = self.by_node.values()
             jobs = tuple(job for job in jobs if job.work in node_plan.repairs)
         elif scope is Scope.FILES:

@@ -102,7 +102,7 @@ class RepairPlanner:
             self.diagnose_again()
 
     def diagnose_again(self) -> None:
-        local = self.scope is Scope.NODE
+        local = self.scope.is_local
         self._set_diagnosis(
             self._diagnoser.poll() if local else self._diagnoser.poll_again(self.diagnosis)
         )
@@ -115,7 +115,7 @@ class RepairPlanner:
     @contextmanager
     def access(self) -> Iterator[NodeAccess]:
         """Yields read access to the nodes, which needs no lock."""
-        if self.scope is Scope.NODE:
+        if self.scope.is_local:
             (node,) = self.diagnosis.snapshots.members
             yield local_access(node.name, node.targets)
         else:
@@ -136,7 +136,7 @@ class RepairPlanner:
         """Returns the report by which a job on `node` is judged: the diagnosis of that node alone. For an
         empty name, it returns the report of the cluster. Raises RefusedError if the node no longer
         answers."""
-        if not node or self.scope is Scope.NODE:
+        if not node or self.scope.is_local:
             return self.full_diagnosis.report
         snapshots, diagnoser = self.diagnosis.snapshots, self._full_diagnoser
         for member, result in zip(snapshots.members, snapshots.ssh_results, strict=True):
@@ -162,7 +162,7 @@ class RepairPlanner:
         facts = {node.name: node.facts for node in self.diagnosis.snapshots.members}
         gate = Gate(access, facts, diagnosis=self.full_diagnosis)
         with self._operator.progress("planning repairs"):
-            if scope is Scope.NODE:
+            if scope.is_local:
                 (name,) = facts
                 # Without ssh, rollouts are only printed for the user, and must be predicted from this
                 # node's view of the cluster.
