@@ -13,6 +13,7 @@ from hypothesis.internal.conjecture import providers
 
 from hadoctor.model.pacemaker.services import set_site_services
 from tests.generated import rounds
+from tests.no_old_names import without_earlier_old_names  # noqa: F401 pytest finds fixtures by name
 from tests.no_process import pytest_runtest_call, pytest_runtest_setup  # noqa: F401 hooks
 from tests.pcs.fixtures import debian13_pcs, host_pcs, pcs  # noqa: F401 pytest finds fixtures by name
 from tests.remembered import remembered_scheduler  # noqa: F401 pytest finds fixtures by name
