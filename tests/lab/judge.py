@@ -17,6 +17,7 @@ from .executed import Action
 from .inside import TIMED_OUT, Result
 from .node import Node
 from .state import PAUSE, State, at_rest, lost_links, lost_nodes, lost_services, primary_of, worse
+from .terminal import Policy, Session, on_a_terminal
 
 COMMAND_LIMIT = 600.0
 RECOVERY = 20.0
@@ -40,6 +41,8 @@ class Observed(NamedTuple):
     after: State
     client: Client
     actions: list[Action]
+    session: Session | None = None
+    """This has the questions and answers, if hadoctor ran on a terminal."""
 
     @property
     def said(self) -> str:
@@ -84,16 +87,24 @@ class Observed(NamedTuple):
 
 
 def observe(
-    cluster: Cluster, machine: Node, *arguments: str, before: State | None = None
+    cluster: Cluster,
+    machine: Node,
+    *arguments: str,
+    before: State | None = None,
+    policy: Policy | None = None,
 ) -> Observed:
     """Runs hadoctor on a machine, and watches the cluster until it is at rest again. It prints the
-    output and the states."""
+    output and the states. With a `policy`, hadoctor runs on a terminal, and gets these answers."""
     before = before or at_rest(cluster)
     print(f"before:\n{before}\n{machine.name}$ hadoctor {' '.join(arguments)}", flush=True)
     logs = executed.logs(cluster)
     with Client(cluster) as client:
         started = time.monotonic()
-        ran = machine.hadoctor(*arguments, timeout=COMMAND_LIMIT)
+        if policy:
+            session = on_a_terminal(machine, *arguments, policy=policy, timeout=COMMAND_LIMIT)
+            ran = Result(session.code, session.screen, "")
+        else:
+            session, ran = None, machine.hadoctor(*arguments, timeout=COMMAND_LIMIT)
         print(f"{ran.out}{ran.err}exit code {ran.code} after {time.monotonic() - started:.0f} s")
         if re.search("verified|FAILED|(?<!nothing was )undone", ran.out + ran.err):
             # A node that was cut off by the last step still counts as a member.
@@ -106,7 +117,7 @@ def observe(
     actions = executed.actions_between(logs, executed.logs(cluster))
     print(f"after:\n{after}\nexecuted: {', '.join(map(' '.join, actions))}", flush=True)
     print(f"no ping for {client.without_answer:.1f} s, no page for {client.without_page:.1f} s")
-    return Observed(ran, before, after, client, actions)
+    return Observed(ran, before, after, client, actions, session)
 
 
 def _is_named(action: Action, observed: Observed) -> bool:

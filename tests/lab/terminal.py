@@ -1,0 +1,139 @@
+"""Runs hadoctor in a node as a person does: on a terminal of 80 x 24, with an answer to each question."""
+
+from __future__ import annotations
+
+import re
+import time
+from collections.abc import Callable
+from typing import NamedTuple
+
+import pexpect
+
+from .inside import ENVIRONMENT, TIMED_OUT
+from .node import CHECKOUT, Node
+
+COLUMNS, ROWS = 80, 24
+LIMIT = 600.0
+_PROMPT = re.compile(r"(\[y/N\]|\[Y/n\]|\btype\s[^:]*\([^()]+\):) \Z")
+_TO_TYPE = re.compile(r"\(([^()]+)\):\Z")
+_CONTROL = re.compile(r"(\r|\n|\x1b\[[\d;?]*[a-zA-Z]|\x1b\]8;.*?\x1b\\)")
+
+Policy = Callable[[str], bool]
+"""A policy gets the text of a question, and returns whether the user agrees."""
+
+
+def always_yes(_: str) -> bool:
+    return True
+
+
+def no_to(pattern: str) -> Policy:
+    """Returns the policy that agrees to every question in which a regular expression finds nothing."""
+    return lambda question: not re.search(pattern, question)
+
+
+class Question(NamedTuple):
+    text: str
+    agreed: bool
+    row: int
+    """This is the number of rows above the question."""
+
+
+class Session(NamedTuple):
+    """This is what the user has seen and answered. `code` is 124 if hadoctor did not end in time."""
+
+    code: int
+    rows: list[str]
+    """These are the rows that stay on the screen or have scrolled away, without colours."""
+    questions: list[Question]
+
+    @property
+    def screen(self) -> str:
+        return "".join(f"{row}\n" for row in self.rows)
+
+    @property
+    def text(self) -> str:
+        """This is the screen as one line, in which to search for phrases that may be wrapped."""
+        return " ".join(self.screen.split())
+
+    @property
+    def height(self) -> int:
+        """The terminal needs this many rows, as it breaks those that are too long."""
+        return sum(max(1, -(-len(row) // COLUMNS)) for row in self.rows)
+
+    def __str__(self) -> str:
+        summary = f"exit code {self.code}, {self.height} rows, {len(self.questions)} questions"
+        return f"{self.screen}[{summary}]"
+
+
+def on_a_terminal(
+    node: Node, *arguments: str, policy: Policy = always_yes, timeout: float = LIMIT
+) -> Session:
+    """Runs the checkout's hadoctor. To agree, the user types y, or the name that the question asks for."""
+    program, *words = [*node.enter(), node.python, "-Bm", "hadoctor", *arguments]
+    environment = ENVIRONMENT | {"TERM": "xterm", "PYTHONPATH": str(CHECKOUT)}
+    del environment["HADOCTOR_WIDTH"]
+    sent, questions, deadline = "", [], time.monotonic() + timeout
+    with pexpect.spawn(
+        program, words, cwd="/", env=environment, dimensions=(ROWS, COLUMNS), encoding="utf-8"
+    ) as terminal:
+        while True:
+            try:
+                sent += terminal.read_nonblocking(1 << 16, max(0, deadline - time.monotonic()))
+            except pexpect.EOF:
+                code = terminal.wait()
+                code = 128 + terminal.signalstatus if code is None else code
+                break
+            except pexpect.TIMEOUT:
+                code = TIMED_OUT
+                break
+            if time.monotonic() > deadline:
+                code = TIMED_OUT
+                break
+            if _PROMPT.search("\n".join(rows_of(sent[-2000:]))):
+                rows = rows_of(sent)
+                start = _start_of_paragraph(rows)
+                text = " ".join(" ".join(rows[start:]).split())
+                questions.append(Question(text, policy(text), start))
+                terminal.sendline(_answer(questions[-1]))
+    rows = "\n".join(row.rstrip() for row in rows_of(sent)).rstrip().splitlines()
+    return Session(code, rows, questions)
+
+
+def _answer(question: Question) -> str:
+    if not question.agreed:
+        return "n"
+    name = _TO_TYPE.search(question.text)
+    return name[1] if name else "y"
+
+
+def rows_of(sent: str) -> list[str]:
+    """Returns what a terminal shows of the output. A progress display erases its own rows."""
+    rows, row, column = [""], 0, 0
+    for piece in _CONTROL.split(sent):
+        if piece == "\r":
+            column = 0
+        elif piece == "\n":
+            row += 1
+            rows += [""] * (row + 1 - len(rows))
+        elif up := re.fullmatch(r"\x1b\[(\d*)A", piece):
+            row = max(0, row - int(up[1] or 1))
+        elif piece == "\x1b[2K":
+            rows[row] = ""
+        elif piece in ("\x1b[K", "\x1b[0K"):
+            rows[row] = rows[row][:column]
+        elif piece and not piece.startswith("\x1b"):
+            end = column + len(piece)
+            rows[row], column = rows[row][:column].ljust(column) + piece + rows[row][end:], end
+    while len(rows) > row + 1 and not rows[-1]:
+        rows.pop()
+    return rows
+
+
+def _start_of_paragraph(rows: list[str]) -> int:
+    """A row continues the one above if its first word had no room there."""
+    start = len(rows) - 1
+    while start and rows[start].strip():
+        if len(f"{rows[start - 1].rstrip()} {rows[start].split()[0]}") < COLUMNS:
+            break
+        start -= 1
+    return start
