@@ -70,6 +70,8 @@ class Job(NamedTuple):
     prediction: Prediction = Prediction()
     intent: str = ""
     """If the job ends a state that may be deliberate, such as a standby: who set that state, and when."""
+    needs_terminal: bool = False
+    """Whether only a person's answer allows the job. No option does, so scripts never apply it."""
 
     @property
     def key(self) -> object:
@@ -164,7 +166,9 @@ def repair_plan(
     and `plans` those of single nodes. `predict` is the gate's check for a rollout, which needs access to
     all nodes."""
     copies = [
-        Job(copy.order.title, copy, copy.node) for file in proposals for copy in file.transfers
+        Job(copy.order.title, copy, copy.node, needs_terminal=copy.needs_terminal)
+        for file in proposals
+        for copy in file.transfers
     ]
     repairs: list[Job] = []
     manual: dict[str, list[Procedure]] = {name: [] for name in plans}
@@ -227,7 +231,8 @@ def _node_job(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Proced
     )
     prediction = prediction._replace(affected=prediction.affected.union(repair.affected))
     notes = (plan.intents.get(symptom.key) for symptom in repair.cures)
-    return Job(repair.title, repair, node, repair.cures, prediction, next(filter(None, notes), ""))
+    intent = next(filter(None, notes), "")
+    return Job(repair.title, repair, node, repair.cures, prediction, intent, repair.needs_terminal)
 
 
 def _cluster_job(
@@ -250,7 +255,8 @@ def _cluster_job(
             rollout = rollout._replace(disruption=max(rollout.disruption, prediction.disruption))
             stopped = next(filter(None, _orderly_stops(rollout, facts)), "")
             title = procedure.job_title or procedure.title
-            return Job(title, rollout, "", procedure.cures, prediction, stopped)
+            cures = procedure.cures
+            return Job(title, rollout, "", cures, prediction, stopped, procedure.needs_terminal)
         if prediction.applies or not procedure.lines:
             return _mark_unsafe(procedure, prediction)
     return procedure

@@ -138,6 +138,8 @@ class Repair(NamedTuple):
     """Seconds within which the findings must be gone."""
     affected: tuple[str, ...] = ()
     """The primitives that the actions in `preview` stop, move, demote or reload."""
+    needs_terminal: bool = False
+    """Whether only a person's answer allows it. `--yes` never does."""
 
 
 def check_command(check: Argv, path: str) -> Command:

@@ -39,6 +39,8 @@ class Transfer(NamedTuple):
     """Why a human should confirm the transfer; empty if it is certainly right."""
     old: bytes | None = None
     new: bytes | None = None
+    needs_terminal: bool = False
+    """Whether only a person's answer allows it. `--yes` never does."""
 
     @property
     def is_key(self) -> bool:
