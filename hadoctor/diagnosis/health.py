@@ -4,11 +4,15 @@ from __future__ import annotations
 
 from collections import Counter
 from enum import Enum
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
+from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.engine import Coverage, Report, UnexaminedNode
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
+
+if TYPE_CHECKING:
+    from hadoctor.diagnosis.services import ServiceOverview
 
 ONLY_SOME_RULES = "only the selected rules ran"
 ONLY_AN_EXCERPT = "pasted text shows only a part of the cluster"
@@ -82,3 +86,25 @@ def judge_health(report: Report) -> HealthVerdict:
         tuple(limits),
         coverage.unexamined,
     )
+
+
+class Operation(Enum):
+    """Whether a cluster does its job now. Advice on its configuration does not count."""
+
+    WORKS = "works"
+    IMPAIRED = "impaired"
+    """No service is known to be down, but something else is."""
+    OUTAGE = "outage"
+    UNKNOWN = "unknown"
+
+
+def judge_operation(report: Report, overview: ServiceOverview) -> Operation:
+    if overview.outages or overview.is_stack_down:
+        return Operation.OUTAGE
+    verdict = judge_health(report)
+    if verdict.faults or any(is_current_problem(cause.findings) for cause in report.causes):
+        return Operation.IMPAIRED
+    is_undecided = any(service.state.is_undecided for service in overview.services)
+    if overview.why_unknown or is_undecided or verdict.unobserved or verdict.limits:
+        return Operation.UNKNOWN
+    return Operation.WORKS

@@ -4,11 +4,18 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, TextIO
 
+from hadoctor.diagnosis.services import service_overview
+from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.report import board
+from hadoctor.report.causes import cause_in_one_line, fold_causes, select_causes
 from hadoctor.report.cluster_state import describe_state, unused_layers
+from hadoctor.report.detail import Detail
+from hadoctor.report.node_messages import with_nodes
 from hadoctor.report.pasted import pasted_document
+from hadoctor.report.services import services_line
 from hadoctor.report.summary import describe_targets
 from hadoctor.report.terminal import columns_of, page_width, write_terminal
+from hadoctor.report.text import Lines
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
@@ -49,3 +56,19 @@ def render_diagnosis(
 
         lines = document(diagnosis, columns, verbose=verbose, repairing=repairing)
     write_terminal(lines, stream, color=color, pipe_width=page_width())
+
+
+def short_report_lines(diagnosis: Diagnosis) -> Lines:
+    """Yields the services and the message of each current problem, as the introduction to a repair. If there
+    is no such problem, the first cause stands in."""
+    snapshots = diagnosis.snapshots
+    yield services_line(service_overview(snapshots))
+    causes = diagnosis.report.causes
+    if not snapshots.is_local_only:
+        names = [node.name for node in (*snapshots.members, *snapshots.unreachable)]
+        causes = tuple(with_nodes(cause, names, repeats=False) for cause in causes)
+    merged = select_causes(fold_causes(causes), Detail(causes=len(causes)))[0]
+    current = [cause for cause in merged if is_current_problem(cause.findings)]
+    for number, cause in enumerate(current or merged[:1]):
+        label = "also: " if number else "cause: " if current else "found: "
+        yield [("plain", label), *cause_in_one_line(cause, 0)]

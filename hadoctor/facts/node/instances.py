@@ -118,12 +118,12 @@ def stopped_resources(cluster: ClusterState) -> dict[str, Instances]:
     runs is listed instead of its parts."""
     return {
         resource.id: resource
-        for resource in _with_bundles_merged(cluster)
+        for resource in with_bundles_merged(cluster)
         if not (resource.nodes or resource.is_fencing)
     }
 
 
-def _with_bundles_merged(cluster: ClusterState) -> Iterator[Instances]:
+def with_bundles_merged(cluster: ClusterState) -> Iterator[Instances]:
     """Yields the primitives outside of bundles, then each bundle as one resource."""
     bundles: dict[str, list[Instances]] = {}
     for resource in by_resource(cluster):

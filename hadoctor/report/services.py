@@ -1,0 +1,86 @@
+"""Puts the services of a cluster into words, and says in one sentence whether the cluster works."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from hadoctor.diagnosis.health import Operation, judge_health, judge_operation
+from hadoctor.diagnosis.services import Service, ServiceOverview, ServiceState, service_overview
+from hadoctor.phrase import listed
+from hadoctor.report.text import HANG, Piece, plural, printable
+
+if TYPE_CHECKING:
+    from hadoctor.diagnosis.run import Diagnosis
+
+MAX_NAMES = 6
+"""The maximum number of services or nodes in a list."""
+MAX_PLACES = 4
+"""The maximum number of places that are named for services that run well."""
+PHRASES = {
+    ServiceState.DOWN: ("is down", "are down"),
+    ServiceState.FAILED: ("has failed on {}", "have failed on {}"),
+    ServiceState.LOST: ("was on {}, which is lost", "were on {}, which is lost"),
+    ServiceState.DUPLICATED: ("runs on {} at once", "run on {} at once"),
+    ServiceState.UNPROMOTED: ("runs on {}, but is not promoted", "run on {}, but are not promoted"),
+    ServiceState.NOT_IN_PARTITION: (
+        "is not served by this partition, which has no quorum and cannot see the other nodes",
+        "are not served by this partition, which has no quorum and cannot see the other nodes",
+    ),
+    ServiceState.CHANGING: ("is starting or stopping on {}", "are starting or stopping on {}"),
+    ServiceState.RUNNING: ("runs on {}", "run on {}"),
+    ServiceState.UNMANAGED: ("runs unmanaged on {}", "run unmanaged on {}"),
+    ServiceState.STOPPED: ("is stopped by the configuration", "are stopped by the configuration"),
+}
+"""What follows the name of one service, and the names of several. `{}` stands for the nodes."""
+
+
+def services_line(overview: ServiceOverview) -> list[Piece]:
+    """Returns the first part of a report, such as `services: web is down; vip runs on n1`."""
+    is_down = overview.outages or overview.is_stack_down
+    style = "error" if is_down else "warning" if overview.why_unknown else "plain"
+    return [("plain", "services: "), HANG, (style, describe_services(overview))]
+
+
+def describe_services(overview: ServiceOverview) -> str:
+    if overview.is_stack_down:
+        return "Pacemaker runs on no node, so it runs no service"
+    if overview.why_unknown:
+        return printable(f"unknown ({overview.why_unknown})")
+    if overview.why_none:
+        return f"none ({overview.why_none})"
+    groups: dict[tuple[object, ...], list[Service]] = {}
+    for service in overview.services:
+        nodes = () if service.state is ServiceState.NOT_IN_PARTITION else service.nodes
+        groups.setdefault((service.state, nodes, service.promoted_on), []).append(service)
+    running = [group for group in groups.values() if group[0].state is ServiceState.RUNNING]
+    counted = running[MAX_PLACES:] if running[MAX_PLACES + 1 :] else []
+    clauses = [_clause(group) for group in groups.values() if group not in counted]
+    if counted:
+        clauses.append(f"{plural(sum(map(len, counted)), 'more service')} run elsewhere")
+    return printable("; ".join(clauses))
+
+
+def _clause(services: Sequence[Service]) -> str:
+    first = services[0]
+    names = listed((service.name for service in services), MAX_NAMES)
+    singular, several = PHRASES[first.state]
+    nodes = (f"{name} (promoted)" if name in first.promoted_on else name for name in first.nodes)
+    return f"{names} {(several if services[1:] else singular).format(listed(nodes, MAX_NAMES))}"
+
+
+def operation_line(diagnosis: Diagnosis) -> list[Piece]:
+    """Returns one sentence that says whether the cluster works, with its services."""
+    report, overview = diagnosis.report, service_overview(diagnosis.snapshots)
+    operation, services = judge_operation(report, overview), describe_services(overview)
+    if operation is Operation.OUTAGE:
+        return [HANG, ("error", f"the cluster does not work: {services}")]
+    ending = f"; {services}" if overview.services else ""
+    if operation is Operation.WORKS:
+        return [HANG, ("good", "the cluster works" + ending.replace(";", ":", 1))]
+    if operation is Operation.IMPAIRED:
+        return [HANG, ("warning", f"the cluster still has a problem{ending}")]
+    verdict = judge_health(report)
+    why = next(filter(None, (overview.why_unknown, *verdict.unobserved, *verdict.limits)), "")
+    reason = printable(f" ({why})") if why else ""
+    return [HANG, ("warning", f"it is not known whether the cluster works{reason}{ending}")]
