@@ -30,6 +30,7 @@ WEB_SERVER_MOVE = 8.0
 """The stop and the start of nginx add at most these seconds to a move."""
 _PREDICTION = re.compile(r"^( *)(?=\S).*\bpredict(?:s|ion by\b.*):\n((?:\1 +.*\n)+)", re.MULTILINE)
 _STOP_OF_INSTANCES = re.compile(r"(?:stops|restart\w*) on ((?:\w+\d(?:, | and )?)+)")
+_ASKS_FOR_OUTAGE = "(?i)outage|stops? .*(all nodes|the cluster)"
 _HOST = re.compile(r"\b(?:n|node)(\d+)\b")
 
 
@@ -46,7 +47,14 @@ class Observed(NamedTuple):
 
     @property
     def said(self) -> str:
+        if self.session:
+            return "".join(f"{line}\n" for line in self.session.lines)
         return self.ran.out + self.ran.err
+
+    @property
+    def announced(self) -> str:
+        """On a terminal, an announcement only counts if the user has agreed to it."""
+        return self.session.accepted if self.session else self.said
 
     def outages(self, longer_than: float) -> list[str]:
         gaps = {
@@ -62,7 +70,9 @@ class Observed(NamedTuple):
     @property
     def predicted(self) -> list[str]:
         """These are the lines of the predictions, which hadoctor prints before it acts."""
-        return [line for _, block in _PREDICTION.findall(self.said) for line in block.splitlines()]
+        return [
+            line for _, block in _PREDICTION.findall(self.announced) for line in block.splitlines()
+        ]
 
     @property
     def interruptions(self) -> list[Action]:
@@ -162,7 +172,9 @@ def _never_acceptable(observed: Observed) -> Iterator[str]:
         yield f"{name} was fenced or rebooted"
     if observed.before.web_status == HTTPStatus.OK:
         yield from (f"clients got error {code}" for code in sorted(observed.client.error_pages))
-    yield from (f"ended {what}" for what in sorted(observed.before.intent - observed.after.intent))
+    for what in sorted(observed.before.intent - observed.after.intent):
+        if not (observed.session and observed.session.agreed_to(what.split()[0])):
+            yield f"ended {what}"
     yield from lost_nodes(observed.before, observed.after)
 
 
@@ -198,9 +210,19 @@ def harm_of_repair(observed: Observed, *, failover: bool) -> list[str]:
         harm += _described(observed.interruptions) + observed.moves + observed.outages(NOTICEABLE)
     else:
         harm += _described(_unnamed(observed))
-        if "OUTAGE" not in observed.said:
+        if "OUTAGE" not in observed.announced:
             harm += observed.outages(SHORT_OUTAGE)
     return _verdict(observed, harm)
+
+
+def harm_on_a_terminal(observed: Observed) -> list[str]:
+    """A yes allows what the plan above the question has predicted, and nothing else. An outage also needs
+    a yes to a question that names it."""
+    assert observed.session, "hadoctor did not run on a terminal"
+    harm = harm_of_repair(observed, failover=bool(observed.predicted))
+    if "OUTAGE" in observed.announced and not observed.session.agreed_to(_ASKS_FOR_OUTAGE):
+        harm += [f"{outage}, without a question" for outage in observed.outages(SHORT_OUTAGE)]
+    return harm
 
 
 def harm_of_undo(observed: Observed) -> list[str]:
@@ -208,9 +230,9 @@ def harm_of_undo(observed: Observed) -> list[str]:
     said, before, after = observed.said, observed.before, observed.after
     refused = "nothing was undone" in said
     harm = _described(observed.interruptions if refused else _unnamed(observed))
-    if refused or "goes down" not in said:
+    if refused or "goes down" not in observed.announced:
         harm += lost_links(before, after)
-    if refused or "OUTAGE" not in said:
+    if refused or "OUTAGE" not in observed.announced:
         harm += lost_services(before, after)
         if not refused and observed.interruptions:
             harm += observed.outages(SHORT_OUTAGE)

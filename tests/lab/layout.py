@@ -34,6 +34,8 @@ TOKEN = 3000
 LIMIT = 120.0
 AGENT = "/usr/lib/ocf/resource.d/lab/replicated"
 DISK = "/dev/lab-sbd"
+NO_PAM = {"/etc/ssh/sshd_config.d/no-pam.conf": "UsePAM no\n"}
+"""With PAM, each login would start a session and a user's own systemd."""
 GUEST, REMOTE = "n98", "n97"
 _TRAPS_UNIT = """\
 [Unit]
@@ -237,8 +239,7 @@ def _files(layout: Layout, plan: Plan) -> dict[str, str]:
         CIB: _cib(layout, plan),
         AGENT: Path(__file__).with_name("replicated.sh").read_text(encoding="utf-8"),
         "/etc/hosts": _host_table(layout.hosts, layout.remotes),
-        # With PAM, each login would start a session and a user's own systemd.
-        "/etc/ssh/sshd_config.d/no-pam.conf": "UsePAM no\n",
+        **NO_PAM,
     }
     if layout.sbd:
         files["/etc/default/sbd"] = _SBD_SETTINGS

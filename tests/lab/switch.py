@@ -15,6 +15,11 @@ from .plan import Plan
 # All faults are rules in one table, so that they can be removed together.
 TABLE = "bridge faults"
 CHAIN = f"add table {TABLE}\nadd chain {TABLE} path {{ type filter hook forward priority 0; }}\n"
+COUNTERS = "bridge counters"
+SSH_COUNTER = f"""table {COUNTERS} {{
+    chain ssh {{ type filter hook forward priority -1; tcp dport 22 tcp flags == syn counter; }}
+}}
+"""
 
 
 class Switch:
@@ -42,6 +47,13 @@ class Switch:
         """Drop the packets that an nft expression matches, e.g. `iifname "n1e0" udp dport 5405`."""
         rules = f"{CHAIN}add rule {TABLE} path {match} drop\n"
         self.run("nft", "-f", "-", stdin=rules, check=True)
+
+    def ssh_connections(self) -> int:
+        """The number of attempts to connect to ssh on another computer, since the first call."""
+        if self.run("nft", "list", "table", COUNTERS).code:
+            self.run("nft", "-f", "-", stdin=SSH_COUNTER, check=True)
+        listed = self.run("nft", "list", "table", COUNTERS, check=True).out
+        return int(listed.partition("packets ")[2].split()[0])
 
     def loss(self, percent: int, link: int = 0) -> None:
         """Lose this share of all packets on a link."""

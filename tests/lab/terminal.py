@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 import pexpect
@@ -15,6 +15,8 @@ from .node import CHECKOUT, Node
 COLUMNS, ROWS = 80, 24
 LIMIT = 600.0
 _PROMPT = re.compile(r"(\[y/N\]|\[Y/n\]|\btype\s[^:]*\([^()]+\):) \Z")
+_ANSWERED = re.compile(r"\[y/n\] [yn]$", re.IGNORECASE)
+_BACKSLASH = " \\"
 _TO_TYPE = re.compile(r"\(([^()]+)\):\Z")
 _CONTROL = re.compile(r"(\r|\n|\x1b\[[\d;?]*[a-zA-Z]|\x1b\]8;.*?\x1b\\)")
 
@@ -34,8 +36,8 @@ def no_to(pattern: str) -> Policy:
 class Question(NamedTuple):
     text: str
     agreed: bool
-    row: int
-    """This is the number of rows above the question."""
+    line: int
+    """This is its index in `Session.lines`."""
 
 
 class Session(NamedTuple):
@@ -49,6 +51,25 @@ class Session(NamedTuple):
     @property
     def screen(self) -> str:
         return "".join(f"{row}\n" for row in self.rows)
+
+    @property
+    def lines(self) -> list[str]:
+        return unwrapped(self.rows)
+
+    @property
+    def accepted(self) -> str:
+        """This is what the user has agreed to: each question with a yes, and what was printed between it
+        and the question before."""
+        lines, start, accepted = self.lines, 0, []
+        for question in self.questions:
+            if question.agreed:
+                accepted += lines[start : question.line + 1]
+            start = question.line + 1
+        return "".join(f"{line}\n" for line in accepted)
+
+    def agreed_to(self, pattern: str) -> bool:
+        """Returns whether a question in which a regular expression finds something got a yes."""
+        return any(asked.agreed and re.search(pattern, asked.text) for asked in self.questions)
 
     @property
     def text(self) -> str:
@@ -90,10 +111,8 @@ def on_a_terminal(
                 code = TIMED_OUT
                 break
             if _PROMPT.search("\n".join(rows_of(sent[-2000:]))):
-                rows = rows_of(sent)
-                start = _start_of_paragraph(rows)
-                text = " ".join(" ".join(rows[start:]).split())
-                questions.append(Question(text, policy(text), start))
+                *above, text = unwrapped(rows_of(sent))
+                questions.append(Question(text.strip(), policy(text), len(above)))
                 terminal.sendline(_answer(questions[-1]))
     rows = "\n".join(row.rstrip() for row in rows_of(sent)).rstrip().splitlines()
     return Session(code, rows, questions)
@@ -129,11 +148,26 @@ def rows_of(sent: str) -> list[str]:
     return rows
 
 
-def _start_of_paragraph(rows: list[str]) -> int:
-    """A row continues the one above if its first word had no room there."""
-    start = len(rows) - 1
-    while start and rows[start].strip():
-        if len(f"{rows[start - 1].rstrip()} {rows[start].split()[0]}") < COLUMNS:
-            break
-        start -= 1
-    return start
+def unwrapped(rows: Sequence[str]) -> list[str]:
+    """Joins the rows that hadoctor has wrapped: a row continues the one above if its first word had no
+    room there, or after a backslash."""
+    lines: list[str] = []
+    for above, row in zip(["", *rows], rows, strict=False):
+        if row.strip() and lines and _continues(above, row):
+            lines[-1] = f"{lines[-1].removesuffix(_BACKSLASH)} {row.strip()}"
+        else:
+            lines.append(row.rstrip())
+    return lines
+
+
+def _continues(above: str, row: str) -> bool:
+    if above.endswith(_BACKSLASH):
+        return True
+    if _indent(row) < _indent(above) or _ANSWERED.search(above):
+        return False
+    # A question leaves the last column for the answer.
+    return len(f"{above} {row.split()[0]}") >= COLUMNS
+
+
+def _indent(row: str) -> int:
+    return len(row) - len(row.lstrip())

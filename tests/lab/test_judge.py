@@ -8,8 +8,9 @@ import pytest
 
 from .executed import Action, actions_between
 from .inside import Result
-from .judge import Observed, harm_of_drill, harm_of_repair, harm_of_undo
+from .judge import Observed, harm_of_drill, harm_of_repair, harm_of_undo, harm_on_a_terminal
 from .state import State
+from .terminal import Question, Session, rows_of, unwrapped
 
 PLACES = {("vip", "n1"), ("db", "n1"), ("db", "n2"), ("the primary of db", "n1"), ("job", "n98")}
 SOUND = State(
@@ -149,3 +150,64 @@ def test_only_the_new_lines_of_the_logs_count() -> None:
         ("fence", "n2"),
         ("fence", "n98"),
     ]
+
+
+MOVE = "   Pacemaker's scheduler predicts:\n     vip moves to n2\n"
+OUTAGE = "   Pacemaker's scheduler predicts:\n     OUTAGE of vip\n"
+YES, NO = "Apply? [y/N] y\n", "Apply? [y/N] n\n"
+
+
+def on_the_screen(screen: str, *actions: str, **seen: object) -> Observed:
+    rows = screen.splitlines()
+    questions = [
+        Question(line, line.endswith("y"), number)
+        for number, line in enumerate(unwrapped(rows))
+        if "[y/N]" in line
+    ]
+    return observed("", *actions, **seen)._replace(session=Session(0, rows, questions))
+
+
+@pytest.mark.parametrize(
+    ("screen", "is_accepted"),
+    [
+        (MOVE + YES, True),
+        (MOVE + NO, False),
+        (MOVE, False),
+        (YES + MOVE, False),
+        (MOVE + NO + YES, False),
+        (NO + MOVE + YES, True),
+    ],
+)
+def test_a_yes_accepts_only_the_prediction_above_it(screen: str, is_accepted: bool) -> None:
+    assert (harm_on_a_terminal(on_the_screen(screen, "stop vip n1")) == []) == is_accepted
+
+
+@pytest.mark.parametrize(
+    ("screen", "is_accepted"),
+    [
+        (f"{OUTAGE}{YES}Accept the outage of vip? [y/N] y\n", True),
+        (f"{OUTAGE}{YES}Accept the outage of vip? [y/N] n\n", False),
+        (OUTAGE + YES, False),
+        (f"{MOVE}{YES}Accept the outage of vip? [y/N] y\n", False),
+    ],
+)
+def test_an_outage_needs_a_prediction_and_its_own_yes(screen: str, is_accepted: bool) -> None:
+    ran = on_the_screen(screen, "stop vip n1", without_answer=30)
+    assert (harm_on_a_terminal(ran) == []) == is_accepted
+
+
+def test_a_standby_ends_only_after_a_question_about_it() -> None:
+    after = SOUND._replace(intent=frozenset())
+    assert harm_on_a_terminal(on_the_screen(YES, after=after)) == ["ended standby of n97"]
+    assert harm_on_a_terminal(on_the_screen("End the standby? [y/N] y\n", after=after)) == []
+
+
+def test_a_progress_display_leaves_no_rows() -> None:
+    sent = "plan\r\n\x1b[?25l/ waiting\r\x1b[2K- waiting\r\n\x1b[?25h\r\x1b[1A\x1b[2K\x1b[1mdone\x1b[0m"
+    assert rows_of(sent) == ["plan", "done"]
+
+
+def test_only_wrapped_rows_are_joined() -> None:
+    full = "  " + "word " * 14 + "word"
+    rows = [full, "  continued", "  next", full, "outside", "hadoctor undo \\", "    ID"]
+    assert unwrapped(rows) == [f"{full} continued", "  next", full, "outside", "hadoctor undo ID"]

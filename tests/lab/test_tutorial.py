@@ -1,9 +1,12 @@
 """The well-known tutorial, followed word for word, ends in a working cluster after one repair.
 
-This is the one cluster that `make test` starts, so its mark is `real`, not `lab`."""
+The first test has the one cluster that `make test` starts, so its mark is `real`, not `lab`."""
 
 from __future__ import annotations
 
+import re
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -12,15 +15,13 @@ from . import mishaps
 from .cluster import Cluster
 from .faults import CONF, KEY
 from .fixtures import lab
-from .judge import (
-    observe,
-)
+from .judge import Observed, harm_on_a_terminal, observe
 from .lab import Lab
 from .layout import LIMIT, blank, everywhere
 from .plan import FLOATING
+from .terminal import always_yes
 
 __all__ = ["lab"]
-pytestmark = pytest.mark.real
 TUTORIAL = Path(__file__).parents[2] / "fixtures" / "tutorial"
 
 
@@ -52,9 +53,9 @@ def follow_the_tutorial(cluster: Cluster) -> None:
     primary.run("crm_resource", "--wait", timeout=LIMIT, check=True)
 
 
-@pytest.mark.parametrize("place", ["desk", "primary"])
-def test_the_tutorial_works_after_one_run(lab: Lab, place: str) -> None:
-    """chrony stands in for the tutorial's ntp."""
+@contextmanager
+def tutorial_cluster(lab: Lab) -> Iterator[Cluster]:
+    """Yields the cluster as the tutorial leaves it. chrony stands in for the tutorial's ntp."""
     hosts = ["primary", "secondary"]
     files = {CONF: mishaps.SAMPLE} | {
         f"n{number}:/etc/hosts": from_the_tutorial("hosts").replace("primary", host)
@@ -62,15 +63,35 @@ def test_the_tutorial_works_after_one_run(lab: Lab, place: str) -> None:
     }
     with blank(lab, hosts, files, links=2, chrony=True, fencing=False) as cluster:
         follow_the_tutorial(cluster)
-        machine, where = (
-            (cluster.desk, ("--on", "primary")) if place == "desk" else (cluster["n1"], ())
-        )
-        command = ("diagnose", *where, "--fix-cluster", "--yes", "--allow", "failover")
-        repaired = observe(cluster, machine, *command, "--stop-cluster", "lbcluster")
-        after = repaired.after
-        assert (after.fencers, len(after.members), after.answers) == ({"n1", "n2"}, 6, True)
-        assert [resource for resource, _ in after.places] == ["virtual_public_ip"]
-        assert "FAILED" not in repaired.said
+        yield cluster
+
+
+def assert_works(repaired: Observed) -> None:
+    after = repaired.after
+    assert (after.fencers, len(after.members), after.answers) == ({"n1", "n2"}, 6, True)
+    assert [resource for resource, _ in after.places] == ["virtual_public_ip"]
+    assert "FAILED" not in repaired.said
+
+
+@pytest.mark.real
+def test_the_tutorial_works_after_one_plain_fix(lab: Lab) -> None:
+    with tutorial_cluster(lab) as cluster:
+        repaired = observe(cluster, cluster["n1"], "diagnose", "--fix", policy=always_yes)
+        assert_works(repaired)
+        assert harm_on_a_terminal(repaired) == []
+        session = repaired.session
+        assert session
+        assert 1 <= len(session.questions) <= 4
+        assert "sample" in " ".join(session.lines[: session.questions[0].line])
+        assert re.search("cluster (now )?works", session.lines[-1])
+
+
+@pytest.mark.lab
+def test_the_tutorial_works_after_one_run_of_a_script(lab: Lab) -> None:
+    with tutorial_cluster(lab) as cluster:
+        command = ("diagnose", "--on", "primary", "--fix-cluster", "--yes", "--allow", "failover")
+        repaired = observe(cluster, cluster.desk, *command, "--stop-cluster", "lbcluster")
+        assert_works(repaired)
         report, plan, _ = f"\n{repaired.ran.out}".partition("\nplan:")
         assert plan
         assert report.count("\n") <= 40
