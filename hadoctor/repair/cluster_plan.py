@@ -22,7 +22,7 @@ from hadoctor.model.reload import Requires
 from hadoctor.phrase import listed
 from hadoctor.repair.file_versions import LiveHost, conf_versions, encrypts, key_versions
 from hadoctor.repair.planners.authkey import KEY_MODE
-from hadoctor.repair.planners.cluster_context import ClusterContext, runs_sample
+from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.context import symptoms_of
 from hadoctor.repair.planners.restarts import drain_restart, restart_all, restart_each
 from hadoctor.repair.planners.sbd_timeouts import align_timeouts
@@ -161,7 +161,7 @@ def _group_nodes(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> _N
         {host.name: _needed_action(host, conf) for host in members},
         {host.name: _needed_action(host, conf) for host in running if host not in members},
         tuple(sorted(host.name for host in hosts if _is_down(host))),
-        frozenset(host.name for host in running if runs_sample(_running_map(host))),
+        frozenset(host.name for host in running if _running_map(host).is_package_sample),
     )
 
 

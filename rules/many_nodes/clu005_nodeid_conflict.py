@@ -80,7 +80,8 @@ def nodeid_conflict(peers: Peers) -> Findings:
 def _effective_nodeid(peer: Peer) -> tuple[int, Span]:
     """Returns the id that the daemon has, or else the id that it would find, with the evidence for it."""
     running = peer.get(RunningMap)
-    if not isinstance(running, Unknown) and running.local_nodeid:
+    # With the package's sample file, every daemon is node 1, but none of them meets another.
+    if not isinstance(running, Unknown) and running.local_nodeid and not running.is_package_sample:
         text = f"runtime.votequorum.this_node_id = {running.local_nodeid}"
         return running.local_nodeid, peer.evidence("corosync-cmapctl", text)
     node = peer.corosync_node

@@ -7,7 +7,9 @@ Corosync runs on a loopback address.
 No other node can reach it there, so each node forms a cluster of its own. The name of the node resolves to that address,
 no interface fitted `bindnetaddr` when corosync started, or corosync still runs with the packaged example file.
 
-Where corosync.conf and the addresses of the host are known, the rules about them name the reason instead.
+Debian's package starts corosync with that file. `systemctl start` then does nothing, so a new corosync.conf has no effect
+until corosync is restarted. For the other reasons, the rules about corosync.conf and the addresses of the host name the
+cause if both are known.
 
 ## When to ignore it
 
@@ -33,8 +35,9 @@ In a cluster of one node.
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.links import RingAddresses
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
@@ -47,11 +50,25 @@ from hadoctor.thing import links
     layer="network",
     when=When.NOW,
     causes=Condition.CUT_OFF,
+    explains=Condition.STALE_SETTINGS | Condition.NODE_UNKNOWN | Condition.NODE_NOT_IN_CIB,
     advice="look for the node's name in /etc/hosts, and compare corosync.conf with: ip addr",
 )
 def ring_on_loopback(
-    rings: RingAddresses, corosync: Corosync | Unknown, interfaces: Interfaces | Unknown
+    rings: RingAddresses,
+    corosync: Corosync | Unknown,
+    interfaces: Interfaces | Unknown,
+    running: RunningMap | Unknown,
 ) -> Findings:
+    has_peers = isinstance(corosync, Corosync) and len(corosync.nodes) > 1
+    if has_peers and isinstance(running, RunningMap) and running.is_package_sample:
+        yield Finding(
+            "corosync still runs with the package's sample file, not with corosync.conf as it is now",
+            at=evidence("corosync-cmapctl", running.line("nodelist.node.0.ring0_addr")),
+            why="it was started before the file was written, so this node is a cluster of its own",
+            fix=guided("on each such node: systemctl restart corosync pacemaker"),
+            layer="corosync",
+        )
+        return
     # With both of these, the rules about corosync.conf and the host's addresses name the reason.
     if isinstance(corosync, Corosync) and isinstance(interfaces, Interfaces):
         return

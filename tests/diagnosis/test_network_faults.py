@@ -23,19 +23,19 @@ def saved(fault):
     return json.loads((FOLDER / "faults" / f"{fault}.json").read_text())
 
 
-def on_node(nodes):
+def on_node(nodes, rules=RULES):
     (facts,) = nodes.values()
-    report = alone(load_facts(json.dumps(facts).encode()), RULES).report
+    report = alone(load_facts(json.dumps(facts).encode()), rules).report
     assert not report.broken
     return report.causes
 
 
-def on_all(nodes):
+def on_all(nodes, rules=RULES):
     members = (
         make_member(name, load_facts(json.dumps(facts).encode()), DEFAULT_TARGETS)
         for name, facts in nodes.items()
     )
-    report = diagnose(Snapshots(tuple(members)), RULES, Settings()).report
+    report = diagnose(Snapshots(tuple(members)), rules, Settings()).report
     assert not report.broken
     return report.causes
 

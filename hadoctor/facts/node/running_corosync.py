@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from hadoctor.facts.compared import Field, SymptomTopic, compared
 from hadoctor.facts.interfaces import Interface, Interfaces
-from hadoctor.model.address import parse
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.links import DEFAULT_PORT
 
 # Corosync 2 stores the members under the name of its ring protocol.
@@ -153,6 +153,12 @@ class RunningMap(NamedTuple):
         # corosync supports at most eight links.
         keys = {link: f"nodelist.node.{node.position}.ring{link}_addr" for link in range(8)}
         return {link: self.keys[key] for link, key in keys.items() if key in self.keys}
+
+    @property
+    def is_package_sample(self) -> bool:
+        """Returns whether corosync is alone on the loopback address, as with Debian's sample file."""
+        addresses = [parse(text) for node in self.nodes for text in self.addresses(node).values()]
+        return len(addresses) == 1 and isinstance(addresses[0], IpLiteral) and addresses[0].loopback
 
     @property
     def _is_corosync_2(self) -> bool:

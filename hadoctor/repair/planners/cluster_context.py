@@ -17,7 +17,6 @@ from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF, Proxmox
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.shell import Shell, shell_of
 from hadoctor.facts.node.votequorum import QuorumState, Voter, running_votes
-from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import DISTRIBUTIONS, Distribution
 from hadoctor.model.nodelist import NodelistNode
@@ -146,17 +145,11 @@ class ClusterContext(NamedTuple):
         )
 
 
-def runs_sample(running: RunningMap) -> bool:
-    """Returns whether corosync is alone on the loopback address, as with Debian's sample file."""
-    addresses = [parse(text) for node in running.nodes for text in running.addresses(node).values()]
-    return len(addresses) == 1 and isinstance(addresses[0], IpLiteral) and addresses[0].loopback
-
-
 def _runs_another_file(running: RunningMap | Unknown, name: str) -> bool:
     """Returns whether corosync runs as another node than `name`; its nodelist may then name other hosts."""
     if isinstance(running, Unknown) or running.local_node is None:
         return False
-    return running.local_node.name != name or runs_sample(running)
+    return running.local_node.name != name or running.is_package_sample
 
 
 def local_name(
