@@ -15,8 +15,8 @@ from .plan import Plan
 # All faults are rules in one table, so that they can be removed together.
 TABLE = "bridge faults"
 CHAIN = f"add table {TABLE}\nadd chain {TABLE} path {{ type filter hook forward priority 0; }}\n"
-COUNTERS = "bridge counters"
-SSH_COUNTER = f"""table {COUNTERS} {{
+LOGINS = "bridge logins"
+SSH_COUNTER = f"""table {LOGINS} {{
     chain ssh {{ type filter hook forward priority -1; tcp dport 22 tcp flags == syn counter; }}
 }}
 """
@@ -50,9 +50,9 @@ class Switch:
 
     def ssh_connections(self) -> int:
         """The number of attempts to connect to ssh on another computer, since the first call."""
-        if self.run("nft", "list", "table", COUNTERS).code:
+        if self.run("nft", "list", "table", LOGINS).code:
             self.run("nft", "-f", "-", stdin=SSH_COUNTER, check=True)
-        listed = self.run("nft", "list", "table", COUNTERS, check=True).out
+        listed = self.run("nft", "list", "table", LOGINS, check=True).out
         return int(listed.partition("packets ")[2].split()[0])
 
     def loss(self, percent: int, link: int = 0) -> None:
