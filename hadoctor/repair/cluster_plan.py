@@ -179,7 +179,7 @@ def _plan_activation(
         return name in copied or any(match.code in selected for match in problems_on(codes, [name]))
 
     # A node that a firewall or its own file keeps out is not restarted: it would stop services in vain.
-    blocked = {name for finding in problems if _separates(finding) for name in finding.on} - copied
+    blocked = {name for finding in problems if separates(finding) for name in finding.on} - copied
     restart = tuple(
         name
         for name, needs in sorted(groups.outside.items())
@@ -245,7 +245,7 @@ def _plan_members(groups: _NodeGroups, copied: set[str]) -> Iterator[Procedure]:
         )
 
 
-def _separates(finding: Reported) -> bool:
+def separates(finding: Reported) -> bool:
     """Returns whether a fault of a host or its files keeps corosync from starting or joining."""
     lasting = finding.severity is Severity.ERROR and not finding.code.startswith(("RUN", "CLU"))
     return lasting and bool(finding.finding.blocks or causal_role(finding).causes & _SEPARATES)

@@ -26,6 +26,8 @@ class JobResult(NamedTuple):
     """Whether a signal has interrupted the job."""
     resumed: bool = False
     """Whether the job has continued an interrupted run, and has reached its end."""
+    awaited: tuple[str, ...] = ()
+    """The nodes that this node waits for after its start, as their shares are not done yet."""
 
     @property
     def succeeded(self) -> bool:

@@ -8,9 +8,10 @@ from hadoctor.repair.agent_result import Status
 from hadoctor.repair.distribute import why_unverified
 from hadoctor.repair.health import Approval, LiveLoss, LossKind, describe_losses
 from hadoctor.repair.job_result import JobResult
-from hadoctor.repair.jobs import Job
+from hadoctor.repair.jobs import Job, Scope
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.operator import RepairOperator
+from hadoctor.repair.own_share import awaited_nodes, is_due_to_waiting
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollout.actions import Rollout
@@ -168,15 +169,26 @@ class JobRun:
             raise RefusedError(f"{name} no longer answers")
         report = self._planner.report_on(self._job.node)
         revealed = new_errors(self._before, report) - {symptom.code for symptom in self._job.cures}
+        is_waiting = bool(self._awaited())
         findings = (
             reported
             for reported in report.findings
             if not (reported.code in revealed and self._job.reveals(reported))
+            and not (is_waiting and is_due_to_waiting(reported, is_new=reported.code in revealed))
         )
         return report._replace(findings=tuple(findings))
 
+    def _awaited(self) -> tuple[str, ...]:
+        """Returns the nodes that this node waits for after the job, according to the latest diagnosis."""
+        if self._planner.scope is not Scope.OWN_SHARE:
+            return ()
+        (node,) = self._planner.diagnosis.snapshots.members
+        return awaited_nodes(self._job.work, node.facts)
+
     def _is_reacting(self) -> bool:
         """Returns whether the cluster or the node is still reacting to the change."""
+        if self._awaited():
+            return False
         access, work, name = self._sessions.access, self._job.work, self._job.node
         if not isinstance(work, Repair):
             return self._operations.poll(access, self._nodes).in_transition
@@ -195,7 +207,8 @@ class JobRun:
 
     def _unaccepted_losses(self) -> list[LiveLoss]:
         """Returns the losses beyond those that the user has accepted. They are measured only once."""
-        if self._losses is None and self._baseline:
+        # A node that waits was alone or down before, and the stop of its services was predicted.
+        if self._losses is None and self._baseline and not self._awaited():
             job = self._job
             self._losses = self._baseline.losses(job.prediction.final_approval(job.disruption))
         return self._losses or []
@@ -204,7 +217,8 @@ class JobRun:
         """Returns the result with the ways in which the cluster is now worse than before. After a failed job,
         every loss counts, except the stops that the user has accepted."""
         if result.state in (Status.KEPT, RunState.DONE):
-            return result._replace(worse=tuple(describe_losses(self._unaccepted_losses())))
+            worse = tuple(describe_losses(self._unaccepted_losses()))
+            return result._replace(worse=worse, awaited=self._awaited())
         if result.state in (Status.UNCHANGED, Status.NO_ROUTE, RunState.REFUSED):
             return result
         stops = Approval(affected=self._job.prediction.affected)

@@ -21,6 +21,7 @@ from hadoctor.repair.procedure import Procedure, Urgency, repair_lines, without_
 from hadoctor.repair.rollout.actions import (
     COROSYNC,
     PACEMAKER,
+    Install,
     Rollout,
     Start,
     WhileStopped,
@@ -93,6 +94,19 @@ class Job(NamedTuple):
         return ",".join(dict.fromkeys((*codes, *filter(None, map(SELECTED_WITH.get, codes)))))
 
     @property
+    def is_share(self) -> bool:
+        """Returns whether the job is this node's part of a change, which it makes without the others."""
+        return isinstance(self.work, Rollout) and bool(self.work.peers)
+
+    @property
+    def also_on(self) -> tuple[str, ...]:
+        """Returns the nodes that may need the same edit of corosync.conf. Only a run there can tell."""
+        if not isinstance(self.work, Rollout):
+            return ()
+        edits = any(isinstance(action, Install) for action in flatten(self.work.actions))
+        return self.work.peers if edits else ()
+
+    @property
     def stops_cluster(self) -> bool:
         return isinstance(self.work, Rollout) and stops_cluster(self.work)
 
@@ -119,7 +133,7 @@ class RepairPlan(NamedTuple):
     by_node: Mapping[str, Plan] = {}
     """The plan of each node, as it is shown to somebody who works there."""
     nodes_with_share: tuple[str, ...] = ()
-    """With Scope.OWN_SHARE, the other nodes on which `diagnose --fix` may still have something to do."""
+    """With Scope.OWN_SHARE, the other nodes that are no members, so that `diagnose --fix` must run there."""
 
     @property
     def by_hand(self) -> dict[str, Plan]:
@@ -139,14 +153,14 @@ class RepairPlan(NamedTuple):
         jobs = self.jobs
         if scope.is_local:
             (node_plan,) = self.by_node.values()
-            jobs = tuple(job for job in jobs if job.work in node_plan.repairs)
+            jobs = tuple(job for job in jobs if job.work in node_plan.repairs or job.is_share)
         elif scope is Scope.FILES:
             jobs = tuple(job for job in jobs if isinstance(job.work, Transfer))
         return self._replace(jobs=jobs)
 
 
 def stops_cluster(rollout: Rollout) -> bool:
-    return any(
+    return not rollout.peers and any(
         isinstance(action, WhileStopped)
         and set(action.nodes) >= set(rollout.nodes)
         and (COROSYNC in action.units or PACEMAKER in action.units)
@@ -253,7 +267,7 @@ def _cluster_job(
             prediction = Prediction(("nothing yet, as that depends on the changes above",))
         if not prediction.objections:
             rollout = rollout._replace(disruption=max(rollout.disruption, prediction.disruption))
-            stopped = next(filter(None, _orderly_stops(rollout, facts)), "")
+            stopped = next(filter(None, _orderly_stops(rollout, facts)), prediction.risk)
             title = procedure.job_title or procedure.title
             cures = procedure.cures
             return Job(title, rollout, "", cures, prediction, stopped, procedure.needs_terminal)

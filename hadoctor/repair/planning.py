@@ -27,9 +27,14 @@ from hadoctor.repair.jobs import SELECTED_WITH, Job, RepairPlan, Scope, repair_p
 from hadoctor.repair.journal import Journal
 from hadoctor.repair.node_plan import Plan, plan_node
 from hadoctor.repair.operator import RepairOperator
+from hadoctor.repair.own_share import absent_nodes, with_own_share
+from hadoctor.repair.planners.context import Context
+from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.remote_plan import plan_remote_node
+from hadoctor.repair.rollout.actions import Rollout
 from hadoctor.repair.sessions import local_access, read_only_access
+from hadoctor.repair.share_gate import gate_for
 from hadoctor.repair.status import NodeAccess, poll
 from hadoctor.repair.step import Disruption, Repair
 from hadoctor.repair.transfer import Transfer
@@ -172,14 +177,18 @@ class RepairPlanner:
                     )
                 )
                 plans = {name: self.plan_here(self.full_diagnosis, access)}
-                return repair_plan(
-                    (),
-                    (),
-                    plans,
-                    facts,
-                    gate,
-                    lambda rollout: gate_of_node().predict_printed(rollout),
-                ).within(scope)
+                absent: tuple[str, ...] = ()
+                if scope is Scope.OWN_SHARE:
+                    plans[name] = self._with_own_share(plans[name], access)
+                    absent = absent_nodes(facts[name])
+
+                def predict(rollout: Rollout) -> Prediction:
+                    if rollout.peers:
+                        return gate_for(access, rollout, None, self.full_diagnosis).rollout(rollout)
+                    return gate_of_node().predict_printed(rollout)
+
+                planned = repair_plan((), (), plans, facts, gate, predict)
+                return planned.within(scope)._replace(nodes_with_share=absent)
             files = proposals(self.hosts(), everywhere=scope is Scope.CLUSTER)
             files = tuple(proposal for proposal in files if proposal.code in self._selected)
             plans = self._node_plans(files)
@@ -212,16 +221,22 @@ class RepairPlanner:
     def plan_here(self, diagnosis: Diagnosis, access: NodeAccess) -> Plan:
         """Plans for the findings that are shown, without the repairs that have failed before."""
         (node,) = diagnosis.snapshots.members
-        report = diagnosis.report
-
-        def is_shown(finding: Reported) -> bool:
-            return self._is_selected(finding) and (
-                self._request.with_infos or finding.severity > Severity.INFO
-            )
-
-        planned = plan_node(report, node.facts, access.world(node.name), node.targets, is_shown)
+        report, world = diagnosis.report, access.world(node.name)
+        planned = plan_node(report, node.facts, world, node.targets, self._is_shown)
         return sort_by_urgency(
             defer_failed_here(planned, Journal()), report, selected=self._request.has_selection
+        )
+
+    def _with_own_share(self, plan: Plan, access: NodeAccess) -> Plan:
+        (node,) = self.full_diagnosis.snapshots.members
+        findings = self.full_diagnosis.report.findings
+        shown = tuple(filter(self._is_shown, findings))
+        context = Context(shown, findings, access.world(node.name), node.targets)
+        return with_own_share(plan, node.name, node.facts, context)
+
+    def _is_shown(self, finding: Reported) -> bool:
+        return self._is_selected(finding) and (
+            self._request.with_infos or finding.severity > Severity.INFO
         )
 
     def causes(self) -> dict[str, set[str]]:

@@ -29,6 +29,8 @@ class Prediction(NamedTuple):
     """Those objections that are about the stop or standby of a node."""
     affected: frozenset[str] = frozenset()
     """The primitives that are stopped, moved, demoted or reloaded at any time."""
+    risk: str = ""
+    """What the user must accept in so many words, although nothing is lost."""
 
     def approval(self, disruption: Disruption) -> Approval:
         """Returns what a user accepts with this prediction, for the time of the change."""

@@ -141,6 +141,8 @@ class Rollout(NamedTuple):
     """All nodes of the cluster. Nodes are sorted, so that each node plans the same rollout."""
     actions: tuple[Action, ...]
     disruption: Disruption
+    peers: tuple[str, ...] = ()
+    """If this is only the share of one node, which `nodes` then names: the other nodes of the cluster."""
 
 
 def flatten(actions: Iterable[Action]) -> Iterator[Action]:

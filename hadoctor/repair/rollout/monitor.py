@@ -9,7 +9,9 @@ from hadoctor.repair.health import SYNC_TIME, Approval, LossKind
 from hadoctor.repair.objections import why_not_idle
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.refusal import refuse_any
+from hadoctor.repair.rollout.actions import Rollout
 from hadoctor.repair.sessions import Sessions
+from hadoctor.repair.share_gate import gate_for
 from hadoctor.repair.status import ClusterStatus, PacemakerStatus, poll
 from hadoctor.repair.waiting import Notify, wait
 
@@ -24,10 +26,11 @@ class RunMonitor:
     """Polls the nodes of a rollout, waits for states, and raises RefusedError at a loss or failure."""
 
     def __init__(
-        self, sessions: Sessions, nodes: tuple[str, ...], accepted: Approval, notify: Notify
+        self, sessions: Sessions, rollout: Rollout, accepted: Approval, notify: Notify
     ) -> None:
         self.sessions, self.access = sessions, sessions.access
-        self.nodes, self.accepted, self.notify = nodes, accepted, notify
+        self.rollout, self.nodes = rollout, rollout.nodes
+        self.accepted, self.notify = accepted, notify
         self.lenient = False
         """Whether to carry on without lost nodes and despite failures, as a clean-up must."""
         self.latest = ClusterStatus({}, {})
@@ -58,7 +61,7 @@ class RunMonitor:
     def pass_gate(self, predict: Callable[[Gate], Prediction], *, patient: bool) -> Prediction:
         """Passes the next step through the gate. If it would do more harm than the user has accepted, a
         `patient` step waits for agents to set attributes and for replicas to catch up."""
-        prediction = predict(Gate(self.access, self.nodes, self.latest))
+        prediction = predict(gate_for(self.access, self.rollout, self.latest))
 
         def harm() -> str:
             # Lost links are allowed: a link that an undo takes down was down before the repair too.
@@ -69,7 +72,7 @@ class RunMonitor:
 
         def predict_again() -> str:
             nonlocal prediction
-            prediction = predict(Gate(self.access, self.nodes, self.poll()))
+            prediction = predict(gate_for(self.access, self.rollout, self.poll()))
             return harm()
 
         if harm() and patient:

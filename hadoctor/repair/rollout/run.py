@@ -14,7 +14,7 @@ from typing import Any
 from hadoctor.command import sh
 from hadoctor.facts.serialize import LoadError, load
 from hadoctor.phrase import listed
-from hadoctor.repair.gate import Gate, narrow_rollout
+from hadoctor.repair.gate import narrow_rollout
 from hadoctor.repair.health import Approval
 from hadoctor.repair.objections import (
     start_objections,
@@ -53,6 +53,7 @@ from hadoctor.repair.rollout.record import (
 from hadoctor.repair.rollout.steps import get_property
 from hadoctor.repair.rollout.tasks import Task, all_tasks, tasks_of
 from hadoctor.repair.sessions import Sessions
+from hadoctor.repair.share_gate import gate_for
 from hadoctor.repair.signals import DeferSignals, StoppedError
 from hadoctor.repair.status import SBD
 from hadoctor.repair.step import Argv
@@ -87,7 +88,7 @@ def run_rollout(
     """Runs a rollout that has just passed the gate. `verify` returns any reason to roll it back."""
     identity = f"{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}-all-{os.urandom(2).hex()}"
     rollout = narrow_rollout(rollout, sessions.reached(sessions))
-    monitor = RunMonitor(sessions, rollout.nodes, accepted, notify)
+    monitor = RunMonitor(sessions, rollout, accepted, notify)
     try:
         refuse_any(_unfinished_runs(sessions))
         quorate = any(node.quorate for node in monitor.poll().nodes.values())
@@ -117,7 +118,7 @@ def resume(run: RolloutRun, sessions: Sessions, accepted: Approval, notify: Noti
 def predict_undo(run: RolloutRun, sessions: Sessions) -> Prediction:
     """Lets the gate predict the undo of a run, as it does for a new run. Raises RefusedError."""
     refuse_any(filter(None, [_why_blocked(run, sessions)]))
-    gate_now, tasks = Gate(sessions.access, run.rollout.nodes), run.undo_tasks
+    gate_now, tasks = gate_for(sessions.access, run.rollout), run.undo_tasks
     if run.is_unfinished:
         return gate_now.predict_remainder(run._replace(state=RunState.UNDOING))._replace(
             objections=()
@@ -253,7 +254,7 @@ class TaskRunner:
         self.run = run
         self.sessions = sessions
         self.notify = notify
-        self.monitor = RunMonitor(sessions, run.rollout.nodes, accepted, notify)
+        self.monitor = RunMonitor(sessions, run.rollout, accepted, notify)
         self._isolated: frozenset[str] = frozenset()  # nodes that will not rejoin after a restart
 
     @property

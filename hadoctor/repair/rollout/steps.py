@@ -6,15 +6,19 @@ the step if hadoctor's connection to the node ends."""
 
 from __future__ import annotations
 
+import time
 import xml.etree.ElementTree as ET
 from collections.abc import Iterator
 from contextlib import suppress
 from functools import partial
 
+from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.collect.probe.corosync import running_map
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.tasks.digests import key_summary
+from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
+from hadoctor.phrase import listed
 from hadoctor.repair.dependent_units import (
     UnitsByNode,
     confirmed_dependents,
@@ -50,11 +54,15 @@ from hadoctor.repair.standby import online_command, standby_command
 from hadoctor.repair.status import DLM, ClusterStatus
 from hadoctor.repair.step import FILE_ARG
 from hadoctor.repair.transfer import MAX_SSH_ADDRESSES
-from hadoctor.repair.waiting import MAX_WAIT
+from hadoctor.repair.waiting import MAX_WAIT, Notify, wait
 from hadoctor.scheduler.cib_xml import MAINTENANCE, PROPERTIES_PATH
 
 START_TIMEOUT = 600.0
 """Seconds for a unit to start; SBD may delay a start by some minutes."""
+JOIN_TIMEOUT = 15.0
+"""Seconds that a node waits for the others after its share. They may not be ready until their own."""
+HEAD_START = 12.0
+"""Seconds in which the fallback service of a waiting node starts Pacemaker after a join."""
 
 
 def stage_file(monitor: RunMonitor, identity: str, number: int, action: Install) -> None:
@@ -132,7 +140,7 @@ def stop(monitor: RunMonitor, action: WhileStopped, dependents: UnitsByNode) -> 
     # The fallback service waits for corosync members before it starts Pacemaker: for all nodes,
     # or for one other node if Pacemaker keeps running on some.
     full_stop = set(monitor.latest.running(PACEMAKER)) <= set(action.nodes)
-    members = len(monitor.nodes) if full_stop else 2
+    members = len(monitor.nodes) + len(monitor.rollout.peers) if full_stop else 2
     for node in action.nodes:
         others = confirmed_dependents(monitor.access.world(node), dependents.get(node, ()))
         monitor.sessions.ask(node, "arm_start", (*action.units, *others), members)
@@ -157,11 +165,19 @@ def start(
 ) -> None:
     """Starts the units, and then their `dependents`. Pacemaker only starts on nodes that have joined the
     cluster. `alone` says that they are predicted not to join; then Pacemaker is left to the fallback service,
-    which keeps waiting."""
+    which keeps waiting. The same holds for a share, if the other nodes do not appear."""
     sessions, nodes = monitor.sessions, monitor.sessions.reached(action.nodes)
     for unit in action.units:
         if unit == PACEMAKER and alone:
             return
+        if unit == PACEMAKER and (peers := monitor.rollout.peers):
+            (node,) = action.nodes
+            world = monitor.access.world(node)
+            if not _meets_peers(monitor, action):
+                others = confirmed_dependents(world, dependents.get(node, ()))
+                sessions.ask(node, "arm_start", (PACEMAKER, *others), len(peers) + 1)
+                return
+            _yield_to_configured_peer(world, monitor.notify)
         if unit == PACEMAKER:
             refuse_any(start_objections(monitor.wait_until(partial(_unjoined, action)), action))
         # `reset-failed` fails for a unit that is not loaded, which does no harm.
@@ -174,9 +190,35 @@ def start(
         monitor.wait_idle(
             obstacles=lambda status: _unjoined(action, status) or why_offline(status, nodes)
         )
+    elif monitor.rollout.peers:
+        _meets_peers(monitor, action)
     elif not alone:
         monitor.wait_until(partial(_unjoined, action))
     sessions.ask_all(nodes, "disarm", START_UNIT)
+
+
+def _meets_peers(monitor: RunMonitor, action: Start | WhileStopped) -> bool:
+    """Returns whether the node of a share soon has quorum together with all other nodes."""
+    peers = monitor.rollout.peers
+
+    def obstacle() -> str:
+        status = monitor.poll()
+        if unjoined := _unjoined(action, status):
+            return unjoined[0]
+        node = status.nodes[action.nodes[0]]
+        is_complete = node.quorate and len(node.members) > len(peers)
+        return "" if is_complete else f"corosync does not see {listed(peers)}"
+
+    return not wait(obstacle, JOIN_TIMEOUT, monitor.notify)
+
+
+def _yield_to_configured_peer(world: World, notify: Notify) -> None:
+    """Lets the other nodes start Pacemaker first if this one has no resources. Alone, it would raise the
+    version of its empty CIB, which could then replace theirs."""
+    cib = world.read(CIB_PATH)
+    if isinstance(cib, Unknown) or b"<primitive" not in cib:
+        notify(f"leaving {HEAD_START:.0f} s to the other nodes, as this one has no resources")
+        time.sleep(HEAD_START)
 
 
 def _start_dependents(monitor: RunMonitor, node: str, names: tuple[str, ...]) -> None:
@@ -193,6 +235,8 @@ def _start_dependents(monitor: RunMonitor, node: str, names: tuple[str, ...]) ->
 
 def nodes_to_reload(monitor: RunMonitor, first: str, changed: frozenset[str]) -> list[str]:
     """Returns one node per partition: a node with a `changed` file may be alone after its restart."""
+    if monitor.rollout.peers:
+        return [first]  # The files of the other members cannot be compared; the gate has said so.
     status = monitor.latest
     chosen: list[str] = []
     for name in (first, *sorted(changed)):

@@ -1,0 +1,209 @@
+"""The gate for a share: the part of a change that one node carries out without access to the others.
+
+It judges the state in which only this node has changed. A member only takes settings that may differ
+between the nodes, and only a node that is alone restarts. Pacemaker starts when all nodes are members, so
+that it neither fences a node that it cannot see, nor starts that node's services a second time."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from hadoctor.collect.probe.corosync import running_map
+from hadoctor.collect.probe.identity.daemons import running_daemons
+from hadoctor.collect.probe.network.udp import sockets
+from hadoctor.collect.probe.pacemaker import live_cib
+from hadoctor.collect.probe.world import World
+from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import without_instance_number
+from hadoctor.facts.node.config_drift import Difference, differences
+from hadoctor.facts.node.files import AUTHKEY
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.phrase import listed
+from hadoctor.repair.file_versions import why_rejected
+from hadoctor.repair.gate import Gate
+from hadoctor.repair.health import LiveLoss, LossKind, describe_losses
+from hadoctor.repair.planners.conf_change import parse_conf
+from hadoctor.repair.planners.corosync_conf import HARMLESS_OPTIONS
+from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.rollout.actions import (
+    CONF,
+    COROSYNC,
+    PACEMAKER,
+    Action,
+    Install,
+    Reload,
+    Rollout,
+    Start,
+    TextEdit,
+    WhileStopped,
+)
+from hadoctor.repair.rollout.file_source import file_version
+from hadoctor.repair.rollout.tasks import Task, all_tasks
+from hadoctor.repair.status import SBD, ClusterStatus, NodeAccess
+from hadoctor.repair.strays import own_partition
+from hadoctor.scheduler import cib_xml
+
+TWO_NODE = "quorum.two_node"
+
+
+def gate_for(
+    access: NodeAccess,
+    rollout: Rollout,
+    status: ClusterStatus | None = None,
+    diagnosis: Diagnosis | None = None,
+) -> Gate:
+    if rollout.peers:
+        return ShareGate(access, rollout.nodes[0], rollout.peers, status, diagnosis)
+    return Gate(access, rollout.nodes, status, diagnosis)
+
+
+def may_differ(difference: Difference) -> bool:
+    """Returns whether a reload applies a setting, and members with and without it work together."""
+    option = difference.option
+    return difference.reloadable and (not option or option.path in {*HARMLESS_OPTIONS, TWO_NODE})
+
+
+def gives_quorum_alone(drift: Iterable[Difference]) -> bool:
+    """Returns whether a reload turns two_node on. Unlike a start, it may not wait for the other node."""
+    return any(setting.key == TWO_NODE and setting.written == "1" for setting in drift)
+
+
+def were_shut_down(world: World, peers: Iterable[str]) -> bool:
+    """Returns whether Pacemaker on this node knows that the other nodes run nothing."""
+    cib = live_cib(world)
+    return isinstance(cib, bytes) and cib_xml.shut_down_nodes(cib).issuperset(peers)
+
+
+def has_newer_key(world: World, running: RunningMap) -> bool:
+    """Returns whether the key on disk is newer than the corosync that uses it."""
+    key, daemons = world.stat(running.keys.get("totem.keyfile", AUTHKEY)), running_daemons(world)
+    if not running.encrypts or isinstance(key, Unknown) or isinstance(daemons, Unknown):
+        return False
+    return any(
+        process.name == COROSYNC and process.started and process.started < key.modified
+        for process in daemons
+    )
+
+
+class ShareGate(Gate):
+    """Judges the share of `node`. `peers` are the other nodes, which cannot be asked."""
+
+    def __init__(
+        self,
+        access: NodeAccess,
+        node: str,
+        peers: tuple[str, ...],
+        status: ClusterStatus | None = None,
+        diagnosis: Diagnosis | None = None,
+    ) -> None:
+        super().__init__(access, [node], status, diagnosis)
+        self._node, self._peers = node, peers
+
+    def tasks(self, tasks: Iterable[Task], undoing: str = "") -> Prediction:
+        tasks = tuple(tasks)
+        actions = [task.action for task in all_tasks(tasks)]
+        node = self.status.nodes.get(self._node)
+        if node is None or (COROSYNC in node.running and isinstance(node.quorum, Unknown)):
+            return Prediction(objections=(f"cannot check the membership of {self._node}",))
+        text = self._final_conf(actions, undoing)
+        if starts := [action for action in actions if isinstance(action, (Start, WhileStopped))]:
+            return self._predict_start(starts[0], text)
+        prediction = super().tasks(tasks, undoing)
+        if any(isinstance(action, Reload) for action in actions):
+            own = self._predict_reload(text)
+        else:
+            own = self._predict_install(text, is_undo=bool(undoing))
+        return prediction._replace(
+            lines=(*own.lines, *prediction.lines),
+            objections=(*own.objections, *prediction.objections),
+            risk=own.risk,
+        )
+
+    @property
+    def _is_member(self) -> bool:
+        return len(self.status.nodes[self._node].members) > 1
+
+    def _final_conf(self, actions: list[Action], undoing: str) -> bytes:
+        text = file_version(self._access.world(self._node), CONF)
+        for action in actions:
+            if isinstance(action, Install) and isinstance(action.content, TextEdit):
+                text = action.content.before if undoing else action.content.after
+        return text if isinstance(text, bytes) else b""
+
+    def _drift(self, text: bytes) -> tuple[Difference, ...] | None:
+        """Returns how the running corosync differs from a file; None if that is unknown."""
+        world = self._access.world(self._node)
+        running, conf = running_map(world), parse_conf(text, self._access.targets[self._node])
+        if isinstance(running, Unknown) or conf is None:
+            return None
+        return differences(conf, running, sockets(world))
+
+    def _split_objections(self, drift: tuple[Difference, ...] | None) -> Iterator[str]:
+        if drift is None:
+            yield f"cannot compare {CONF} with the running corosync"
+        elif keys := [setting.key for setting in drift if not may_differ(setting)]:
+            yield (
+                f"with another {keys[0]} than {listed(self._peers)}, {self._node} could be cut off;"
+                " all nodes must get this change together"
+            )
+
+    def _predict_install(self, text: bytes, *, is_undo: bool) -> Prediction:
+        """Judges a file that takes effect at the next start. An undo may bring back any file."""
+        is_running = bool(self.status.running(COROSYNC))
+        drift = self._drift(text) if is_running else None
+        if drift == ():
+            return Prediction(("corosync already runs with these settings",))
+        objections = self._split_objections(drift) if self._is_member and not is_undo else ()
+        line = f"corosync does not use this file until it {'re' if is_running else ''}starts"
+        return Prediction((line,), objections=tuple(objections))
+
+    def _predict_reload(self, text: bytes) -> Prediction:
+        world, others = self._access.world(self._node), listed(self._peers)
+        drift, running = self._drift(text), running_map(world)
+        objections = list(self._split_objections(drift))
+        if self._is_member:
+            if isinstance(running, RunningMap) and has_newer_key(world, running):
+                objections.append(f"a reload may activate a new key, which {others} may not have")
+            line = f"corosync on {others} reloads its own file too, which cannot be checked here"
+            return Prediction((line,), objections=tuple(objections))
+        if self.status.nodes[self._node].quorate or not gives_quorum_alone(drift or ()):
+            return Prediction(objections=tuple(objections))
+        if not were_shut_down(world, self._peers):
+            objections.append(f"{self._node} could get quorum while {others} may run services")
+        risk = f"{others} was shut down, and {self._node} may start the services without it"
+        return Prediction((risk,), objections=tuple(objections), risk=risk)
+
+    def _predict_start(self, action: Start | WhileStopped, text: bytes) -> Prediction:
+        name, others = self._node, listed(self._peers)
+        node, objections = self.status.nodes[name], []
+        if COROSYNC in action.units and (
+            why := why_rejected(text, self._access.targets[name].corosync)
+        ):
+            objections.append(f"corosync on {name} would reject {CONF}: {why}")
+        if SBD in node.running:
+            objections.append(f"SBD could reset {name} while it waits for {others}")
+        stopped: list[str] = []
+        if isinstance(action, WhileStopped):
+            if self._is_member:
+                objections.append(
+                    f"{name} is a member, and it cannot be checked here that it would join again"
+                )
+            objections += self.stop_of_corosync([name])
+            own = own_partition(node)
+            if not own.maintenance:
+                stopped = sorted({*map(without_instance_number, own.running)})
+        outages = [LiveLoss(LossKind.OUTAGE, id_, f"OUTAGE of {id_}") for id_ in stopped]
+        lines = [f"{outage} until {others} has joined" for outage in describe_losses(outages)]
+        if PACEMAKER in action.units:
+            lines.append(
+                f"Pacemaker starts on {name} as soon as corosync sees {others}; resources may then"
+                " start, restart or move"
+            )
+        return Prediction(
+            tuple(lines),
+            frozenset(outages),
+            objections=tuple(objections),
+            joining=frozenset([name]),
+            affected=frozenset(stopped),
+        )
