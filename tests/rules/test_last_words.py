@@ -4,7 +4,7 @@ from hadoctor.facts.logs.events import read_events
 from hadoctor.facts.logs.records import Record
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.processes import Process, Stack
-from hadoctor.facts.node.services import Blocker, Service, Services
+from hadoctor.facts.node.services import Blocker, Retest, Service, Services
 from hadoctor.facts.node.votequorum import QdeviceState
 
 from .test_runtime import RUNNING, WHOLE, found
@@ -69,3 +69,26 @@ def test_an_error_of_the_system_is_kept_although_vaguer_lines_follow_it():
     assert "unable to dlopen crypto_nss.so" in finding.message
     assert "libknet cannot load its plugin crypto_nss.so" in finding.notes[0].text
     assert len(down(messages[:1] + messages[2:]).notes) == 2
+
+
+def down_after_retest(holds, text, result="exit-code"):
+    line = "corosync: [MAIN  ] failed to parse bindnet address 'node2'"
+    unit = Service("corosync", True, active_state="failed", result=result, last_lines=(line,))
+    (down,) = found(Stack(), Services((unit._replace(retest=Retest(holds, text, line)),)))
+    return down.finding
+
+
+def test_a_reason_that_is_gone_needs_only_a_start():
+    finding = down_after_retest(False, "'node2' resolves now")
+    assert finding.message.endswith("that was so at the time, but 'node2' resolves now")
+    assert finding.fix.title == "a start is all that is needed: systemctl start pacemaker"
+    assert "/etc/hosts" not in str(finding.notes)
+    assert "reset-failed corosync" in down_after_retest(False, "", "start-limit-hit").fix.title
+
+
+def test_a_reason_that_still_holds_or_is_untested_comes_before_the_start():
+    lasting, untested = down_after_retest(True, "it lasts"), down_after_retest(None, "no answer")
+    assert lasting.message.endswith("; it lasts")
+    assert lasting.fix.title.startswith("correct that first")
+    assert untested.message.endswith("whether that still holds is unknown: no answer")
+    assert untested.fix.title.startswith("correct what it logged")

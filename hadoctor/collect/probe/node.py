@@ -89,17 +89,22 @@ def probe_node(
 
 
 def _explained_services(world: World, facts: Mapping[type, Any]) -> Any:
-    """Returns the fact `Services`, with the reasons why daemons are not up. If finding the reasons takes too
-    long, the fact is returned unchanged."""
+    """Returns the fact `Services`, with the reasons why daemons are not up, and whether these still hold. A
+    step that takes too long is left out."""
     from hadoctor.collect.probe.systemd.unit_failures import explain_services
 
-    probe = Probe(
-        Services,
-        "reasons",
-        partial(FailureRecordingWorld(world).run_probe, partial(explain_services, facts=facts)),
-    )
-    explained = gather(world, [probe], timeout=CHANGES_TIMEOUT).facts[Services]
-    return facts[Services] if isinstance(explained, Unknown) else explained
+    def after(step: Callable[..., Any], known: Any) -> Any:
+        ask = partial(step, facts={**facts, Services: known})
+        probe = Probe(Services, "reasons", partial(FailureRecordingWorld(world).run_probe, ask))
+        result = gather(world, [probe], timeout=CHANGES_TIMEOUT).facts[Services]
+        return known if isinstance(result, Unknown) else result
+
+    explained = after(explain_services, facts[Services])
+    if isinstance(explained, Unknown) or not shows_trouble(facts):
+        return explained
+    from hadoctor.collect.probe.systemd.retests import retest_failures
+
+    return after(retest_failures, explained)
 
 
 def _with_changes(world: World, node: NodeSnapshot, *, trouble: bool) -> NodeSnapshot:

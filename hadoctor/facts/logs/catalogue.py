@@ -129,6 +129,8 @@ class MessageKind(NamedTuple):
     """Whether it counts even if an agent logs it only as a warning."""
     has_own_rule: bool = False
     """Whether a specific rule of the family RUN009 reports it, instead of the general rule RUN300."""
+    retest: str = ""
+    """What the daemon lacked: a value of `start_needs.Lack`, and a template for its subject."""
 
     @property
     def pattern(self) -> str:

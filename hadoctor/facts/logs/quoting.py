@@ -28,11 +28,16 @@ def error_lines(lines: Iterable[str]) -> list[str]:
     return sorted(errors, key=lambda line: not _ERROR_LEVEL.search(line))
 
 
-def quote_best_line(lines: Iterable[str]) -> str:
-    """Returns the most informative line, in quotation marks; empty if there is none."""
+def best_line(lines: Iterable[str]) -> str:
+    """Returns the most informative line; empty if there is none."""
     relevant = [line for line in lines if not HARMLESS.search(line)]
     best = [*filter(SYSTEM_ERROR.search, relevant), *error_lines(relevant), *relevant[-1:]]
-    return quote_line(best[0]) if best else ""
+    return best[0] if best else ""
+
+
+def quote_best_line(lines: Iterable[str]) -> str:
+    """Returns the most informative line, in quotation marks; empty if there is none."""
+    return quote_line(best_line(lines))
 
 
 def quote_line(line: str) -> str:

@@ -40,6 +40,18 @@ class Blocker(NamedTuple):
     last_lines: tuple[str, ...] = ()
 
 
+@ignored_when_comparing_snapshots
+class Retest(NamedTuple):
+    """Whether the reason that a daemon logged for its failed start still holds."""
+
+    holds: bool | None
+    """None if it could not be tested."""
+    text: str
+    """A clause on the present state, such as "'node2' resolves now", or on why that is unknown."""
+    line: str = ""
+    """The log line with the reason."""
+
+
 SYSTEMD_EXIT_CODES = {
     200: "its working directory does not exist",
     203: "systemd cannot execute its program",
@@ -163,6 +175,19 @@ class Service(NamedTuple):
     """Whether `systemctl freeze` has suspended its processes."""
     log_age: float | None = None
     """Seconds since the last of `last_lines`."""
+    logged_at: float = 0.0
+    """The time of that line in seconds since the epoch; 0 if unknown."""
+    retest: Retest | None = None
+    """None if the log names no reason that can be tested, and in bundles."""
+
+    @property
+    def is_down(self) -> bool:
+        return self.active_state in ("failed", "inactive") or self.sub_state == "auto-restart"
+
+    @property
+    def lasting_failure(self) -> str:
+        """Returns why a start would fail as the last one did; empty if that reason is gone or untested."""
+        return self.loader_error or (self.retest.text if self.retest and self.retest.holds else "")
 
     @property
     def ending(self) -> str:

@@ -31,9 +31,8 @@ def log_notes(unit: Service) -> Iterator[Note]:
         for line in blocker.last_lines:
             yield log_note(sh("journalctl -u {}", blocker.unit), line, f"from {blocker.unit}")
     age = "" if unit.log_age is None else f", {ago(unit.log_age)}"
-    exited = unit.active_state in ("failed", "inactive") or unit.sub_state == "auto-restart"
     for line in dict.fromkeys(unit.last_lines):
-        when = "before it exited" if exited else f"among its last lines{age}"
+        when = "before it exited" if unit.is_down else f"among its last lines{age}"
         yield log_note(sh("journalctl -u {}", unit.name), line, when)
 
 

@@ -14,13 +14,20 @@ from hadoctor.facts.logs.explanations import explain_message
 from hadoctor.facts.logs.quoting import error_lines, quote_best_line
 from hadoctor.facts.node.daemon_status import Daemons
 from hadoctor.facts.node.processes import Stack
-from hadoctor.facts.node.services import UNIT_RESULTS, Blocker, Service, Services
+from hadoctor.facts.node.services import UNIT_RESULTS, Blocker, Retest, Service, Services
 from hadoctor.facts.node.unit_notes import log_notes
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.qdevice import is_qdevice_switch_off
 from hadoctor.thing import daemon
+
+RETEST_PHRASES = {
+    True: "; {}",
+    False: "; that was so at the time, but {}",
+    None: "; whether that still holds is unknown: {}",
+}
+"""What is appended to the logged reason, by `Retest.holds`."""
 
 
 def not_running_finding(
@@ -59,6 +66,12 @@ def not_running_finding(
         notes = (*(notes or log_notes(unit)), *_drop_in_notes(unit))
     if summary := quote_best_line(logged):
         message_suffix += f"; {'that unit' if unit and unit.blockers else 'it'} logged {summary}"
+    if unit is not None and unit.retest:
+        message_suffix += RETEST_PHRASES[unit.retest.holds].format(unit.retest.text)
+        remedy = remedy or _remedy_after_retest(unit, unit.retest, start or name)
+        if unit.retest.holds is False:
+            # The advice for these lines is about a fault that is gone.
+            notes = tuple(note._replace(text="at that time") for note in notes)
     return Finding(
         f"{name} is not running{state}{message_suffix}",
         at=at,
@@ -126,6 +139,18 @@ def _blocker_advice(blocker: Blocker, start: str, *, queued: bool) -> str:
     return f"{first}; " + sh("then: systemctl start -- {}", start)
 
 
+def _remedy_after_retest(unit: Service, retest: Retest, start: str) -> str:
+    """Returns the advice for a daemon whose logged reason was tested again."""
+    command = sh("systemctl start -- {}", start)
+    if unit.result == "start-limit-hit":
+        command = sh("systemctl reset-failed -- {} && systemctl start -- {}", unit.name, start)
+    if retest.holds is False:
+        return f"a start is all that is needed: {command}"
+    if retest.holds:
+        return f"correct that first, as a start would fail again; then: {command}"
+    return f"correct what it logged, unless that is done; then: {command}"
+
+
 def _remedy(name: str, unit: Service | None, start: str) -> str:
     program = "pacemakerd" if name == "pacemaker" else name
     if unit is not None and unit.has_bad_setting:
@@ -160,7 +185,7 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
         name = unit.failed_requirements[0]
     elif unit is not None and error_lines(unit.last_lines):
         return sh(
-            "correct what it logged (more: journalctl -u {} -n 20); then: systemctl start -- {}",
+            "correct what it logged (not tested again; more: journalctl -u {} -n 20); then: systemctl start -- {}",
             name,
             start,
         )

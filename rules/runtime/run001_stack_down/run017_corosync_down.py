@@ -11,6 +11,9 @@ corosync.service has no Restart=. After some failed starts systemd refuses to tr
 (`start-limit-hit`), even if the configuration has been corrected; `systemctl reset-failed corosync`
 clears that.
 
+If the log gives the reason of a failed start, hadoctor tests it again: a name, an address, a file, a port, free space or a
+library. The finding says whether it still holds. If it does not, as when DNS was down only during the boot, a start is enough.
+
 ## When to ignore it
 
 On a node that was taken out of the cluster on purpose.
@@ -52,7 +55,7 @@ from hadoctor.facts.logs.quoting import strip_log_prefix
 from hadoctor.facts.node.daemon_status import Daemons
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.processes import COROSYNC_CONF
-from hadoctor.facts.node.services import Services
+from hadoctor.facts.node.services import Services, unit_of
 from hadoctor.facts.node.unit_notes import log_note
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Note, Severity, guided
@@ -110,7 +113,9 @@ def corosync_down(
             logged=log.failed_exit.lines if isinstance(log, Log) and log.failed_exit else (),
             start=start,
         )._replace(about=about)
-        yield _with_option_source(finding, defaults, start)
+        unit = unit_of(services, "corosync")
+        is_over = unit is not None and unit.retest is not None and unit.retest.holds is False
+        yield finding if is_over else _with_option_source(finding, defaults, start)
 
 
 def _with_option_source(finding: Finding, defaults: DefaultsFile | Unknown, start: str) -> Finding:

@@ -2,6 +2,7 @@
 
 * `show` reads the properties of units.
 * `cluster_units` finds the state of the cluster's own services, and `unit_failures` why one is not up.
+  `retests` finds whether the reason in its log still holds.
 * `resource_units` finds which units of clustered services start at boot, run, or are restarted by systemd."""
 
 from __future__ import annotations

@@ -199,7 +199,9 @@ def _with_last_run(world: World, service: Service, values: Mapping[str, str]) ->
         for record in informative
         if record.time >= end - seconds
     ]
-    return service._replace(last_lines=lines_to_quote(last), log_age=max(0.0, world.now() - end))
+    return service._replace(
+        last_lines=lines_to_quote(last), log_age=max(0.0, world.now() - end), logged_at=end
+    )
 
 
 def _journal(

@@ -50,7 +50,7 @@ def service_processes(world: World, services: list[Any]) -> tuple[ServiceProcess
         return uptime
     with_groups = any(group for group, _, _ in services)
     processes = sorted(filter(None, (_process(pid, with_groups) for pid in pids if pid.isdigit())))
-    sockets = dict(_listening_sockets(world))
+    sockets = dict(listening_sockets(world))
     results = []
     for group, names, ports in services:
         own = [
@@ -107,7 +107,7 @@ def _socket_inodes(pid: str) -> Iterator[str]:
             yield target[8:-1]
 
 
-def _listening_sockets(world: World) -> Iterator[tuple[str, Listener]]:
+def listening_sockets(world: World) -> Iterator[tuple[str, Listener]]:
     """Yields the sockets that wait for clients, by their inode. See proc_net(5)."""
     for table in ("tcp", "tcp6", "udp", "udp6", "unix"):
         data = world.read(f"/proc/net/{table}", SOCKET_TABLE_BYTES)
