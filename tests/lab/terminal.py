@@ -149,8 +149,8 @@ def rows_of(sent: str) -> list[str]:
 
 
 def unwrapped(rows: Sequence[str]) -> list[str]:
-    """Joins the rows that hadoctor has wrapped: a row continues the one above if its first word had no
-    room there, or after a backslash."""
+    """Joins the rows that hadoctor has wrapped: an indented row continues the one above if its first word
+    had no room there, or after a backslash."""
     lines: list[str] = []
     for above, row in zip(["", *rows], rows, strict=False):
         if row.strip() and lines and _continues(above, row):
@@ -163,7 +163,7 @@ def unwrapped(rows: Sequence[str]) -> list[str]:
 def _continues(above: str, row: str) -> bool:
     if above.endswith(_BACKSLASH):
         return True
-    if _indent(row) < _indent(above) or _ANSWERED.search(above):
+    if _indent(row) < max(1, _indent(above)) or _ANSWERED.search(above):
         return False
     # A question leaves the last column for the answer.
     return len(f"{above} {row.split()[0]}") >= COLUMNS
