@@ -7,18 +7,22 @@ import sys
 from collections.abc import Sequence
 from typing import NoReturn
 
+from hadoctor.cli.all_nodes import NoNodeAnswers
 from hadoctor.cli.collector import Collector
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.exit_code import exit_code
 from hadoctor.cli.options import Options
 from hadoctor.cli.output import write_outputs
-from hadoctor.cli.repair_conclusion import print_conclusion
+from hadoctor.cli.repair_conclusion import print_conclusion, print_document
 from hadoctor.cli.repair_dialogue import RepairDialogue
+from hadoctor.cli.repair_ending import print_ending, print_undo
+from hadoctor.cli.repair_terminal import TerminalDialogue
 from hadoctor.cli.report_options import parse_outputs
 from hadoctor.cli.targets import parse_targets
+from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.repair.consent import Consent
+from hadoctor.repair.course import RepairCourse
 from hadoctor.repair.jobs import Scope
-from hadoctor.repair.loop import RepairLoop
 from hadoctor.repair.operations import REAL_OPERATIONS
 from hadoctor.repair.operator import UsageError
 from hadoctor.repair.planning import PlanRequest, RepairPlanner
@@ -30,33 +34,48 @@ def run_repairs(options: Options, scope: Scope, on: Sequence[str], consent: Cons
     destinations = parse_outputs(options)
     if options.format not in ("human", "json"):
         fail(f"--fix supports the formats human and json, not {options.format}", Exit.USAGE)
-    dialogue = RepairDialogue(options, scope, on)
-    planner = make_planner(options, scope, on, dialogue)
+    terminal = TerminalDialogue(options, scope, on)
+    is_dialogue = terminal.human and consent.dialogue_with(terminal)
+    dialogue = terminal if is_dialogue else RepairDialogue(options, scope, on)
+    dialogue.with_all_steps |= consent.dry_run and not is_dialogue
+    course = RepairCourse(
+        lambda entered: make_planner(options, entered, on, dialogue),
+        consent,
+        dialogue,
+        REAL_OPERATIONS,
+        is_root=os.geteuid() == 0,
+    )
     try:
-        loop = RepairLoop(planner, consent, dialogue, REAL_OPERATIONS)
+        outcome = course.run(scope)
+        if is_dialogue:
+            print_ending(outcome, course.planner, terminal)
+        else:
+            print_conclusion(outcome, course.planner, dialogue)
     except UsageError as error:
         fail(str(error), Exit.USAGE)
-    try:
-        dialogue.begin(planner.diagnosis)
-        with planner.access() as access:
-            outcome = loop.run(access, is_root=os.geteuid() == 0)
-            print_conclusion(outcome, planner, access, dialogue)
-    except RefusedError as error:
-        extent = "nothing more" if loop.results else "nothing"
+    except (RefusedError, ConnectionLostError, NoNodeAnswers) as error:
+        results = course.outcome.results
+        if results and is_dialogue:
+            print_undo(results, terminal)
+        elif results and not dialogue.human:
+            print_document(course.outcome, course.planner, dialogue)
+        if isinstance(error, NoNodeAnswers):
+            raise
         fail(
-            f"{extent} was changed: {error}",
+            f"{'nothing more' if results else 'nothing'} was changed: {error}",
             Exit.CHANGE_FAILED if scope is Scope.FILES else Exit.INPUT,
         )
+    diagnosis = course.planner.diagnosis
     if destinations:
-        write_outputs(planner.diagnosis, options, destinations)
-    sys.exit(Exit.CHANGE_FAILED if outcome.failed else exit_code(planner.diagnosis.report, options))
+        write_outputs(diagnosis, options, destinations)
+    sys.exit(Exit.CHANGE_FAILED if outcome.failed else exit_code(diagnosis.report, options))
 
 
 def make_planner(
     options: Options, scope: Scope, on: Sequence[str], dialogue: RepairDialogue
 ) -> RepairPlanner:
     """Diagnoses the nodes, and returns a planner for them."""
-    collector = Collector(dialogue.report_options, None if scope is Scope.NODE else on)
+    collector = Collector(dialogue.report_options, None if scope.is_local else on)
     full_collector = Collector(options._replace(select=())) if options.select else collector
     diagnosis = collector.poll(progress=True)
     request = PlanRequest(

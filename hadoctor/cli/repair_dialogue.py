@@ -1,9 +1,10 @@
-"""The questions and messages of `diagnose --fix` and `--fix-cluster`, while the repairs run."""
+"""The messages of `diagnose --fix` and `--fix-cluster` in a script, while the repairs run."""
 
 from __future__ import annotations
 
 import sys
 from collections.abc import Sequence
+from contextlib import AbstractContextManager
 
 from hadoctor.cli.dialogue import Dialogue
 from hadoctor.cli.options import Options
@@ -23,7 +24,7 @@ from hadoctor.repair.rollout.record import RolloutRun
 from hadoctor.repair.step import Repair
 from hadoctor.repair.transfer import Transfer
 from hadoctor.report import jobs
-from hadoctor.report.cluster_board import short_diagnosis_lines
+from hadoctor.report.diagnosis import short_report_lines
 from hadoctor.report.distribution import distribution_document, manual_lines
 from hadoctor.report.job_result import result_lines
 from hadoctor.report.repairs import plan_document
@@ -31,26 +32,37 @@ from hadoctor.report.text import printable
 
 
 class RepairDialogue(Dialogue):
-    """The operator of the repair loop, on the terminal. `on` has the values of --on."""
+    """The operator of a run whose options decide what it does. `on` has the values of --on."""
 
     ask_cluster_name = staticmethod(ask_cluster_name)
     confirm_keeping = staticmethod(ask_to_keep_repair)
-    progress = staticmethod(showing_progress)
 
     def __init__(self, options: Options, scope: Scope, on: Sequence[str]) -> None:
         super().__init__(options)
-        self._scope = scope
-        self.node_options = (
-            [] if scope is Scope.NODE else ["--on", ",".join(on)] if on else ["--all"]
-        )
-        """The words that name the same nodes in the commands that hadoctor suggests."""
-        # With selected rules, all their findings are shown, also info findings.
-        infos = options.verbose or (bool(options.select) and scope is not Scope.FILES)
-        self.report_options = options._replace(verbose=infos)
-        self._may_summarize = scope is Scope.CLUSTER and not options.verbose
-        """Whether a summary may replace the diagnosis before the first plan."""
+        self._options, self._scope, self._on = options, scope, on
+        self.with_all_steps = options.verbose or bool(options.select)
+        """Whether a procedure is shown with its commands, although hadoctor could carry it out."""
         self._introduced = False
         """Whether the diagnosis or its summary has been shown."""
+
+    @property
+    def node_options(self) -> list[str]:
+        """Returns the words that name the same nodes in the commands that hadoctor suggests."""
+        if self._scope.is_local:
+            return []
+        return ["--on", ",".join(self._on)] if self._on else ["--all"]
+
+    @property
+    def report_options(self) -> Options:
+        # With selected rules, all their findings are shown, also info findings.
+        selected = bool(self._options.select) and self._scope is not Scope.FILES
+        return self._options._replace(verbose=self._options.verbose or selected)
+
+    def progress(self, activity: str) -> AbstractContextManager[None]:
+        return showing_progress(activity)
+
+    def undo_command(self, identities: Sequence[str]) -> str:
+        return sh("hadoctor undo {}", [*self.node_options, *identities])
 
     def can_be_asked(self) -> bool:
         return sys.stdin.isatty() and sys.stdout.isatty()
@@ -65,6 +77,8 @@ class RepairDialogue(Dialogue):
 
     def tell(self, event: events.Event) -> None:
         match event:
+            case events.ScopeEntered(scope):
+                self._scope = scope
             case events.PlanMade():
                 self._show_plan(event)
             case events.JobRefused(job, why):
@@ -95,19 +109,14 @@ class RepairDialogue(Dialogue):
                 self.say(f"- {job.title}: {why}")
                 self._say_undo(run)
 
-    def begin(self, diagnosis: Diagnosis) -> None:
-        """Shows the first diagnosis, unless it depends on the plan whether a summary is enough."""
-        if not self._may_summarize:
-            self._introduce(diagnosis, has_jobs=False)
-
     def show_diagnosis(self, diagnosis: Diagnosis, offer: Plan | None = None) -> None:
         if self.human:
             write_report(diagnosis, self.report_options, sys.stdout, offer, repairing=True)
-            if self._scope is not Scope.NODE:
+            if not self._scope.is_local:
                 self.say("")
 
     def identity(self, result: JobResult) -> str:
-        """Returns the ID of a result for `hadoctor undo`. With --fix-cluster it includes the node, as IDs
+        """Returns the ID of a result for `hadoctor undo`. With several nodes it includes the node, as IDs
         of repairs are unique only on their node."""
         qualified = self._scope is Scope.CLUSTER and result.job.node and result.identity
         return f"{result.job.node}:{result.identity}" if qualified else result.identity
@@ -117,8 +126,9 @@ class RepairDialogue(Dialogue):
         if self._introduced:
             return
         self._introduced = True
-        if has_jobs and self._may_summarize:
-            self.show(short_diagnosis_lines(diagnosis))
+        if has_jobs and self._scope is Scope.CLUSTER and not self._options.verbose:
+            self.show(short_report_lines(diagnosis))
+            self.say("")
         else:
             self.show_diagnosis(diagnosis)
 
@@ -130,7 +140,7 @@ class RepairDialogue(Dialogue):
             (node_plan,) = plan.by_node.values()
             repairs = tuple(job.work for job in new_jobs if isinstance(job.work, Repair))
             to_show = node_plan._replace(repairs=repairs) if made.is_first else Plan(repairs, ())
-            self.show(plan_document(to_show))
+            self.show(plan_document(to_show, is_local=True, with_all_steps=self.with_all_steps))
         elif self._scope is Scope.CLUSTER:
             self.show(jobs.choice_lines(plan if made.is_first else RepairPlan()))
             self.show(jobs.jobs_document(new_jobs, made.first_number))
@@ -142,29 +152,31 @@ class RepairDialogue(Dialogue):
         if self._scope is Scope.FILES:
             undo = sh("on {}: hadoctor undo {}", result.job.node, result.identity)
         else:
-            undo = sh("hadoctor undo {} {}", self.node_options, self.identity(result))
+            undo = self.undo_command([self.identity(result)])
         for line in result_lines(result, undo):
             self.say(f"  {line}")
         work = result.job.work
-        if not isinstance(work, Transfer):
-            return
-        if result.verified and self._scope is Scope.FILES:
+        if isinstance(work, Transfer) and result.verified and self._scope is Scope.FILES:
             copy = ("cp", result.backup) if result.backup else ("rm",)
             self.say("  " + sh("or without hadoctor: {} {}", copy, work.order.path))
-        # The node could not fetch the authkey, so the user is told how to copy it.
-        elif result.state is Status.NO_ROUTE:
+        self._show_manual_copy(result)
+
+    def _show_manual_copy(self, result: JobResult) -> None:
+        """Tells how to copy the authkey, if the node could not fetch it."""
+        work = result.job.work
+        if isinstance(work, Transfer) and result.state is Status.NO_ROUTE:
             self.say("")
             self.show(manual_lines(ManualTransfer(work, "hadoctor does not carry the key")))
 
     def _say_recovered(self, node: str, entry: JournalEntry) -> None:
-        where = "" if self._scope is Scope.NODE else f" on {node}"
+        where = "" if self._scope.is_local else f" on {node}"
         if entry.state is EntryState.UNDONE:
             self.say(f"rolled back, because it was interrupted{where}: {entry.title}")
         else:
             self.say(f"interrupted{where}, but rollback failed: {entry.title} ({entry.why})")
 
     def _say_undo(self, run: RolloutRun) -> None:
-        self.say(sh("  to undo it: hadoctor undo {} {}", self.node_options, run.identity))
+        self.say(f"  to undo it: {self.undo_command([run.identity])}")
 
     def _job_name(self, job: Job) -> str:
         return job.title if self._scope is Scope.NODE else jobs.job_title(job)

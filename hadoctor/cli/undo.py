@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Sequence
-from contextlib import suppress
 from typing import Annotated
 
 import typer
@@ -30,8 +29,7 @@ from hadoctor.repair.operator import UsageError
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollback import list_entries
-from hadoctor.repair.rollout.record import merge_records
-from hadoctor.repair.rollout.store import Store
+from hadoctor.repair.rollout.record import RolloutRun
 from hadoctor.repair.sessions import local_access, read_history
 from hadoctor.repair.undo import UndoOutcome, UndoRun, UndoState, must_ask
 from hadoctor.repair.undo_items import UndoItem, undo_items
@@ -41,10 +39,12 @@ from hadoctor.target import DEFAULT_TARGETS
 
 
 def undo(
-    repair_id: Annotated[
-        str | None,
+    repair_ids: Annotated[
+        list[str] | None,
         typer.Argument(
-            metavar="[ID]", help="ID of the repair (default: the latest that can be undone)."
+            metavar="[ID]...",
+            show_default=False,
+            help="The repairs to undo, in this order (default: the latest that can be undone).",
         ),
     ] = None,
     all_: AllNodes = False,
@@ -66,7 +66,7 @@ def undo(
         fail("only root can read the journal of repairs", Exit.INPUT)
     warn_ineffective(
         {
-            "ID with --list": list_ and repair_id is not None,
+            "ID with --list": list_ and bool(repair_ids),
             "--yes with --list": list_ and yes,
             "--stop-cluster with --list": list_ and stop_cluster is not None,
         }
@@ -75,15 +75,18 @@ def undo(
         ignore_broken_pipes()
 
     nodes = on or ([] if all_ else None)
+    extent = "nothing"
     try:
         if list_:
             list_repairs(nodes)
         else:
-            undo_repair(nodes, repair_id, stop_cluster, yes=yes)
+            for repair_id in repair_ids or [None]:
+                undo_repair(nodes, repair_id, stop_cluster, yes=yes)
+                extent = "nothing more"
     except UsageError as error:
         fail(str(error), Exit.USAGE)
     except RefusedError as error:
-        fail(f"nothing was undone: {printable(str(error))}", Exit.CHANGE_FAILED)
+        fail(f"{extent} was undone: {printable(str(error))}", Exit.CHANGE_FAILED)
 
 
 def list_repairs(on: Sequence[str] | None) -> None:
@@ -91,7 +94,8 @@ def list_repairs(on: Sequence[str] | None) -> None:
     alone."""
     if on is None:
         _warn_of_unfinished_runs()
-        for item in undo_items({"": list_entries(Journal())}, ()):
+        shares = [run for run in _local_runs() if run.rollout.peers]
+        for item in undo_items({"": list_entries(Journal())}, shares):
             print_line(str(item))
         return
     survey = poll_all_nodes(on, poll=probe_configurations)
@@ -148,7 +152,7 @@ class _UndoDialogue:
 
     @property
     def list_command(self) -> str:
-        return sh("hadoctor undo {} --list", self._node_options)
+        return sh("hadoctor undo {}", [*self._node_options, "--list"])
 
     def can_be_asked(self) -> bool:
         return sys.stdin.isatty()
@@ -203,11 +207,18 @@ def print_line(text: str) -> None:
 
 def _warn_of_unfinished_runs() -> None:
     """Warns about each change of the whole cluster that this node has recorded as unfinished."""
-    with suppress(RefusedError):
-        for run in merge_records({"": Store().records()}):
-            if run.is_unfinished:
-                hint = sh("to undo it: hadoctor undo --all {}", run.identity)
-                say(f"a change of the whole cluster may be unfinished: {run.title}; {hint}")
+    for run in _local_runs():
+        if run.is_unfinished and not run.rollout.peers:
+            hint = sh("to undo it: hadoctor undo --all {}", run.identity)
+            say(f"a change of the whole cluster may be unfinished: {run.title}; {hint}")
+
+
+def _local_runs() -> Sequence[RolloutRun]:
+    try:
+        return REAL_OPERATIONS.read_local_runs()
+    except RefusedError as error:
+        say(f"not checked: the changes of the whole cluster ({error})")
+        return ()
 
 
 def _node_facts(result: NodeResult) -> Facts:

@@ -10,7 +10,7 @@ from hadoctor.engine.registry import rule_of, split_codes
 from hadoctor.facts import Facts
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.repair.jobs import Job
-from hadoctor.repair.operator import Operator, RepairOperator, UsageError
+from hadoctor.repair.operator import DialogueOperator, Operator, RepairOperator, UsageError
 from hadoctor.repair.step import Disruption
 
 
@@ -24,6 +24,12 @@ class Consent(NamedTuple):
     select: tuple[str, ...] = ()
     stop_cluster: str | None = None
     """The name of the cluster, if it may be stopped on all nodes at once."""
+
+    def dialogue_with(self, operator: RepairOperator) -> DialogueOperator | None:
+        """Returns the operator if its answers decide what the run does; None if the options do."""
+        if isinstance(operator, DialogueOperator) and not self.yes and operator.can_be_asked():
+            return operator
+        return None
 
     def why_no_changes(self, operator: Operator, *, is_root: bool) -> str:
         """Returns why nothing may be changed, or an empty string."""

@@ -5,10 +5,21 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.facts.unreachable import Unreachable
 from hadoctor.repair.job_result import JobResult
-from hadoctor.repair.jobs import Job, RepairPlan
+from hadoctor.repair.jobs import Job, RepairPlan, Scope
 from hadoctor.repair.journal import JournalEntry
 from hadoctor.repair.rollout.record import RolloutRun
+
+
+class ScopeEntered(NamedTuple):
+    """The run diagnoses and repairs in this scope from now on."""
+
+    scope: Scope
+
+
+class NoOtherNodeReached(NamedTuple):
+    nodes: tuple[Unreachable, ...]
 
 
 class PlanMade(NamedTuple):
@@ -81,7 +92,9 @@ class InterruptedRunRefused(NamedTuple):
 
 
 Event = (
-    PlanMade
+    ScopeEntered
+    | NoOtherNodeReached
+    | PlanMade
     | JobRefused
     | JobBlocked
     | JobStarted

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
+from contextlib import AbstractContextManager, nullcontext
 from typing import NamedTuple
 
 from hadoctor.repair import events
@@ -10,27 +12,35 @@ from hadoctor.repair.job_result import JobResult
 from hadoctor.repair.job_run import JobRun
 from hadoctor.repair.jobs import Job, RepairPlan, Scope
 from hadoctor.repair.journal import EntryState
+from hadoctor.repair.needs import for_scripts, is_advice, repairs_outage
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.operator import RepairOperator
+from hadoctor.repair.plan_consent import PLAN_CHANGED, PlanConsent
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.rollout.record import RolloutRun, RunState
 from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.status import NodeAccess
 from hadoctor.repair.transfer import Transfer
 
+_WITH_ROLLOUTS = (Scope.CLUSTER, Scope.OWN_SHARE)
+
 
 class RepairOutcome(NamedTuple):
     """What one run of repairs has planned and done."""
 
-    first_plan: RepairPlan | None
+    first_plan: RepairPlan | None = None
     """None if the run ended before it had planned."""
-    last_plan: RepairPlan
-    shown: tuple[Job, ...]
+    last_plan: RepairPlan = RepairPlan()
+    shown: tuple[Job, ...] = ()
     """All jobs that were shown to the user, also those of earlier plans."""
-    results: tuple[JobResult, ...]
-    failed: bool
-    why_no_changes: str
+    results: tuple[JobResult, ...] = ()
+    failed: bool = False
+    why_no_changes: str = ""
     """Why the run was not allowed to change anything; empty if it was."""
+    is_declined: bool = False
+    """Whether the user has said no to a whole plan."""
+    postponed: tuple[Job, ...] = ()
+    """The advice that was left out of the last plan, as the run repairs an outage."""
 
 
 class RepairLoop:
@@ -48,77 +58,133 @@ class RepairLoop:
         self._operator, self._operations = operator, operations
         nodes = {node.name: node.facts for node in planner.diagnosis.snapshots.members}
         self._stop_consent = StopConsent(nodes, consent.stop_cluster)
+        person = consent.dialogue_with(operator)
+        self._answers = PlanConsent(consent, self._stop_consent, person) if person else None
+        """What the user has answered; None unless the run is a dialogue."""
         self._first_plan: RepairPlan | None = None
         self._last_plan = RepairPlan()
         self._shown: list[Job] = []
-        self._failed = False
-        self.results: list[JobResult] = []
-        """The results so far, which also count if `run` ends with an error."""
+        self._postponed: tuple[Job, ...] = ()
+        self._results: list[JobResult] = []
+        self._failed = self._repairs_outage = False
+        self._why_no_changes = ""
 
-    def run(self, access: NodeAccess, *, is_root: bool) -> RepairOutcome:
-        """Plans the repairs, and carries them out if that is allowed. `access` needs no lock. Raises
-        RefusedError if another run has locked a node, or if a node is lost between two jobs."""
+    @property
+    def outcome(self) -> RepairOutcome:
+        """Returns what has been planned and done so far, also if `run` has ended with an error."""
+        return RepairOutcome(
+            self._first_plan,
+            self._last_plan,
+            tuple(self._shown),
+            tuple(self._results),
+            self._failed,
+            self._why_no_changes,
+            self._answers is not None and self._answers.is_declined,
+            self._postponed,
+        )
+
+    def run(
+        self, access: NodeAccess, *, is_root: bool, first_plan: RepairPlan | None = None
+    ) -> RepairOutcome:
+        """Plans the repairs, and carries them out if that is allowed. `access` needs no lock. `first_plan`
+        is the plan for the planner's diagnosis, if the caller has it. Raises RefusedError if another run
+        has locked a node, or if a node is lost between two jobs."""
         scope = self._scope
         # With --all, --on or --fix-cluster, hadoctor's agent runs as root on each node, so only a local
         # repair needs root here.
-        why_no_changes = self._consent.why_no_changes(
-            self._operator, is_root=is_root or scope is not Scope.NODE
+        why_no_changes = self._why_no_changes = self._consent.why_no_changes(
+            self._operator, is_root=is_root or not scope.is_local
         )
         to_lock = self._planner.diagnosis.snapshots.ssh_results
-        # --fix-cluster plans in `_run_jobs`, after it has locked the nodes and finished interrupted runs.
-        # If it may change nothing, it plans here instead, unless there is an interrupted run to show.
-        if scope is not Scope.CLUSTER or (why_no_changes and not self._show_unfinished(access)):
-            self._plan(access)
+        # A scope with rollouts plans in `_run_jobs`, after it has locked the nodes and finished interrupted
+        # runs. If it may change nothing, it plans here instead, unless there is an interrupted run to show.
+        if scope not in _WITH_ROLLOUTS or (why_no_changes and not self._show_unfinished(access)):
+            self._adopt(first_plan or self._planner.plan(access))
         if scope is Scope.FILES:
             # Only the nodes that get a file are locked.
             to_lock = [
                 node for node in to_lock if any(job.node == node.name for job in self._shown)
             ]
-        if not why_no_changes and (to_lock or scope is Scope.NODE):
-            here = access if scope is Scope.NODE else None
+        if not why_no_changes and (to_lock or scope.is_local):
+            here = access if scope.is_local else None
             with self._operations.lock(to_lock, here) as sessions:
                 self._run_jobs(sessions, access if scope is Scope.FILES else sessions.access)
-        return RepairOutcome(
-            self._first_plan,
-            self._last_plan,
-            tuple(self._shown),
-            tuple(self.results),
-            self._failed,
-            why_no_changes,
-        )
+        return self.outcome
 
     def _run_jobs(self, sessions: Sessions, access: NodeAccess) -> None:
         """Carries out the jobs. It plans again after each one, as a job may reveal further problems."""
         if self._recover(sessions):
             self._planner.diagnose_again()
-        elif self._scope is not Scope.CLUSTER and not self._shown:
+        elif self._scope not in _WITH_ROLLOUTS and not self._shown:
             return
         if self._failed and self._scope is not Scope.NODE:
             return
         if self._first_plan is None or any(session.recovered for session in sessions.values()):
             self._plan(access)
         tried: set[object] = set()
-        while job := next((job for job in self._last_plan.jobs if job.key not in tried), None):
+        while job := self._next_job(tried, sessions, access):
             tried.add(job.key)
             if refusal := self._refusal(job, sessions, access):
                 self._operator.tell(refusal)
                 continue
-            result = self._start(job, sessions).carry_out(ask=not self._consent.yes)
+            with self._showing_progress():
+                result = self._start(job, sessions).carry_out(ask=not self._consent.yes)
             self._record(result)
             # With --fix alone, the repairs are independent, so the next one is tried after a failure that
             # did no harm. Jobs on several nodes build on each other, so any failure ends the run.
             if not result.verified and (
                 result.worse or result.interrupted or self._scope is not Scope.NODE
             ):
-                for untried in (other for other in self._last_plan.jobs if other.key not in tried):
+                for untried in self._open_jobs(tried):
                     self._operator.tell(events.JobNotTried(untried))
                 return
             self._plan(access)
 
+    def _open_jobs(self, tried: Collection[object]) -> list[Job]:
+        return [job for job in self._last_plan.jobs if job.key not in tried]
+
+    def _next_job(
+        self, tried: Collection[object], sessions: Sessions, access: NodeAccess
+    ) -> Job | None:
+        """Returns the next job; None if the run is over. In a dialogue, it first asks about all jobs that
+        no answer covers."""
+        answers = self._answers
+        while answers and (
+            undecided := [
+                job
+                for job in self._open_jobs(tried)
+                if not answers.is_decided(job) and (not job.node or sessions.reached([job.node]))
+            ]
+        ):
+            answers.ask(undecided)
+            if answers.is_declined:
+                return None
+            # The user may have taken long to answer, so the jobs are planned again.
+            self._planner.diagnose_again()
+            planned = {(job.title, job.node) for job in self._plan(access).jobs}
+            for job in undecided:
+                if (job.title, job.node) not in planned:
+                    self._operator.tell(events.JobRefused(job, PLAN_CHANGED))
+        return next(iter(self._open_jobs(tried)), None)
+
     def _plan(self, access: NodeAccess) -> RepairPlan:
         """Plans for the cluster as it is now, and shows what is new."""
-        plan = self._last_plan = self._planner.plan(access)
-        new_jobs = tuple(job for job in plan.jobs if not any(map(job.has_same_work, self._shown)))
+        return self._adopt(self._planner.plan(access))
+
+    def _adopt(self, plan: RepairPlan) -> RepairPlan:
+        """Makes a plan the present one, and shows what is new."""
+        answers = self._answers
+        if not answers:
+            plan = for_scripts(plan)
+        elif not self._consent.select:
+            plan = self._without_advice(plan)
+        self._last_plan = plan
+        new_jobs = tuple(
+            job
+            for job in plan.jobs
+            if not any(map(job.has_same_work, self._shown))
+            and not (answers and self._first_plan and answers.is_decided(job))
+        )
         is_first = self._first_plan is None
         self._operator.tell(
             events.PlanMade(self._planner.diagnosis, plan, new_jobs, len(self._shown) + 1, is_first)
@@ -127,6 +193,18 @@ class RepairLoop:
             self._first_plan = plan
         self._shown += new_jobs
         return plan
+
+    def _without_advice(self, plan: RepairPlan) -> RepairPlan:
+        """Returns the plan without the jobs that can wait, if this run repairs or has repaired an outage."""
+        report = self._planner.diagnosis.report
+        self._repairs_outage |= any(repairs_outage(job, report) for job in plan.jobs)
+        offered = {job.key for job in self._shown}
+        self._postponed = tuple(
+            job
+            for job in plan.jobs
+            if self._repairs_outage and job.key not in offered and is_advice(job, report)
+        )
+        return plan._replace(jobs=tuple(job for job in plan.jobs if job not in self._postponed))
 
     def _refusal(
         self, job: Job, sessions: Sessions, access: NodeAccess
@@ -145,16 +223,19 @@ class RepairLoop:
             return events.JobBlocked(job, prerequisite)
         if refusal := self._consent_refusal(job):
             return events.JobRefused(job, refusal)
-        if not self._consent.yes:
+        if not self._consent.yes and not self._answers:
             # The user may have taken long to answer, so check that the job is still in the plan.
             self._planner.diagnose_again()
             if not any(map(job.has_same_work, self._plan(access).jobs)):
-                why = "skipped because the cluster has changed since the plan"
-                return events.JobRefused(job, why)
+                return events.JobRefused(job, PLAN_CHANGED)
         return None
 
     def _consent_refusal(self, job: Job) -> str:
         """Returns why the user does not allow a job, or an empty string."""
+        if self._answers:
+            if not self._answers.is_decided(job):
+                self._answers.ask([job])
+            return self._answers.refusal(job)
         if refusal := self._consent.refusal(job, self._operator):
             return refusal
         if not job.stops_cluster:
@@ -162,12 +243,18 @@ class RepairLoop:
         refusal = self._stop_consent.refusal(self._operator, yes=self._consent.yes)
         return f"not applied: {refusal}" if refusal else ""
 
+    def _showing_progress(self) -> AbstractContextManager[None]:
+        """Returns the display for a running job. A script gets a line for each step instead."""
+        return self._operator.progress("applying and verifying") if self._answers else nullcontext()
+
     def _start(self, job: Job, sessions: Sessions) -> JobRun:
+        if self._answers:
+            self._answers.use(job)
         self._operator.tell(events.JobStarted(job))
         return JobRun(job, sessions, self._planner, self._operator, self._operations)
 
     def _record(self, result: JobResult) -> None:
-        self.results.append(result)
+        self._results.append(result)
         self._failed |= not result.verified
         if isinstance(result.job.work, Transfer) and result.verified:
             self._planner.installed.append(result.job.work)
@@ -183,15 +270,21 @@ class RepairLoop:
             if entry.state is not EntryState.UNDONE:
                 self._failed |= self._scope is not Scope.CLUSTER
             self._operator.tell(events.RepairRecovered(name, entry))
-        runs = self._operations.read_runs(sessions) if self._scope is Scope.CLUSTER else ()
-        unfinished = [run for run in runs if run.is_unfinished]
+        runs = self._operations.read_runs(sessions) if self._scope in _WITH_ROLLOUTS else ()
+        unfinished = [
+            run
+            for run in runs
+            if run.is_unfinished and (run.rollout.peers or self._scope is Scope.CLUSTER)
+        ]
         for run in unfinished:
             job = self._show_interrupted(run, sessions.access)
             if refusal := run.why_blocked or self._consent_refusal(job):
                 self._operator.tell(events.InterruptedRunRefused(job, run, refusal))
                 self._failed = True
             else:
-                self._record(self._start(job, sessions).resume(run))
+                with self._showing_progress():
+                    result = self._start(job, sessions).resume(run)
+                self._record(result)
             if self._failed:
                 break
         return bool(recovered or unfinished)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple
 
@@ -17,7 +18,8 @@ from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.rollback import EntryInfo
 from hadoctor.repair.rollout import run
 from hadoctor.repair.rollout.actions import Rollout
-from hadoctor.repair.rollout.record import RolloutRun, RunOutcome
+from hadoctor.repair.rollout.record import RolloutRun, RunOutcome, merge_records
+from hadoctor.repair.rollout.store import Store
 from hadoctor.repair.sessions import RepairHistory, Sessions
 from hadoctor.repair.status import ClusterStatus, NodeAccess
 from hadoctor.repair.step import Repair
@@ -40,6 +42,12 @@ class Operations(NamedTuple):
     resume_run: Callable[[RolloutRun, Sessions, Approval, Notify], RunOutcome]
     predict_undo: Callable[[RolloutRun, Sessions], Prediction]
     undo_run: Callable[[RolloutRun, Sessions, Approval, Notify], RunOutcome]
+    read_local_runs: Callable[[], Sequence[RolloutRun]]
+
+
+def _read_local_runs() -> Sequence[RolloutRun]:
+    """Returns the rollouts that this machine has recorded. It takes no lock, and raises RefusedError."""
+    return tuple(merge_records({os.uname().nodename: Store().records()}))
 
 
 REAL_OPERATIONS = Operations(
@@ -55,4 +63,5 @@ REAL_OPERATIONS = Operations(
     resume_run=run.resume,
     predict_undo=run.predict_undo,
     undo_run=run.undo_run,
+    read_local_runs=_read_local_runs,
 )

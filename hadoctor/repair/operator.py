@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import AbstractContextManager
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, Protocol, runtime_checkable
 
 if TYPE_CHECKING:
+    from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.repair.events import Event
     from hadoctor.repair.jobs import Job
+    from hadoctor.repair.needs import Need
 
 
 class UsageError(Exception):
@@ -32,7 +35,7 @@ class Operator(Protocol):
 
 class RepairOperator(Operator, Protocol):
     def confirm_job(self, job: Job) -> bool:
-        """Asks whether to apply a job."""
+        """Asks whether to apply a job, in a run that prints a document and so shows no plan."""
 
     def confirm_keeping(self) -> bool:
         """Asks whether to keep a repair that could have cut the connection. No answer in time is no."""
@@ -42,3 +45,20 @@ class RepairOperator(Operator, Protocol):
 
     def tell(self, event: Event) -> None:
         """Reports a plan, or what has become of a job."""
+
+
+@runtime_checkable
+class DialogueOperator(RepairOperator, Protocol):
+    """The operator of a run in which a person at a terminal decides."""
+
+    def confirm_connecting(self, diagnosis: Diagnosis, nodes: Sequence[str], need: Need) -> bool:
+        """Shows the diagnosis of this node, and asks whether to connect to the other nodes."""
+
+    def confirm_plan(self, planned: Sequence[Job]) -> bool:
+        """Asks whether to apply all of these jobs."""
+
+    def confirm_outage(self, job: Job, services: Sequence[str]) -> bool:
+        """Asks whether a job may interrupt these services."""
+
+    def confirm_intent(self, job: Job) -> bool:
+        """Asks whether a job may end a state that somebody may have set on purpose."""

@@ -85,8 +85,8 @@ def must_ask(operator: Operator, *, yes: bool, all_nodes: bool) -> bool:
 
 
 class UndoRun:
-    """One run of `hadoctor undo`. `stop_consent` is None if the run is for this node alone; a rollout (a
-    change of the whole cluster) cannot be undone then."""
+    """One run of `hadoctor undo`. `stop_consent` is None if the run is for this node alone; of the rollouts
+    (changes of the whole cluster), only this node's shares can be undone then."""
 
     def __init__(
         self,
@@ -117,7 +117,11 @@ class UndoRun:
                 journal = self._operations.read_journal(session.connection)
                 # For this node alone, the key is empty, so that the IDs are shown without a node.
                 journals[name if self._all_nodes else ""] = journal
-        runs = self._operations.read_runs(sessions) if self._all_nodes else ()
+        runs = [
+            run
+            for run in self._operations.read_runs(sessions)
+            if self._all_nodes or run.rollout.peers
+        ]
         for name, why in sessions.unreachable.items():
             operator.tell_unreachable(name, why)
         # An unfinished run comes first even if it is not the latest, as it blocks all changes to the
@@ -141,7 +145,10 @@ class UndoRun:
     def _candidates(self, items: Sequence[UndoItem], identity: str | None) -> list[UndoItem]:
         """Returns the items that the user may mean, oldest first. Raises UsageError if there is none."""
         if identity is None:
-            candidates = [item for item in items if item.in_effect]
+            # A person sees what is undone instead of a mere restart. A script would not.
+            candidates = [
+                item for item in items if item.in_effect and not (item.is_restart and self._ask)
+            ]
             if not candidates:
                 elsewhere = "" if self._all_nodes else " on this node; for all nodes, add --all"
                 raise UsageError(f"there is no repair to undo{elsewhere}")

@@ -6,9 +6,13 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from hadoctor.repair.journal import EntryState, Unreadable
+from hadoctor.repair.reversibility import planned_reversibility
 from hadoctor.repair.rollback import EntryInfo
+from hadoctor.repair.rollout.actions import Rollout
 from hadoctor.repair.rollout.record import RolloutRun, RunState
-from hadoctor.repair.step import CuredSymptom
+from hadoctor.repair.rollout.tasks import all_tasks, reverse_tasks, tasks_of
+from hadoctor.repair.step import CuredSymptom, Repair
+from hadoctor.repair.transfer import Transfer
 
 _TIMESTAMP_LENGTH = len("20250101T000000Z")
 """The length of the timestamp with which all IDs begin."""
@@ -33,6 +37,8 @@ class UndoItem(NamedTuple):
     """Whether its entry in the journal cannot be read."""
     cures: tuple[CuredSymptom, ...] = ()
     """The findings that the repair has cured."""
+    is_restart: bool = False
+    """Whether it is a rollout that has only started or restarted daemons, and so left nothing to undo."""
 
     @property
     def name(self) -> str:
@@ -50,6 +56,16 @@ class UndoItem(NamedTuple):
         return f"{self.name}  {self.state:<8}  {self.title}{notes}"
 
 
+def is_reversible(work: Transfer | Repair | Rollout) -> bool:
+    """Returns whether an undo of this work would change anything. That of a mere restart would not."""
+    if isinstance(work, Repair):
+        return planned_reversibility(work).is_possible
+    if isinstance(work, Transfer):
+        return True
+    tasks = tasks_of(work)
+    return bool(reverse_tasks(tasks, [task.number for task in all_tasks(tasks)]))
+
+
 def undo_items(
     journals: Mapping[str, Sequence[EntryInfo | Unreadable]], changes: Iterable[RolloutRun]
 ) -> list[UndoItem]:
@@ -61,7 +77,9 @@ def undo_items(
     for run in changes:
         state = "unfinished" if run.is_unfinished else run.state.value
         notes, in_effect = run.why_blocked or run.why, run.state is not RunState.UNDONE
-        items.append(UndoItem(run.identity, run.title, state, notes=notes, in_effect=in_effect))
+        item = UndoItem(run.identity, run.title, state, notes=notes, in_effect=in_effect)
+        is_restart = run.state is RunState.DONE and not is_reversible(run.rollout)
+        items.append(item._replace(is_restart=is_restart))
     return sorted(items, key=lambda item: item.identity[:_TIMESTAMP_LENGTH])
 
 

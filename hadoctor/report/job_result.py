@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+from hadoctor.phrase import listed
 from hadoctor.repair.agent_result import Status
 from hadoctor.repair.job_result import JobResult
-from hadoctor.repair.reversibility import planned_reversibility
 from hadoctor.repair.rollout.record import RunState
-from hadoctor.repair.step import Repair
+from hadoctor.repair.undo_items import is_reversible
 
 _FAILURE_TEXTS: dict[Status | RunState, str] = {
     Status.UNCHANGED: "FAILED, nothing was changed",
@@ -27,17 +27,20 @@ _INTERRUPTED_TEXT = (
 )
 
 
-def result_lines(result: JobResult, undo: str) -> Iterator[str]:
-    """Yields the lines that describe the result. `undo` is the command that undoes the job."""
+def result_lines(result: JobResult, undo: str | None) -> Iterator[str]:
+    """Yields the lines that describe the result. `undo` is the command that undoes the job; None if
+    that is shown later."""
     work, worse = result.job.work, "; ".join(result.worse)
-    irreversible = isinstance(work, Repair) and not planned_reversibility(work).is_possible
-    undo_note = "cannot be undone" if irreversible else f"undo: {undo}"
+    irreversible = not is_reversible(work)
+    undo_note = "" if undo is None else "; cannot be undone" if irreversible else f"; undo: {undo}"
     if result.resumed:
         # The line does not say "verified": the stored run does not name the findings that it should
         # cure, so they were not checked.
         yield result.state.value
+    elif result.succeeded and result.awaited:
+        yield f"done; this node waits for {listed(result.awaited)}{undo_note}"
     elif result.succeeded:
-        yield f"done; {undo_note}" if worse else f"done and verified; {undo_note}"
+        yield f"done{undo_note}" if worse else f"done and verified{undo_note}"
     elif result.state in (Status.UNDONE, RunState.UNDONE) and worse:
         yield f"FAILED, and its steps were undone: {result.why}"
     elif irreversible and result.state is Status.STUCK:
@@ -46,7 +49,7 @@ def result_lines(result: JobResult, undo: str) -> Iterator[str]:
         yield f"{_FAILURE_TEXTS.get(result.state, _INTERRUPTED_TEXT)}: {result.why}"
     if worse:
         yield f"the cluster is not as before: {worse}"
-        yield "hadoctor changes nothing more; start with the first 'fix' line below"
+        yield "hadoctor changes nothing more; start with the diagnosis below"
 
 
 def result_object(result: JobResult, identity: str) -> dict[str, Any]:

@@ -52,16 +52,21 @@ def jobs_document(jobs: Sequence[Job], first: int = 1) -> Lines:
     yield [("plain", f"plan: {plural(len(jobs), 'more change' if first > 1 else 'change')}")]
     yield []
     for number, job in enumerate(jobs, first):
-        yield [("code", f"{number}. "), HANG, ("code", printable(job_title(job)))]
-        if isinstance(job.work, Repair):
-            yield from repairs.repair_details(job.work)
-        elif isinstance(job.work, Rollout):
-            yield from _rollout_lines(job, job.work)
-        else:
-            yield from transfer_details(job.work)
-        if job.intent:
-            yield indented_line("warning", f"note: {job.intent}, so --yes needs --select")
-        yield []
+        yield from job_lines(job, number)
+
+
+def job_lines(job: Job, number: int) -> Lines:
+    """Yields one job of a plan in full, with its checks and the means of its rollback."""
+    yield [("code", f"{number}. "), HANG, ("code", printable(job_title(job)))]
+    if isinstance(job.work, Repair):
+        yield from repairs.repair_details(job.work)
+    elif isinstance(job.work, Rollout):
+        yield from _rollout_lines(job, job.work)
+    else:
+        yield from transfer_details(job.work)
+    if job.intent:
+        yield indented_line("warning", f"note: {job.intent}, so --yes needs --select")
+    yield []
 
 
 def postponed_codes(planned: RepairPlan) -> str:
@@ -75,8 +80,8 @@ def postponed_codes(planned: RepairPlan) -> str:
 def nothing_planned(planned: RepairPlan) -> str:
     """Returns the message for a cluster that has problems but no planned repair."""
     if codes := postponed_codes(planned):
-        return f"nothing is planned: follow the 'fix' lines above, or add --select {codes}"
-    return "--fix-cluster has no repair for this: follow the 'fix' lines above"
+        return f"nothing is planned: follow the advice above, or add --select {codes}"
+    return "hadoctor has no repair for this: follow the advice above"
 
 
 def _rollout_lines(job: Job, work: Rollout) -> Lines:
@@ -124,10 +129,8 @@ def node_plan_lines(plans: Mapping[str, Plan]) -> Lines:
             nodes.setdefault(lines, []).append(name)
     for lines, names in nodes.items():
         first, *others = names
-        how = "follow these steps"
-        if plans[first].repairs:
-            how = f"run 'hadoctor diagnose --fix', or {how} without its verification and rollback"
-        yield indented_line("note", f"on {first}, as root: {how}", 0)
+        how = " 'hadoctor diagnose --fix' applies and verifies this" if plans[first].repairs else ""
+        yield indented_line("note", f"on {first}, as root:{how}", 0)
         if others:
             yield indented_line(
                 "dim", f"then the same on {', '.join(others)}, if it is still needed", 0

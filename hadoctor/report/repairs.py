@@ -51,11 +51,19 @@ def describe_repairs(plan: Plan, first: Iterable[Reported]) -> str:
     return f"{FIX_COMMAND} {phrase}" if phrase else ""
 
 
-def plan_document(plan: Plan) -> Lines:
-    """Yields the whole plan for the terminal."""
+def plan_document(plan: Plan, *, is_local: bool = False, with_all_steps: bool = True) -> Lines:
+    """Yields the whole plan of a node. `is_local` says that the run has not tried the procedures that
+    hadoctor can carry out with the other nodes; their steps are only shown `with_all_steps`."""
+
+    def steps_of(procedure: Procedure) -> Lines:
+        is_automatic = is_local and bool(procedure.rollouts or procedure.repair)
+        yield from procedure_lines(procedure, with_steps=with_all_steps or not is_automatic)
+        if is_automatic:
+            yield _plan_text("note", f"'{FIX_COMMAND}' offers this on a terminal, without --yes")
+
     for procedure in plan.procedures:
         if procedure.urgency is Urgency.FIRST:
-            yield from _procedure_lines(procedure)
+            yield from steps_of(procedure)
             yield []
     if plan.repairs:
         yield [("plain", f"plan: {plural(len(plan.repairs), 'repair')}")]
@@ -66,7 +74,7 @@ def plan_document(plan: Plan) -> Lines:
         yield []
     for procedure in plan.procedures:
         if procedure.urgency is Urgency.AFTER:
-            yield from _procedure_lines(procedure)
+            yield from steps_of(procedure)
             yield []
     later = [procedure for procedure in plan.procedures if procedure.urgency is Urgency.LATER]
     for procedure in later:
@@ -99,7 +107,7 @@ def repair_details(repair: Repair) -> Lines:
     )
     for step in repair.steps:
         if not (isinstance(step, Run) and step.do == NO_OP):
-            yield from _colored_step(step)
+            yield from colored_step(step)
     if repair.preview:
         yield [("note", f"   {PREDICTION_HEADING}")]
         for line in repair.preview:
@@ -107,11 +115,9 @@ def repair_details(repair: Repair) -> Lines:
     if repair.risk:
         yield _plan_text("warning", f"note: {printable(repair.risk)}")
     yield [("dim", f"   verification: diagnose again within {repair.settle_seconds:g} s")]
-    undo_text = (
-        f"undo: {describe_undo(repair)}"
-        if planned_reversibility(repair).is_possible
-        else "cannot be undone"
-    )
+    reversal = planned_reversibility(repair)
+    extent = "partly " if reversal.lasting_effects else ""
+    undo_text = f"can be {extent}undone" if reversal.is_possible else "cannot be undone"
     yield [("dim", f"   {undo_text}")]
     if repair.may_disconnect:
         yield [("dim", "   rolled back automatically if you lose the connection")]
@@ -125,17 +131,23 @@ def describe_undo(repair: Repair) -> str:
     return "hadoctor undo" + (" (partly)" if reversal.lasting_effects else "")
 
 
-def _procedure_lines(procedure: Procedure) -> Lines:
+def procedure_lines(procedure: Procedure, *, with_steps: bool = True) -> Lines:
     yield [HANG, ("code", f"by hand: {printable(procedure.title)}")]
     yield _plan_text("dim", f"for {_cured_codes(procedure.cures)}")
     yield _plan_text("dim", f"why not automatic: {printable(procedure.why)}")
-    if procedure.rollouts or procedure.repair:
-        yield _plan_text("note", "hadoctor diagnose --fix-cluster can do this for you")
+    if not with_steps:
+        yield _plan_text("dim", f"for the steps, add --select {selection_of(procedure)}")
+        return
     for line in procedure.lines:
         text = printable(_mask_secrets(line))
         # Commands stay whole, so that they can be copied.
         command = text.startswith(("$", " "))
         yield [("plain", "     "), *([] if command else [HANG]), ("plain", text)]
+
+
+def selection_of(procedure: Procedure) -> str:
+    """Returns the value of --select that shows a procedure."""
+    return ",".join(dict.fromkeys(symptom.code for symptom in procedure.cures))
 
 
 def _plan_text(style: str, text: str) -> list[Piece]:
@@ -146,7 +158,7 @@ def _cured_codes(cures: tuple[CuredSymptom, ...]) -> str:
     return ", ".join(dict.fromkeys(symptom.code for symptom in cures))
 
 
-def _colored_step(step: Step) -> Lines:
+def colored_step(step: Step) -> Lines:
     from hadoctor.repair.cib_patch import patch_diff
 
     changes = patch_diff(step) if isinstance(step, Run) else []

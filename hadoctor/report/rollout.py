@@ -39,6 +39,7 @@ class StepDescription(NamedTuple):
     text: str
     difference: Sequence[str] = ()
     """The lines of the diff, if the step changes a file."""
+    only_checks: bool = False
 
 
 def rollout_document(rollout: Rollout) -> Lines:
@@ -79,10 +80,12 @@ def _steps(actions: Iterable[Action], all_nodes: tuple[str, ...]) -> Iterator[St
             result = f"shows {action.text}" if action.text else "succeeds"
             place = _format_nodes(action.nodes, all_nodes)
             yield StepDescription(
-                f"check on {place} that this {result}: {command_line(action.command)}"
+                f"check on {place} that this {result}: {command_line(action.command)}",
+                only_checks=True,
             )
         else:
-            yield StepDescription(_rollout_text(action, all_nodes))
+            text = _rollout_text(action, all_nodes)
+            yield StepDescription(text, only_checks=isinstance(action, Require))
 
 
 def _rollout_text(
@@ -118,7 +121,7 @@ def _describe_install(file: Install, place: str) -> StepDescription:
     if not isinstance(content, TextEdit):
         return StepDescription(f"replace {path} on {place} with a new random key")
     if content.before == content.after:
-        return StepDescription(f"check that {path} is the same on {place}")
+        return StepDescription(f"check that {path} is the same on {place}", only_checks=True)
     verb = "create" if content.before is None else "change"
     return StepDescription(
         f"{verb} {path} on {place}", difference(content.before or b"", content.after, path, path)

@@ -27,20 +27,21 @@ from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.collect.snapshots import Snapshots, make_member
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Report
-from hadoctor.facts.unreachable import ConnectionFailure
+from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.repair.agent_result import Result, Status
 from hadoctor.repair.consent import Consent
 from hadoctor.repair.file_versions import LiveHost
 from hadoctor.repair.health import LiveLoss, LossKind
 from hadoctor.repair.install import FileOrigin, Fingerprint, InstallOrder
-from hadoctor.repair.jobs import Job, RepairPlan, Scope
+from hadoctor.repair.jobs import Job, RepairPlan
 from hadoctor.repair.journal import EntryState, JournalEntry
 from hadoctor.repair.loop import RepairLoop
 from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.reversibility import Reversibility
 from hadoctor.repair.rollback import EntryInfo
@@ -115,7 +116,11 @@ def transfer(title="copy", doubt=""):
 
 
 def stored_run(state=RunState.RUNNING, identity="20250101T000000Z-all", job=None, **fields):
-    return RolloutRun(identity, identity, (job or rollout()).work, {}, state=state, **fields)
+    """The run has edited corosync.conf before the job's restart."""
+    work = (job or rollout()).work
+    edit = actions.Install(NODES, actions.CONF, actions.TextEdit(WRONG_CONF, RIGHT_CONF))
+    work = work._replace(actions=(edit, *work.actions))
+    return RolloutRun(identity, identity, work, {}, state=state, **fields)
 
 
 def journal_entry(identity, state=EntryState.KEPT, why=""):
@@ -171,6 +176,8 @@ class FakeCluster:
         self.access = NodeAccess(lambda name: name, dict.fromkeys(NODES), {})
         self.locked_access = NodeAccess(*self.access)
         self.orders, self.locks, self.reasons, self.approvals, self.judged = [], [], [], [], []
+        self.scopes = []
+        """The scopes for which a command has diagnosed the nodes."""
         self.applied, self.rolled_back, self.damage = [], [], []
 
     @property
@@ -190,6 +197,7 @@ class FakeCluster:
             resume_run=self._resume_run,
             predict_undo=self._predict_undo,
             undo_run=self._undo_run,
+            read_local_runs=lambda: self.runs,
         )
 
     def open_jobs(self):
@@ -210,14 +218,15 @@ class FakeCluster:
         ]
         findings += [finding(fault.new_error) for fault in self.applied if fault.new_error]
         report = Report("", DEFAULT_TARGETS, (), tuple(findings), (), (), 0, 0, ())
-        if scope is Scope.NODE:
+        if scope.is_local:
             return Diagnosis(report, Snapshots((member("n1"),)))
         differs = any(isinstance(job.work, Transfer) for job in jobs)
         confs = {"n1": RIGHT_CONF, "n2": WRONG_CONF if differs else RIGHT_CONF}
         nodes = [node for node in confs.items() if node[0] not in self.silent]
         members = tuple(member(*node) for node in nodes)
         results = [node_result(*node) for node in nodes]
-        return Diagnosis(report, Snapshots(members, ssh_results=results))
+        off = tuple(Unreachable(name, ConnectionFailure.OFF, "no answer") for name in self.silent)
+        return Diagnosis(report, Snapshots(members, off, "n1", ssh_results=results))
 
     def order(self, verb, fault, usual):
         """Records an order, and returns the node's answer."""
@@ -394,7 +403,14 @@ class FakePlanner:
 
     def plan_here(self, *_):
         works = (job.work for job in self._jobs if job.node == "n1")
-        return Plan(tuple(work for work in works if isinstance(work, Repair)), ())
+        procedures = (
+            Procedure(
+                job.title, job.cures, "it needs all nodes", ("$ ssh n2",), rollouts=(job.work,)
+            )
+            for job in self._jobs
+            if isinstance(job.work, Rollout)
+        )
+        return Plan(tuple(work for work in works if isinstance(work, Repair)), tuple(procedures))
 
 
 class FakeOperator:

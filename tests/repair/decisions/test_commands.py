@@ -7,8 +7,6 @@ from types import SimpleNamespace
 
 import pytest
 
-from hadoctor.cli import repair as repair_command
-from hadoctor.cli import repair_conclusion
 from hadoctor.cli import undo as undo_command
 from hadoctor.cli.exit import Exit
 from hadoctor.collect.probe.node import probe_configurations
@@ -46,22 +44,6 @@ DELIBERATE = repair(code="PCM005", intent="root set it")
 STOP = "--fix-cluster --allow failover"
 
 
-@pytest.fixture
-def diagnose(monkeypatch):
-    def run(cluster, options, typed=None, **how):
-        def make_planner(parsed, scope, on, dialogue):
-            assert parsed.select == dialogue.report_options.select
-            assert on == (["n1"] if "--on n1" in options else [])
-            return FakePlanner(cluster, scope)
-
-        monkeypatch.setattr(repair_command, "make_planner", make_planner)
-        monkeypatch.setattr(repair_command, "REAL_OPERATIONS", cluster.operations)
-        monkeypatch.setattr(repair_conclusion, "possible_repairs", lambda _: None)
-        return run_command(f"diagnose --no-config --color never {options}", typed, **how)
-
-    return run
-
-
 @table(
     "fault, options, typed, orders, code",
     {
@@ -83,7 +65,7 @@ def diagnose(monkeypatch):
             APPLIED,
             Exit.CLEAN,
         ),
-        "a failover": (FAILOVER, "--fix", "y\n", [], Exit.FINDINGS),
+        "a failover": (FAILOVER, "--fix", "y\n", APPLIED, Exit.CLEAN),
         "an allowed failover": (FAILOVER, "--fix --allow failover", "y\n", APPLIED, Exit.CLEAN),
         "--allow is not --yes": (RESTART, "--fix --allow failover", None, [], Exit.FINDINGS),
         "an unknown level": (repair(), "--fix --yes --allow none", None, [], Exit.USAGE),
@@ -155,7 +137,11 @@ def test_an_answer_is_not_enough(diagnose, how):
         "--all": ("--fix --all", ["copy"], "undo: on n2: hadoctor undo id-copy"),
         "--on": ("--fix --on n1", ["copy"], "or without hadoctor: cp /backup /etc/corosync/"),
         "the cluster": ("--fix-cluster", ["copy", "a", "b"], "undo: hadoctor undo --all n1:id-a"),
-        "the cluster with --on": ("--fix-cluster --on n1", ["copy", "a", "b"], "undo --on n1 id-b"),
+        "the cluster with --on": (
+            "--fix-cluster --on n1",
+            ["copy", "a", "b"],
+            "undo --on n1 n1:id-a",
+        ),
     },
 )
 def test_the_options_choose_the_scope(diagnose, options, titles, undo):
@@ -261,8 +247,8 @@ def test_an_output_file_has_the_last_diagnosis(diagnose, tmp_path, helps):
 
 
 def test_the_question_comes_after_the_plan_and_names_the_intent(diagnose):
-    done = diagnose(FakeCluster([DELIBERATE]), "--fix-cluster", "n\n")
-    assert done.stdout.index("$ do a") < done.stdout.index("on n1: a (root set it)? [y/N]")
+    done = diagnose(FakeCluster([DELIBERATE]), "--fix-cluster", "y\nn\n")
+    assert done.stdout.index("$ do a") < done.stdout.index("intentional: root set it. Go on?")
 
 
 OLD, NEW = "20250101T000000Z-1", "20250102T000000Z-1"
@@ -284,7 +270,6 @@ def undo(monkeypatch):
 
         monkeypatch.setattr(undo_command, "poll_all_nodes", poll_all_nodes)
         monkeypatch.setattr(undo_command, "with_installed_releases", lambda targets: targets)
-        monkeypatch.setattr(undo_command, "Store", lambda: SimpleNamespace(records=dict))
         monkeypatch.setattr(undo_command, "REAL_OPERATIONS", cluster.operations)
         return run_command(f"undo {options}", typed, **how)
 
@@ -296,6 +281,8 @@ def undo(monkeypatch):
     {
         "a script on this node": (REPAIRS, "", None, UNDONE, Exit.CLEAN),
         "an ID": (REPAIRS, OLD, None, [f"undo n1:{OLD}"], Exit.CLEAN),
+        "two IDs": (REPAIRS, f"{NEW} {OLD}", None, [*UNDONE, f"undo n1:{OLD}"], Exit.CLEAN),
+        "the first is declined": (REPAIRS, f"{NEW} {OLD}", "n\ny\n", [], Exit.FINDINGS),
         "the answer is y": (REPAIRS, "", "y\n", UNDONE, Exit.CLEAN),
         "the answer is n": (REPAIRS, "", "n\n", [], Exit.FINDINGS),
         "--yes on a terminal": (REPAIRS, "--yes", "n\n", UNDONE, Exit.CLEAN),
@@ -343,7 +330,13 @@ def undo(monkeypatch):
             Exit.CLEAN,
         ),
         "with another name": (STOPPING_RUN, "--all --yes --stop-cluster db", None, [], Exit.USAGE),
-        "its name is typed": (STOPPING_RUN, "--all", "y\nweb\n", [f"undo {NEW}"], Exit.CLEAN),
+        "its name is typed": (
+            STOPPING_RUN,
+            "--all",
+            "y\nweb\n",
+            [f"undo {NEW}"],
+            Exit.CLEAN,
+        ),
         "its name is not typed": (STOPPING_RUN, "--all", "y\ny\n", [], Exit.CHANGE_FAILED),
         "--stop-cluster for this node": (REPAIRS, "--stop-cluster web", None, [], Exit.USAGE),
     },
@@ -394,3 +387,27 @@ def test_an_undo_reports_the_harm_that_it_has_done(undo):
 def test_an_undo_without_root(undo, options, orders, code):
     cluster = FakeCluster(**REPAIRS)
     assert (undo(cluster, options, is_root=False).returncode, cluster.orders) == (code, orders)
+
+
+@table(
+    "options, typed, orders",
+    {
+        "a person": ("--all", "y\n", [f"undo n1:{OLD}"]),
+        "a script": ("--all --yes", None, [f"undo {NEW}"]),
+    },
+)
+def test_only_for_a_person_an_undo_passes_over_a_mere_restart(undo, options, typed, orders):
+    cluster = FakeCluster(
+        journals={"n1": [listed_entry(OLD)]},
+        runs=(stored_run(RunState.DONE, NEW)._replace(rollout=rollout().work),),
+    )
+    undo(cluster, options, typed)
+    assert cluster.orders == orders
+
+
+@pytest.mark.parametrize("peers", [(), ("n2",)])
+def test_of_the_rollouts_a_plain_undo_takes_only_a_share(undo, peers):
+    job = rollout()._replace(work=rollout().work._replace(peers=peers))
+    cluster = FakeCluster(runs=(stored_run(RunState.DONE, NEW, job),))
+    undo(cluster, NEW)
+    assert cluster.orders == ([f"undo {NEW}"] if peers else [])

@@ -1,0 +1,120 @@
+"""The end of `diagnose --fix` on a terminal: the services, what was wrong and what was done, the next
+command, and whether the cluster works."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from hadoctor.cli.repair_terminal import TerminalDialogue
+from hadoctor.command import sh
+from hadoctor.diagnosis.health import Operation, judge_operation
+from hadoctor.diagnosis.services import service_overview
+from hadoctor.phrase import listed
+from hadoctor.repair.job_result import JobResult
+from hadoctor.repair.loop import RepairOutcome
+from hadoctor.repair.planning import RepairPlanner
+from hadoctor.repair.remainder import ManualWork, Remainder, remainder_of
+from hadoctor.repair.undo_items import is_reversible
+from hadoctor.report import jobs
+from hadoctor.report.diagnosis import short_report_lines
+from hadoctor.report.next_step import FIX_COMMAND
+from hadoctor.report.repairs import procedure_lines, selection_of
+from hadoctor.report.services import operation_line, services_line
+from hadoctor.report.text import HANG, Piece, printable
+
+
+def print_ending(
+    outcome: RepairOutcome, planner: RepairPlanner, dialogue: TerminalDialogue
+) -> None:
+    diagnosis, plan = planner.diagnosis, outcome.last_plan
+    overview = service_overview(diagnosis.snapshots)
+    operation = judge_operation(diagnosis.report, overview)
+    has_problem = operation in (Operation.OUTAGE, Operation.IMPAIRED)
+    remainder = remainder_of(
+        outcome,
+        planner.scope,
+        has_problem=has_problem,
+        has_selection=bool(dialogue.report_options.select),
+    )
+    choices = [] if plan.jobs or outcome.failed else list(jobs.choice_lines(plan))
+    has_next_step = bool(plan.jobs or remainder.to_follow or plan.nodes_with_share or choices)
+    if outcome.results:
+        dialogue.say("")
+    # Without a next step, the user needs the advice of the whole diagnosis.
+    if outcome.failed or not (has_next_step or (outcome.results and not has_problem)):
+        dialogue.show_diagnosis(diagnosis)
+    elif outcome.results:
+        lines = short_report_lines(diagnosis) if has_problem else iter([services_line(overview)])
+        dialogue.show(lines)
+    elif not outcome.shown:
+        dialogue.summarize(diagnosis)
+    _print_changes(outcome, dialogue, has_findings=bool(diagnosis.report.causes))
+    dialogue.show(iter(choices))
+    if not outcome.failed:
+        _print_remainder(remainder, dialogue, is_local=planner.scope.is_local)
+    _print_other_nodes(outcome, dialogue)
+    for node_plan in plan.by_node.values():
+        for broken in node_plan.broken:
+            dialogue.say(f"bug in hadoctor, please report it: {broken}")
+    dialogue.show(iter([operation_line(diagnosis)]))
+
+
+def _print_changes(
+    outcome: RepairOutcome, dialogue: TerminalDialogue, *, has_findings: bool
+) -> None:
+    done = [result for result in outcome.results if result.succeeded or result.resumed]
+    faults = list(dict.fromkeys(cure.message for result in done for cure in result.job.cures[:1]))
+    if faults:
+        more = f" (and {len(faults) - 1} more)" if faults[1:] else ""
+        dialogue.show(iter([_labelled("was wrong", f"{faults[0]}{more}")]))
+    if done:
+        dialogue.show(iter([_labelled("done", "; ".join(result.job.title for result in done))]))
+        print_undo(done, dialogue)
+    elif outcome.why_no_changes and outcome.shown:
+        dialogue.say(f"nothing was changed: {outcome.why_no_changes}")
+    elif outcome.shown and not outcome.results:
+        dialogue.say("nothing was changed")
+    elif has_findings and not outcome.shown:
+        dialogue.say("nothing was changed: hadoctor has no repair for this that it can apply here")
+
+
+def print_undo(results: Sequence[JobResult], dialogue: TerminalDialogue) -> None:
+    """Prints the one command that undoes the changes of this run, the latest first."""
+    applied = [result for result in results if result.succeeded]
+    reversible = [result for result in applied if is_reversible(result.job.work)]
+    if not reversible:
+        return
+    numbers = [str(dialogue.number(result.job)) for result in applied if result not in reversible]
+    label = f"undo (not change {listed(numbers)})" if numbers else "undo"
+    identities = [dialogue.identity(result) for result in reversed(reversible)]
+    dialogue.say(f"{label}: {dialogue.undo_command(identities)}")
+
+
+def _print_remainder(remainder: Remainder, dialogue: TerminalDialogue, *, is_local: bool) -> None:
+    def place(work: ManualWork) -> str:
+        return "" if is_local else f" on {work.node}"
+
+    def command(codes: str) -> str:
+        return sh("hadoctor diagnose {}", [*dialogue.node_options, "--fix", "--select", codes])
+
+    for work in remainder.to_follow:
+        dialogue.say(f"next{place(work)}, as root:")
+        dialogue.show(procedure_lines(work.procedure))
+    for work in remainder.to_mention:
+        steps = f": {command(selection_of(work.procedure))}" if work.procedure.cures else ""
+        dialogue.say(f"left to do{place(work)}: {work.procedure.title}{steps}")
+    if remainder.can_wait:
+        dialogue.say(f"can wait: {command(','.join(remainder.can_wait))}")
+
+
+def _print_other_nodes(outcome: RepairOutcome, dialogue: TerminalDialogue) -> None:
+    """Names the nodes on which the same command has more to do."""
+    edited = (node for result in outcome.results if result.succeeded for node in result.job.also_on)
+    if nodes := outcome.last_plan.nodes_with_share:
+        dialogue.say(f"next, on {listed(nodes)}: {FIX_COMMAND}")
+    elif nodes := tuple(dict.fromkeys(edited)):
+        dialogue.say(f"next, on {listed(nodes)}, unless you have done so already: {FIX_COMMAND}")
+
+
+def _labelled(label: str, text: str) -> list[Piece]:
+    return [("plain", f"{label}: "), HANG, ("plain", printable(text))]

@@ -1,0 +1,134 @@
+"""The dialogue of `diagnose --fix` with a person at a terminal: a short diagnosis, one plan, a line for each
+result, and the state of the cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import AbstractContextManager
+
+from hadoctor.cli.options import Options
+from hadoctor.cli.progress import progress_paused, showing_progress
+from hadoctor.cli.prompts import ask_yes_or_no
+from hadoctor.cli.repair_dialogue import RepairDialogue
+from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.phrase import listed
+from hadoctor.repair import events
+from hadoctor.repair.job_result import JobResult
+from hadoctor.repair.jobs import Job, Scope
+from hadoctor.repair.needs import Need
+from hadoctor.report import jobs, short_plan
+from hadoctor.report.diagnosis import short_report_lines
+from hadoctor.report.job_result import result_lines
+from hadoctor.report.text import Piece, indented_line, plural, printable
+
+_NEEDS = {
+    Need.REPAIR: "The repair needs the other nodes.",
+    Need.CAUSE: "The cause may lie on another node.",
+}
+
+
+class TerminalDialogue(RepairDialogue):
+    """The operator of a run in which a person decides. With -v, it shows plans and steps in full."""
+
+    def __init__(self, options: Options, scope: Scope, on: Sequence[str]) -> None:
+        super().__init__(options, scope, on)
+        self.is_verbose = options.verbose
+        self._summary: list[list[Piece]] = []
+        """The lines of the short diagnoses so far."""
+        self._numbers: dict[tuple[str, str], int] = {}
+        """The number that each job has in the plans, by its title and node."""
+        self._step = ""
+        """What the running job is doing."""
+
+    def confirm_connecting(self, diagnosis: Diagnosis, nodes: Sequence[str], need: Need) -> bool:
+        self.summarize(diagnosis)
+        return ask_yes_or_no(printable(f"{_NEEDS[need]} Connect to {listed(nodes)} with ssh?"))
+
+    def confirm_plan(self, planned: Sequence[Job]) -> bool:
+        numbers = sorted(map(self.number, planned))
+        if len(planned) < len(self._numbers):
+            names = listed(map(str, numbers), len(numbers))
+            return ask_yes_or_no(f"Apply change{'s' if numbers[1:] else ''} {names}?")
+        return ask_yes_or_no(
+            f"Apply these {len(numbers)} changes?" if numbers[1:] else "Apply this change?"
+        )
+
+    def confirm_outage(self, job: Job, services: Sequence[str]) -> bool:
+        effect = f"Change {self.number(job)} interrupts {listed(services)}."
+        return ask_yes_or_no(printable(f"{effect} Accept this outage?"))
+
+    def confirm_intent(self, job: Job) -> bool:
+        effect = f"Change {self.number(job)} ends something that may be intentional: {job.intent}."
+        return ask_yes_or_no(printable(f"{effect} Go on?"))
+
+    def progress(self, activity: str) -> AbstractContextManager[None]:
+        return showing_progress(lambda: self._step or activity)
+
+    def tell_step(self, text: str) -> None:
+        if self.is_verbose:
+            super().tell_step(text)
+        else:
+            self._step = text
+
+    def tell(self, event: events.Event) -> None:
+        match event:
+            case events.NoOtherNodeReached(nodes):
+                for node in nodes:
+                    hint = f" ({node.hint})" if node.hint else ""
+                    self.say(f"no ssh to {node.name}: {node.why}{hint}")
+            case events.InterruptedRunFound(diagnosis, job, _):
+                self.summarize(diagnosis)
+                self._show_jobs([job])
+                self.say("these are all steps of that run; hadoctor continues where it stopped")
+            case events.JobStarted():
+                pass  # The progress line shows it.
+            case _:
+                super().tell(event)
+
+    def number(self, job: Job) -> int:
+        """Returns the number of a job, which stays the same in later plans."""
+        return self._numbers.setdefault((job.title, job.node), len(self._numbers) + 1)
+
+    def summarize(self, diagnosis: Diagnosis) -> None:
+        """Shows the services and the causes, as far as they have not been shown."""
+        if self.is_verbose:
+            self.show_diagnosis(diagnosis)
+            return
+        lines = [line for line in short_report_lines(diagnosis) if line not in self._summary]
+        self._summary += lines
+        self.show(iter(lines))
+
+    def _show_plan(self, made: events.PlanMade) -> None:
+        if not made.new_jobs:
+            return
+        if made.is_first:
+            self.summarize(made.diagnosis)
+            choices = jobs.choice_lines if self.is_verbose else short_plan.choice_lines
+            self.show(choices(made.plan))
+        self._show_jobs(made.new_jobs)
+
+    def _show_jobs(self, planned: Sequence[Job]) -> None:
+        known = sum((job.title, job.node) in self._numbers for job in planned)
+        if known == len(planned):
+            self.say("the plan has changed:")
+        else:
+            kind = "more change" if self._numbers else "change"
+            self.say("")
+            self.say(f"plan: {plural(len(planned), kind)}")
+        for job in planned:
+            if self.is_verbose:
+                self.show(jobs.job_lines(job, self.number(job)))
+            else:
+                with_node = not self._scope.is_local
+                self.show(short_plan.job_lines(job, self.number(job), with_node=with_node))
+
+    def _show_result(self, result: JobResult) -> None:
+        self._step = ""
+        first, *more = result_lines(result, None)
+        with progress_paused():
+            self.say(f"change {self.number(result.job)}: {first}")
+            self.show(indented_line("plain", line, 2) for line in more)
+            self._show_manual_copy(result)
+
+    def _job_name(self, job: Job) -> str:
+        return f"change {self.number(job)}"

@@ -1,0 +1,111 @@
+"""The course of `diagnose --fix`: which nodes it works on. A script gets the scope that its options name. On
+a terminal, the run widens from this node to the others if it needs them and the user agrees."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+
+from hadoctor.repair import events
+from hadoctor.repair.consent import Consent
+from hadoctor.repair.jobs import RepairPlan, Scope
+from hadoctor.repair.loop import RepairLoop, RepairOutcome
+from hadoctor.repair.needs import Need, need_for_other_nodes, other_nodes
+from hadoctor.repair.operations import Operations
+from hadoctor.repair.operator import DialogueOperator, RepairOperator
+from hadoctor.repair.planning import RepairPlanner
+from hadoctor.repair.refusal import RefusedError
+from hadoctor.repair.rollout.record import RolloutRun
+
+
+class RepairCourse:
+    """One run of `diagnose --fix`. `make_planner` diagnoses the nodes of a scope; for a scope that is not
+    local, it connects to them."""
+
+    def __init__(
+        self,
+        make_planner: Callable[[Scope], RepairPlanner],
+        consent: Consent,
+        operator: RepairOperator,
+        operations: Operations,
+        *,
+        is_root: bool,
+    ) -> None:
+        self._make_planner, self._consent, self._is_root = make_planner, consent, is_root
+        self._operator, self._operations = operator, operations
+        self._loops: list[RepairLoop] = []
+        self.planner: RepairPlanner
+        """The planner of the present scope, once `run` has begun."""
+
+    @property
+    def outcome(self) -> RepairOutcome:
+        """Returns what has been planned and done so far, also if `run` has ended with an error."""
+        outcomes = [loop.outcome for loop in self._loops] or [RepairOutcome()]
+        shown = tuple(job for part in outcomes for job in part.shown)
+        results = tuple(item for part in outcomes for item in part.results)
+        return outcomes[-1]._replace(shown=shown, results=results)
+
+    def run(self, scope: Scope) -> RepairOutcome:
+        """Repairs, beginning with the scope that the options name. Raises RefusedError as the loop does, and
+        UsageError if --stop-cluster names another cluster."""
+        person = self._consent.dialogue_with(self._operator)
+        if person is None:
+            self._enter(scope)
+            self._repair()
+        elif not scope.is_local:
+            self._repair_with_ssh()
+        elif any(run.rollout.peers for run in self._unfinished_runs()):
+            self._enter(Scope.OWN_SHARE)
+            self._repair()
+        else:
+            self._enter(Scope.NODE)
+            self._begin_here(person)
+        return self.outcome
+
+    def _begin_here(self, person: DialogueOperator) -> None:
+        with self.planner.access() as access:
+            plan = self.planner.plan(access)
+        need = self._need(plan) if self._is_root else None
+        if need is None:
+            outcome = self._repair(plan)
+            # A repair may show that this node's fault was not the only one.
+            is_going_well = outcome.results and not outcome.failed and not outcome.is_declined
+            need = self._need(outcome.last_plan) if is_going_well else None
+        if need is None:
+            return
+        nodes = other_nodes(self.planner.diagnosis.snapshots.members[0].facts)
+        if nodes and person.confirm_connecting(self.planner.diagnosis, nodes, need):
+            self._repair_with_ssh()
+        else:
+            self._enter(Scope.OWN_SHARE)
+            self._repair()
+
+    def _unfinished_runs(self) -> Iterator[RolloutRun]:
+        # Records that cannot be read must not prevent the repairs of this node. They stop any rollout.
+        with suppress(RefusedError):
+            yield from (run for run in self._operations.read_local_runs() if run.is_unfinished)
+
+    def _need(self, plan: RepairPlan) -> Need | None:
+        if any(self._unfinished_runs()):
+            return Need.REPAIR
+        return need_for_other_nodes(plan, self.planner.diagnosis.report)
+
+    def _repair_with_ssh(self) -> None:
+        """Repairs all nodes; or this node's share, if ssh reaches no other."""
+        self._enter(Scope.CLUSTER)
+        snapshots = self.planner.diagnosis.snapshots
+        is_alone = [node.name for node in snapshots.members] == [snapshots.local_member_name]
+        if is_alone and snapshots.unreachable and self._is_root:
+            self._operator.tell(events.NoOtherNodeReached(snapshots.unreachable))
+            self._enter(Scope.OWN_SHARE)
+        self._repair()
+
+    def _enter(self, scope: Scope) -> None:
+        self._operator.tell(events.ScopeEntered(scope))
+        self.planner = self._make_planner(scope)
+
+    def _repair(self, plan: RepairPlan | None = None) -> RepairOutcome:
+        loop = RepairLoop(self.planner, self._consent, self._operator, self._operations)
+        self._loops.append(loop)
+        with self.planner.access() as access:
+            return loop.run(access, is_root=self._is_root, first_plan=plan)

@@ -1,0 +1,78 @@
+"""Shows a plan to a person who is asked about it: what is done, each line that is written, and the
+prediction. `jobs` has the full form, with the checks and the means of rollback."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from itertools import groupby
+
+from hadoctor.phrase import PREDICTION_HEADING
+from hadoctor.repair.file_versions import ChosenVersion
+from hadoctor.repair.gate import NOTHING_MOVES
+from hadoctor.repair.jobs import Job, RepairPlan
+from hadoctor.repair.reversibility import planned_reversibility
+from hadoctor.repair.rollout.actions import Rollout
+from hadoctor.repair.step import NO_OP, Repair, Run, WriteFile
+from hadoctor.report import jobs, repairs
+from hadoctor.report.distribution import transfer_changes
+from hadoctor.report.rollout import rollout_steps
+from hadoctor.report.text import HANG, Lines, indented_line, printable
+
+
+def choice_lines(plan: RepairPlan) -> Lines:
+    """Yields which version of each differing file is copied, and why."""
+    for proposal in plan.proposals:
+        if isinstance(choice := proposal.choice, ChosenVersion) and proposal.transfers:
+            text = f"{proposal.file}: the version of {choice.version.names} is used; {choice.why}"
+            yield indented_line("plain", text, 0)
+
+
+def job_lines(job: Job, number: int, *, with_node: bool) -> Lines:
+    """Yields one job of a plan."""
+    title, work = jobs.job_title(job) if with_node else job.title, job.work
+    yield [("code", f"{number}. "), HANG, ("code", printable(title))]
+    if isinstance(work, Repair):
+        yield from _repair_lines(work)
+    elif isinstance(work, Rollout):
+        yield from _rollout_lines(work)
+    else:
+        yield from _changed_lines(transfer_changes(work))
+        if work.why_confirm:
+            yield indented_line("warning", f"note: {work.why_confirm}")
+    if job.preview == (NOTHING_MOVES,):
+        yield indented_line("note", f"{PREDICTION_HEADING} {NOTHING_MOVES}")
+    elif job.preview:
+        yield indented_line("note", PREDICTION_HEADING)
+        yield from (indented_line("plain", line, 5) for line in job.preview)
+
+
+def _repair_lines(repair: Repair) -> Lines:
+    for step in repair.steps:
+        if isinstance(step, WriteFile):
+            verb = "create" if step.before is None else "delete" if step.after is None else "change"
+            yield indented_line("plain", f"{verb} {step.path}:")
+            yield from _changed_lines(repairs.step_lines(step))
+        elif not (isinstance(step, Run) and step.do == NO_OP):
+            yield from repairs.colored_step(step)
+    if repair.risk:
+        yield indented_line("warning", f"note: {repair.risk}")
+    if not planned_reversibility(repair).is_possible:
+        yield indented_line("dim", "cannot be undone")
+
+
+def _rollout_lines(rollout: Rollout) -> Lines:
+    """Yields the steps that change something. Those without a diff share a line."""
+    steps = (step for step in rollout_steps(rollout) if not step.only_checks)
+    for has_diff, group in groupby(steps, key=lambda step: bool(step.difference)):
+        if not has_diff:
+            yield indented_line("plain", "; ".join(step.text for step in group))
+            continue
+        for step in group:
+            yield indented_line("plain", f"{step.text}:")
+            yield from _changed_lines(step.difference)
+
+
+def _changed_lines(diff: Sequence[str]) -> Lines:
+    """Yields the lines that a diff removes and adds, without its header and the lines around them."""
+    body: Iterable[str] = diff[2:] if diff and diff[0].startswith("--- ") else diff
+    return repairs.colored_lines(line for line in body if line.startswith(("-", "+")))

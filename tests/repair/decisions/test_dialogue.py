@@ -1,0 +1,358 @@
+"""`diagnose --fix` on a terminal: when it connects, what it asks, and what an answer covers."""
+
+from __future__ import annotations
+
+import json
+import re
+
+import pytest
+
+from hadoctor.cli.exit import Exit
+from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.engine import Cause
+from hadoctor.facts.unreachable import ConnectionFailure
+from hadoctor.finding import Severity
+from hadoctor.repair.health import LiveLoss, LossKind
+from hadoctor.repair.jobs import RepairPlan, Scope
+from hadoctor.repair.needs import Need, is_advice, need_for_other_nodes, other_nodes
+from hadoctor.repair.plan_consent import covers
+from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.refusal import RefusedError
+from hadoctor.repair.step import Disruption, Run, WriteFile
+from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
+from tests.repair.tables import table
+
+from .fakes import (
+    MOVE,
+    NODES,
+    OUTAGE,
+    FakeCluster,
+    FakePlanner,
+    Fault,
+    finding,
+    member,
+    repair,
+    rollout,
+    stored_run,
+    transfer,
+)
+
+NODE, OWN_SHARE, FILES, CLUSTER = Scope.NODE, Scope.OWN_SHARE, Scope.FILES, Scope.CLUSTER
+FAILOVER = Disruption.FAILOVER
+A, B = repair("a"), repair("b")
+RESTART = rollout("c", FAILOVER)
+"""The restart of a node that runs nothing."""
+MOVES = RESTART._replace(prediction=Prediction(("db moves",), frozenset([MOVE])))
+STOPS_ALL = rollout("c", FAILOVER, stops=NODES, prediction=Prediction(losses=frozenset([OUTAGE])))
+DELIBERATE = repair("b", intent="root set it")
+_QUESTIONS = {
+    "ssh": r"with ssh\?",
+    "plan": r"Apply [^?]*\?",
+    "outage": r"Accept this outage\?",
+    "intent": r"Go on\?",
+    "name": r"type its name",
+    "keep": r"Keep it\?",
+}
+
+
+def questions(done):
+    pattern = "|".join(f"(?P<{kind}>{text})" for kind, text in _QUESTIONS.items())
+    return " ".join(
+        match.lastgroup for match in re.finditer(pattern, " ".join(done.stdout.split()))
+    )
+
+
+def applied(cluster):
+    return [order.removeprefix("apply ") for order in cluster.orders if order.startswith("apply")]
+
+
+def answers(text):
+    return "".join(f"{word}\n" for word in text.split())
+
+
+@table(
+    "jobs, typed, asked, expected, scopes",
+    {
+        "nothing is wrong": ([], "", "", [], [NODE]),
+        "own repairs": ([A, B], "y", "plan", ["a", "b"], [NODE]),
+        "they are declined": ([A, B], "n", "plan", [], [NODE]),
+        "other nodes": ([A, RESTART], "y y", "ssh plan", ["a", "c"], [NODE, CLUSTER]),
+        "no ssh": ([A, RESTART], "n y", "ssh plan", ["a"], [NODE, OWN_SHARE]),
+        "no answer": ([A, RESTART], "", "ssh plan", [], [NODE, OWN_SHARE]),
+        "ssh is no consent": ([A, RESTART], "y n", "ssh plan", [], [NODE, CLUSTER]),
+        "an outage": ([A, MOVES], "y y y", "ssh plan outage", ["a", "c"], [NODE, CLUSTER]),
+        "no outage": ([A, MOVES], "y y n", "ssh plan outage", ["a"], [NODE, CLUSTER]),
+        "a stop of all": ([STOPS_ALL], "y y web", "ssh plan name", ["c"], [NODE, CLUSTER]),
+        "yes is no name": ([STOPS_ALL], "y y y", "ssh plan name", [], [NODE, CLUSTER]),
+        "a standby ends": ([A, DELIBERATE], "y y", "plan intent", ["a", "b"], [NODE]),
+        "it stays": ([A, DELIBERATE], "y n", "plan intent", ["a"], [NODE]),
+        "a risk of fencing": ([A, repair("b", Disruption.FENCE_RISK)], "y", "plan", ["a"], [NODE]),
+        "a job appears": ([A, Fault(B, after="a")], "y y", "plan plan", ["a", "b"], [NODE]),
+        "it is declined": ([A, Fault(B, after="a")], "y n", "plan plan", ["a"], [NODE]),
+        "a repair shows a fault elsewhere": (
+            [A, Fault(RESTART, after="a")],
+            "y y y",
+            "plan ssh plan",
+            ["a", "c"],
+            [NODE, CLUSTER],
+        ),
+        "a failure ends the run": ([Fault(A, helps=False)], "y", "plan", ["a"], [NODE]),
+    },
+)
+def test_plain_fix(diagnose, jobs, typed, asked, expected, scopes):
+    cluster = FakeCluster(jobs)
+    done = diagnose(cluster, "--fix", answers(typed))
+    assert (questions(done), applied(cluster), cluster.scopes) == (asked, expected, scopes)
+    assert "--allow" not in done.stdout
+    assert "whether the cluster works" in done.stdout.split("\n")[-2]
+
+
+@pytest.mark.parametrize("options", ["--fix --all", "--fix --on n1", "--fix-cluster"])
+def test_an_option_answers_the_question_about_ssh(diagnose, options):
+    cluster = FakeCluster([transfer(), A, RESTART])
+    done = diagnose(cluster, options, "y\n")
+    assert (questions(done), applied(cluster)) == ("plan", ["copy", "a", "c"])
+
+
+def test_allow_answers_the_question_about_an_outage(diagnose):
+    cluster = FakeCluster([MOVES])
+    assert questions(diagnose(cluster, "--fix-cluster --allow failover", "y\n")) == "plan"
+    assert applied(cluster) == ["c"]
+
+
+def test_if_ssh_reaches_nobody_this_node_does_its_share(diagnose):
+    cluster = FakeCluster([A, RESTART], silent=("n2",))
+    done = diagnose(cluster, "--fix", "y\ny\n")
+    assert (cluster.scopes, applied(cluster)) == ([NODE, CLUSTER, OWN_SHARE], ["a"])
+    assert "no ssh to n2: no answer" in done.stdout
+
+
+def test_an_interrupted_rollout_needs_the_other_nodes(diagnose):
+    cluster = FakeCluster(runs=(stored_run(identity="old"),))
+    assert questions(diagnose(cluster, "--fix", "y\ny\n")) == "ssh plan"
+    assert cluster.orders == ["resume old"]
+
+
+@table("typed, scope", {"with ssh": ("y\ny\n", CLUSTER), "without": ("n\ny\n", OWN_SHARE)})
+def test_a_dry_run_asks_only_about_ssh(diagnose, typed, scope):
+    cluster = FakeCluster([A, RESTART])
+    done = diagnose(cluster, "--fix --dry-run", typed)
+    assert (questions(done), cluster.scopes, cluster.locks) == ("ssh", [NODE, scope], [])
+    assert ("2. c" in done.stdout) == (scope is CLUSTER)
+
+
+@pytest.mark.parametrize("terminal", [None, "y\n" * 9], ids=["script", "terminal"])
+@pytest.mark.parametrize("format_", ["human", "json"])
+@table(
+    "options, scope, expected",
+    {
+        "--fix": ("--fix --yes", NODE, ["a"]),
+        "--fix --allow": ("--fix --yes --allow failover", NODE, ["a"]),
+        "--all": ("--fix --all --yes --allow failover", FILES, ["copy"]),
+        "--on": ("--fix --on n1 --yes", FILES, ["copy"]),
+        "--fix-cluster": ("--fix-cluster --yes", CLUSTER, ["copy", "a"]),
+        "with --allow": ("--fix-cluster --yes --allow failover", CLUSTER, ["copy", "a", "c"]),
+        "a dry run": ("--fix --yes --dry-run", NODE, []),
+    },
+)
+def test_with_yes_the_options_decide(diagnose, options, scope, expected, format_, terminal):
+    cluster = FakeCluster([transfer(), A, repair("b", needs_terminal=True), RESTART])
+    done = diagnose(cluster, f"{options} --format {format_}", terminal)
+    assert (cluster.scopes, applied(cluster)) == ([scope], expected)
+    assert "[y/N]" not in done.stdout + done.stderr
+
+
+@table(
+    "options, scope, in_json",
+    {
+        "--fix": ("--fix", NODE, ["a"]),
+        "--all": ("--fix --all", FILES, ["copy"]),
+        "--fix-cluster": ("--fix-cluster", CLUSTER, ["copy", "a"]),
+        "with --allow": ("--fix-cluster --allow failover", CLUSTER, ["copy", "a", "c"]),
+    },
+)
+def test_without_a_terminal_or_with_json_there_is_no_dialogue(diagnose, options, scope, in_json):
+    jobs = [transfer(), A, repair("b", needs_terminal=True), RESTART]
+    cluster = FakeCluster(jobs)
+    diagnose(cluster, options)
+    assert (cluster.scopes, cluster.locks) == ([scope], [])
+    cluster = FakeCluster(jobs)
+    done = diagnose(cluster, f"{options} --format json", "y\n" * 9)
+    assert (cluster.scopes, applied(cluster)) == ([scope], in_json)
+    assert done.stdout.count("[y/N]") == len(in_json)
+
+
+def test_a_person_may_allow_what_no_option_does(diagnose):
+    cluster = FakeCluster([repair(needs_terminal=True)])
+    diagnose(cluster, "--fix", "y\n")
+    assert applied(cluster) == ["a"]
+
+
+UNKNOWN = Prediction(("nothing yet",))
+LINK = LiveLoss(LossKind.LINK, "1", "link 1 goes down")
+
+
+@table(
+    "first, later, typed, asked",
+    {
+        "it is harmless": (RESTART, RESTART._replace(prediction=Prediction(("fine",))), "", ""),
+        "it is an outage": (RESTART, MOVES, "y", " outage"),
+        "it is another loss": (
+            RESTART,
+            RESTART._replace(prediction=Prediction(("link",), frozenset([LINK]))),
+            "y",
+            " plan",
+        ),
+        "it has other steps": (RESTART, rollout("c", FAILOVER, stops=("n2",)), "y", " plan"),
+        "all nodes stop anyway": (STOPS_ALL, STOPS_ALL, "web", " name"),
+    },
+)
+@pytest.mark.parametrize("agrees", [True, False])
+def test_a_later_prediction_is_asked_about_if_it_is_worse(
+    diagnose, first, later, typed, asked, agrees
+):
+    def predict(cluster):
+        cluster.faults[1] = Fault(later)
+
+    cluster = FakeCluster(
+        [Fault(transfer(), meanwhile=predict), first._replace(prediction=UNKNOWN)]
+    )
+    done = diagnose(cluster, "--fix-cluster", answers(f"y {typed if agrees else ''}"))
+    assert questions(done) == f"plan{asked}"
+    assert applied(cluster) == (["copy", "c"] if agrees or not asked else ["copy"])
+    assert ("the plan has changed" in done.stdout) == (asked in (" outage", " plan"))
+
+
+def writing(before, after):
+    return A._replace(work=A.work._replace(steps=(WriteFile("/f", before, after),)))
+
+
+@table(
+    "accepted, job, expected",
+    {
+        "the same": (A, A, True),
+        "less": (MOVES, RESTART, True),
+        "more": (RESTART, MOVES, False),
+        "another node": (A, repair(node="n2"), False),
+        "more disruption": (A, repair("a", Disruption.RESTART), False),
+        "an intent": (A, repair(intent="root set it"), False),
+        "an older intent": (repair(intent="1 min ago"), repair(intent="2 min ago"), True),
+        "another preview": (A, A._replace(work=A.work._replace(preview=("stop db",))), False),
+        "the same lines": (writing(b"a\n", b"a\nb\n"), writing(b"x\na\n", b"x\na\nb\n"), True),
+        "other lines": (writing(b"a\n", b"a\nb\n"), writing(b"a\n", b"a\nc\n"), False),
+        "another order": (writing(b"a\nb\n", b"b\na\n"), writing(b"c\nd\n", b"d\nc\n"), False),
+        "something stays down after a stop of all": (
+            STOPS_ALL,
+            STOPS_ALL._replace(prediction=Prediction(lasting_losses=(LINK,))),
+            False,
+        ),
+    },
+)
+def test_what_an_answer_covers(accepted, job, expected):
+    assert covers(accepted, job) == expected
+
+
+def report_with(*codes, severity=Severity.WARNING):
+    causes = tuple(Cause(finding(code, severity)) for code in codes)
+    return FakeCluster().diagnosis(NODE).report._replace(causes=causes)
+
+
+@table(
+    "codes, jobs, expected",
+    {
+        "corosync is down": (["RUN017"], [], Need.CAUSE),
+        "this node repairs that": (["RUN017"], [repair(code="RUN017")], None),
+        "advice remains": (["RUN017", "QUO005"], [repair(code="RUN017")], None),
+        "there is no time source": (["TIM007"], [], Need.CAUSE),
+    },
+)
+def test_whether_the_cause_may_lie_elsewhere(codes, jobs, expected):
+    assert need_for_other_nodes(RepairPlan((), tuple(jobs)), report_with(*codes)) is expected
+
+
+def test_the_other_nodes_are_those_of_the_file():
+    assert set(other_nodes(member("n1").facts)) >= {"n2"}
+
+
+def cib_change(code):
+    job = repair(code=code)
+    return job._replace(work=job.work._replace(steps=(Run(("cibadmin", "--patch", code)),)))
+
+
+@table(
+    "job, severity, expected",
+    {
+        "a setting of the cluster": (cib_change("QUO005"), Severity.WARNING, True),
+        "an error in it": (cib_change("QUO005"), Severity.ERROR, False),
+        "an outage": (cib_change("RUN017"), Severity.WARNING, False),
+        "a repair of the host": (repair(code="QUO005"), Severity.WARNING, False),
+    },
+)
+def test_what_is_only_advice(job, severity, expected):
+    assert is_advice(job, report_with(job.cures[0].code, severity=severity)) == expected
+
+
+@pytest.mark.parametrize("is_down", [True, False])
+def test_advice_is_not_part_of_a_plan_that_repairs_an_outage(diagnose, monkeypatch, is_down):
+    def with_causes(cluster, scope, plain=FakeCluster.diagnosis):
+        diagnosis = plain(cluster, scope)
+        causes = tuple(
+            Cause(finding(job.cures[0].code, Severity.WARNING)) for job in cluster.open_jobs()
+        )
+        return diagnosis._replace(report=diagnosis.report._replace(causes=causes))
+
+    monkeypatch.setattr(FakeCluster, "diagnosis", with_causes)
+    outage = [repair("b", code="RUN017")] if is_down else []
+    cluster = FakeCluster([cib_change("QUO005"), *outage])
+    done = diagnose(cluster, "--fix", "y\n")
+    assert (questions(done), applied(cluster)) == ("plan", ["b"] if is_down else ["a"])
+    assert ("can wait: hadoctor diagnose --fix --select QUO005" in done.stdout) == is_down
+
+
+@table(
+    "jobs, typed, hint",
+    {
+        "this node": ([A, B], "y", "undo: hadoctor undo id-b id-a\n"),
+        "all nodes": (
+            [transfer(), A, RESTART],
+            "y y",
+            "undo (not change 3): hadoctor undo --all n1:id-a n2:id-copy\n",
+        ),
+    },
+)
+def test_one_command_undoes_the_run(diagnose, jobs, typed, hint):
+    done = diagnose(FakeCluster(jobs), "--fix", answers(typed))
+    assert hint in done.stdout
+    assert done.stdout.count("hadoctor undo") == 1
+
+
+@table(
+    "options, typed, has_shell",
+    {
+        "ssh is declined": ("--fix", "n\n", False),
+        "the plan is declined": ("--fix", "y\nn\n", False),
+        "a script": ("--fix --yes", None, False),
+        "it is selected": ("--fix --select RUN002", "n\n", True),
+        "it is selected in a script": ("--fix --yes --select RUN002", None, True),
+        "a dry run in a script": ("--fix --dry-run", None, True),
+    },
+)
+def test_no_shell_is_printed_for_what_hadoctor_can_do(diagnose, options, typed, has_shell):
+    assert ("$ ssh n2" in diagnose(FakeCluster([RESTART]), options, typed).stdout) == has_shell
+
+
+@pytest.mark.parametrize(
+    "error", [RefusedError("timeout"), ConnectionLostError(ConnectionFailure.LOST, "timeout")]
+)
+def test_json_is_printed_if_a_call_fails_after_a_rollout(diagnose, monkeypatch, error):
+    cluster, plan = FakeCluster([RESTART]), FakePlanner.plan
+
+    def plan_until_applied(planner, access):
+        if cluster.applied:
+            raise error
+        return plan(planner, access)
+
+    monkeypatch.setattr(FakePlanner, "plan", plan_until_applied)
+    done = diagnose(cluster, "--fix-cluster --yes --allow failover --format json")
+    (result,) = json.loads(done.stdout)["cluster_repair"]["results"]
+    assert (result["state"], done.returncode) == ("done", Exit.INPUT)
