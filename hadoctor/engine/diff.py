@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from difflib import Match, SequenceMatcher
 
 from hadoctor.model.redaction import NearbySecrets, shown_bytes
@@ -16,16 +16,40 @@ WINDOW_LINES = 150
 
 
 def masked_diff(
-    before: bytes, after: bytes, old_name: str, new_name: str, context: int = 3
+    before: bytes,
+    after: bytes,
+    old_name: str,
+    new_name: str,
+    context: int = 3,
+    *,
+    is_own_edit: bool = False,
 ) -> list[str]:
-    """Returns a unified diff without secrets."""
-    hunks = list(unified_hunks(*_lines_to_show(before, after, old_name), context))
+    """Returns a unified diff without secrets. `is_own_edit` says that hadoctor has written the lines that
+    are inserted, so that they are no commands of an unknown program."""
+    own_lines = _inserted_lines(before, after) if is_own_edit else ()
+    hunks = list(unified_hunks(*_lines_to_show(before, after, old_name, own_lines), context))
     lines = [line for hunk in hunks for line in hunk.split("\n")]
     return [f"--- {old_name}", f"+++ {new_name}", *lines] if lines else []
 
 
-def _lines_to_show(before: bytes, after: bytes, name: str) -> tuple[list[str], list[str]]:
-    """Returns the lines of both texts, with secrets masked.
+def _inserted_lines(before: bytes, after: bytes) -> list[int]:
+    """Returns the indexes of the lines of `after` that replace no line, and are no copy of one."""
+    old, new = (decode_for_display(data).split("\n") for data in (before, after))
+    known = {line.lstrip("# \t") for line in old}
+    return [
+        index
+        for tag, _, _, start, end in _WindowedMatcher(old, new).get_opcodes()
+        if tag == "insert"
+        for index in range(start, end)
+        if new[index].lstrip("# \t") not in known
+    ]
+
+
+def _lines_to_show(
+    before: bytes, after: bytes, name: str, own_lines: Collection[int]
+) -> tuple[list[str], list[str]]:
+    """Returns the lines of both texts, with secrets masked. In the `own_lines` of `after`, only named
+    secrets are.
 
     A secret in one text is masked in the other too, where its name may be damaged or not yet restored."""
     # UTF-16 and colour codes would hide a secret from the mask, but not from the reader.
@@ -37,6 +61,10 @@ def _lines_to_show(before: bytes, after: bytes, name: str) -> tuple[list[str], l
         decode_for_display(shown_bytes(source, 0, len(source.data))).split("\n")
         for source in (old, new)
     ]
+    if own_lines:
+        only_named = decode_for_display(new.masked(0, len(new.data))).split("\n")
+        for index in own_lines:
+            masked[1][index] = only_named[index]
     unchanged = set(masked[0]).intersection(masked[1])
 
     def lines(data: bytes, stripped: Source, masked_lines: list[str]) -> list[str]:

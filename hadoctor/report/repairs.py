@@ -180,7 +180,7 @@ def step_lines(step: Step) -> list[str]:
         name = printable(step.path)
         old = "/dev/null" if step.before is None else name
         new = "/dev/null" if step.after is None else name
-        return difference(step.before or b"", step.after or b"", old, new)
+        return difference(step.before or b"", step.after or b"", old, new, is_own_edit=True)
     if isinstance(step, SetAccess):
         return [f"{printable(step.path)}: {step.before} becomes {step.after}"]
     if isinstance(step, MakeFolder):

@@ -124,7 +124,8 @@ def _describe_install(file: Install, place: str) -> StepDescription:
         return StepDescription(f"check that {path} is the same on {place}", only_checks=True)
     verb = "create" if content.before is None else "change"
     return StepDescription(
-        f"{verb} {path} on {place}", difference(content.before or b"", content.after, path, path)
+        f"{verb} {path} on {place}",
+        difference(content.before or b"", content.after, path, path, is_own_edit=True),
     )
 
 

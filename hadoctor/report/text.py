@@ -60,12 +60,16 @@ HANG: Piece = ("hang", "")
 it are never wrapped."""
 
 
-def difference(before: bytes, after: bytes, old: str, new: str) -> list[str]:
-    """Returns a unified diff that `patch` accepts. `old` and `new` are the names of the texts."""
+def difference(
+    before: bytes, after: bytes, old: str, new: str, *, is_own_edit: bool = False
+) -> list[str]:
+    """Returns a unified diff that `patch` accepts. `old` and `new` are the names of the texts. With
+    `is_own_edit`, hadoctor has written the inserted lines."""
     from hadoctor.engine.diff import masked_diff
 
     # Tabs are not escaped: they do no harm, and `patch` needs them to match lines that are indented with
     # tabs.
     return [
-        "\t".join(map(printable, line.split("\t"))) for line in masked_diff(before, after, old, new)
+        "\t".join(map(printable, line.split("\t")))
+        for line in masked_diff(before, after, old, new, is_own_edit=is_own_edit)
     ]

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import pytest
+
 from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.planners.systemd import RELOAD, and_reload
 from hadoctor.repair.procedure import repair_lines
-from hadoctor.repair.step import Access, Repair, SetAccess
-from hadoctor.report.repairs import plan_document
+from hadoctor.repair.step import Access, Repair, SetAccess, WriteFile
+from hadoctor.report.repairs import plan_document, step_lines
 
 STEP = SetAccess("/etc/x", Access(0o644), Access(0o600))
 
@@ -18,3 +20,25 @@ def test_only_commands_with_an_effect() -> None:
     assert [one.strip() for one in lines if "$ " in one] == ["$ systemctl daemon-reload"]
     assert list(repair_lines(repair))[-1] == "$ systemctl daemon-reload"
     assert len(list(repair_lines(repair))) == 2
+
+
+SCRIPT = b"#!/usr/sbin/nft -f\nnotify --to ops s3cr3tword\nflush ruleset\n"
+
+
+@pytest.mark.parametrize(
+    ("after", "shown"),
+    [
+        (
+            SCRIPT + b"insert rule inet filter input accept\n",
+            "+insert rule inet filter input accept",
+        ),
+        (SCRIPT + b"login password=s3cr3tword\n", "+login password=**********"),
+        (SCRIPT.replace(b"--to ops", b"--to everyone"), "+notify *"),
+        (SCRIPT + b"notify --to ops s3cr3tword\n", "+notify *"),
+    ],
+    ids=["its own line", "with a named secret", "an edited line", "a copied line"],
+)
+def test_a_diff_shows_the_lines_of_hadoctor_but_no_secret(after: bytes, shown: str) -> None:
+    text = "\n".join(step_lines(WriteFile("/etc/nftables.conf", SCRIPT, after)))
+    assert shown in text
+    assert "s3cr3tword" not in text
