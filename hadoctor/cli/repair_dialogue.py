@@ -81,6 +81,8 @@ class RepairDialogue(Dialogue):
                 self._scope = scope
             case events.PlanMade():
                 self._show_plan(event)
+            case events.CautionsFound(cautions):
+                self.show(jobs.caution_lines(cautions))
             case events.JobRefused(job, why):
                 self.say(f"- {self._job_name(job)}: {why}")
             case events.JobBlocked(job, prerequisite):

@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts.unreachable import Unreachable
+from hadoctor.repair.cautions import Caution
 from hadoctor.repair.job_result import JobResult
 from hadoctor.repair.jobs import Job, RepairPlan, Scope
 from hadoctor.repair.journal import JournalEntry
@@ -30,6 +31,12 @@ class PlanMade(NamedTuple):
     first_number: int
     """The number of the first new job; the jobs of a run are counted from 1."""
     is_first: bool
+
+
+class CautionsFound(NamedTuple):
+    """What the user should know about the new jobs of a plan."""
+
+    cautions: tuple[Caution, ...]
 
 
 class JobRefused(NamedTuple):
@@ -95,6 +102,7 @@ Event = (
     ScopeEntered
     | NoOtherNodeReached
     | PlanMade
+    | CautionsFound
     | JobRefused
     | JobBlocked
     | JobStarted

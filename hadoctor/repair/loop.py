@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from contextlib import AbstractContextManager, nullcontext
+from contextlib import AbstractContextManager, nullcontext, suppress
 from typing import NamedTuple
 
+from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.repair import events
+from hadoctor.repair.cautions import Caution
 from hadoctor.repair.consent import Consent, StopConsent
 from hadoctor.repair.job_result import JobResult
 from hadoctor.repair.job_run import JobRun
@@ -17,6 +19,7 @@ from hadoctor.repair.operations import Operations
 from hadoctor.repair.operator import RepairOperator
 from hadoctor.repair.plan_consent import PLAN_CHANGED, PlanConsent
 from hadoctor.repair.planning import RepairPlanner
+from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollout.record import RolloutRun, RunState
 from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.status import NodeAccess
@@ -99,7 +102,7 @@ class RepairLoop:
         # A scope with rollouts plans in `_run_jobs`, after it has locked the nodes and finished interrupted
         # runs. If it may change nothing, it plans here instead, unless there is an interrupted run to show.
         if scope not in _WITH_ROLLOUTS or (why_no_changes and not self._show_unfinished(access)):
-            self._adopt(first_plan or self._planner.plan(access))
+            self._adopt(first_plan or self._planner.plan(access), access)
         if scope is Scope.FILES:
             # Only the nodes that get a file are locked.
             to_lock = [
@@ -169,9 +172,9 @@ class RepairLoop:
 
     def _plan(self, access: NodeAccess) -> RepairPlan:
         """Plans for the cluster as it is now, and shows what is new."""
-        return self._adopt(self._planner.plan(access))
+        return self._adopt(self._planner.plan(access), access)
 
-    def _adopt(self, plan: RepairPlan) -> RepairPlan:
+    def _adopt(self, plan: RepairPlan, access: NodeAccess) -> RepairPlan:
         """Makes a plan the present one, and shows what is new."""
         answers = self._answers
         if not answers:
@@ -189,6 +192,13 @@ class RepairLoop:
         self._operator.tell(
             events.PlanMade(self._planner.diagnosis, plan, new_jobs, len(self._shown) + 1, is_first)
         )
+        cautions: list[Caution] = []
+        for job in new_jobs:
+            # A node that does not answer gets no change, which its job reports.
+            with suppress(RefusedError, ConnectionLostError):
+                cautions += self._operations.find_cautions(job, access)
+        if cautions:
+            self._operator.tell(events.CautionsFound(tuple(dict.fromkeys(cautions))))
         if is_first:
             self._first_plan = plan
         self._shown += new_jobs

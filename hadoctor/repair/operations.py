@@ -11,8 +11,10 @@ from hadoctor.collect.remote.connection import Connection
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.facts import Facts
 from hadoctor.repair import sessions, status
+from hadoctor.repair.cautions import Caution, find_cautions
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import Approval
+from hadoctor.repair.jobs import Job
 from hadoctor.repair.journal import Unreadable
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.rollback import EntryInfo
@@ -43,6 +45,7 @@ class Operations(NamedTuple):
     predict_undo: Callable[[RolloutRun, Sessions], Prediction]
     undo_run: Callable[[RolloutRun, Sessions, Approval, Notify], RunOutcome]
     read_local_runs: Callable[[], Sequence[RolloutRun]]
+    find_cautions: Callable[[Job, NodeAccess], Iterable[Caution]]
 
 
 def _read_local_runs() -> Sequence[RolloutRun]:
@@ -64,4 +67,5 @@ REAL_OPERATIONS = Operations(
     predict_undo=run.predict_undo,
     undo_run=run.undo_run,
     read_local_runs=_read_local_runs,
+    find_cautions=find_cautions,
 )

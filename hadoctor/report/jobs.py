@@ -1,11 +1,12 @@
-"""Shows the plan of `diagnose --fix-cluster`, and the plans that are left for single nodes."""
+"""Shows the jobs of a plan in full, and the plans that are left for single nodes."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from hadoctor.phrase import PREDICTION_HEADING
+from hadoctor.phrase import PREDICTION_HEADING, listed
+from hadoctor.repair.cautions import Caution, ManagedFile
 from hadoctor.repair.file_versions import ChosenVersion
 from hadoctor.repair.jobs import Job, RepairPlan
 from hadoctor.repair.node_plan import Plan
@@ -67,6 +68,24 @@ def job_lines(job: Job, number: int) -> Lines:
     if job.intent:
         yield indented_line("warning", f"note: {job.intent}, so --yes needs --select")
     yield []
+
+
+def caution_lines(cautions: Sequence[Caution]) -> Lines:
+    """Yields a warning for each caution. Nodes that have the same one share a line."""
+    nodes: dict[Caution, list[str]] = {}
+    for caution in cautions:
+        nodes.setdefault(caution._replace(node=""), []).append(caution.node)
+    for caution, names in nodes.items():
+        if isinstance(caution, ManagedFile):
+            tool = caution.tool or "a tool"
+            text = (
+                f"warning: {caution.path} on {listed(names)} says that {tool} manages it; make the same"
+                " change there, or its next run will revert this one"
+            )
+        else:
+            units = listed(caution.units, len(caution.units))
+            text = f"note: on {listed(names)}, {units} will stop with the cluster, and start again"
+        yield indented_line("warning", text, 0)
 
 
 def postponed_codes(planned: RepairPlan) -> str:

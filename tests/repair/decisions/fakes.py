@@ -168,6 +168,7 @@ class FakeCluster:
     losses: tuple[LiveLoss, ...] = ()
     """The losses that an undo or a resumed run causes."""
     is_reacting: bool = False
+    cautions: tuple = ()
     at_lock: Callable[[], object] = lambda: None
     """What happens when the nodes are locked."""
 
@@ -198,6 +199,7 @@ class FakeCluster:
             predict_undo=self._predict_undo,
             undo_run=self._undo_run,
             read_local_runs=lambda: self.runs,
+            find_cautions=lambda _job, _access: self.cautions,
         )
 
     def open_jobs(self):

@@ -12,6 +12,7 @@ from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.engine import Cause
 from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.finding import Severity
+from hadoctor.repair.cautions import ManagedFile
 from hadoctor.repair.health import LiveLoss, LossKind
 from hadoctor.repair.jobs import RepairPlan, Scope
 from hadoctor.repair.needs import Need, is_advice, need_for_other_nodes, other_nodes
@@ -356,3 +357,10 @@ def test_json_is_printed_if_a_call_fails_after_a_rollout(diagnose, monkeypatch, 
     done = diagnose(cluster, "--fix-cluster --yes --allow failover --format json")
     (result,) = json.loads(done.stdout)["cluster_repair"]["results"]
     assert (result["state"], done.returncode) == ("done", Exit.INPUT)
+
+
+def test_a_managed_file_is_named_before_the_question(diagnose):
+    cautions = tuple(ManagedFile(node, "/etc/hosts", "Puppet") for node in NODES)
+    said = diagnose(FakeCluster([A, B], cautions=cautions), "--fix", "n\n").stdout
+    assert said.index("/etc/hosts on n1 and n2 says that Puppet manages it") < said.index("[y/N]")
+    assert said.count("Puppet") == 1
