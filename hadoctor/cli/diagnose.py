@@ -76,17 +76,17 @@ def diagnose(
         bool,
         typer.Option(
             "--fix",
-            help="Repair what can be repaired: show the plan, then apply and verify each repair."
-            " With --all or --on: distribute corosync.conf and the authkey.",
+            help="Repair: show one plan, ask, then apply and verify it. Asks before it connects to"
+            " the other nodes. In a script, it repairs only this node, or with --all or --on only"
+            " corosync.conf and the authkey.",
         ),
     ] = False,
     fix_cluster: Annotated[
         bool,
         typer.Option(
             "--fix-cluster",
-            help="Repair all nodes from here, over ssh: distribute files, apply the repairs of each"
-            " node, and carry out procedures such as a reload or a rolling restart. The options"
-            " for --fix apply.",
+            help="For scripts: repair all nodes over ssh, with reloads and restarts. On a terminal,"
+            " --fix does that too.",
         ),
     ] = False,
     stop_cluster: Annotated[
@@ -112,8 +112,8 @@ def diagnose(
             "--allow",
             metavar="|".join(ALLOW_CHOICES),
             autocompletion=complete_from(ALLOW_CHOICES),
-            help="With --fix --yes: the highest disruption to apply. A repair that may move a resource"
-            " always needs failover, also without --yes.",
+            help="For scripts: the highest disruption that --yes applies. On a terminal, hadoctor asks"
+            " instead.",
         ),
     ] = None,
     watch: Annotated[

@@ -16,7 +16,9 @@
   and `signals` keeps a change from being interrupted.
 * Testing failover: `drill` puts a node on `standby`, with `drill_objections`, `drill_preview` and
   `drill_wait`.
-* Deciding: `loop` runs the jobs that `consent` allows, and `job_run` keeps each one or rolls it back
-  (`verification`, `job_result`). `undo` reverses one of the `undo_items`, and `drill_start` lets a drill
+* Deciding: `course` chooses the nodes by what the run `needs`. `loop` shows the jobs with their `cautions`,
+  and runs those that `consent` or `plan_consent` allows. `job_run` keeps each one or rolls it back
+  (`verification`, `job_result`), and `remainder` says what is left.
+  `undo` reverses one of the `undo_items`, and `drill_start` lets a drill
   begin. They talk to the user through `operator` and `events`. Loop and undo reach the nodes through
   `operations`."""

@@ -24,7 +24,6 @@ from hadoctor.thing import node
 _MISSING_CODES = ("RUN002", "RUN010", "RUN028", "RUN029")
 _LOCAL_CAUSE_CODES = ("COR", "FW", "NET", "SEC", "TOT")
 """Errors of these rules on this node may be the cause."""
-_FIX_CLUSTER_HINT = "hadoctor can choose and copy the right files: hadoctor diagnose --fix-cluster"
 _SSH_TIMEOUT = 5
 """The ssh timeout in seconds. Without it, ssh would wait two minutes for an unreachable node."""
 
@@ -52,7 +51,6 @@ def find_missing_nodes(
             f"use the same key and crypto settings as {' and '.join(cluster.missing)}",
             "hadoctor cannot know which node has the right ones",
             *(line for name in cluster.missing for line in _compare_lines(name, corosync)),
-            *([] if cluster.proxmox else [_FIX_CLUSTER_HINT]),
             cures=cures,
         )
         return
