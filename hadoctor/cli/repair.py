@@ -19,7 +19,7 @@ from hadoctor.cli.repair_ending import print_ending, print_undo
 from hadoctor.cli.repair_terminal import TerminalDialogue
 from hadoctor.cli.report_options import parse_outputs
 from hadoctor.cli.targets import parse_targets
-from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.collect.remote.errors import ConnectionLostError, RemoteCallError
 from hadoctor.repair.consent import Consent
 from hadoctor.repair.course import RepairCourse
 from hadoctor.repair.jobs import Scope
@@ -53,7 +53,7 @@ def run_repairs(options: Options, scope: Scope, on: Sequence[str], consent: Cons
             print_conclusion(outcome, course.planner, dialogue)
     except UsageError as error:
         fail(str(error), Exit.USAGE)
-    except (RefusedError, ConnectionLostError, NoNodeAnswers) as error:
+    except (RefusedError, ConnectionLostError, RemoteCallError, NoNodeAnswers) as error:
         results = course.outcome.results
         if results and is_dialogue:
             print_undo(results, terminal)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
 from hadoctor.repair.agent_result import Status
@@ -210,8 +211,17 @@ class JobRun:
         # A node that waits was alone or down before, and the stop of its services was predicted.
         if self._losses is None and self._baseline and not self._awaited():
             job = self._job
-            self._losses = self._baseline.losses(job.prediction.final_approval(job.disruption))
+            self._losses = self._measure_losses(job.prediction.final_approval(job.disruption))
         return self._losses or []
+
+    def _measure_losses(self, accepted: Approval) -> list[LiveLoss]:
+        """Returns the losses since the start of the job. A node that stops answering meanwhile counts as
+        one, so that the job still gets a result."""
+        try:
+            return self._baseline.losses(accepted) if self._baseline else []
+        except (RefusedError, ConnectionLostError) as error:
+            why = f"the cluster cannot be compared with before: {error}"
+            return [LiveLoss(LossKind.UNCHECKED, "", why)]
 
     def _with_damage(self, result: JobResult) -> JobResult:
         """Returns the result with the ways in which the cluster is now worse than before. After a failed job,
@@ -222,7 +232,7 @@ class JobRun:
         if result.state in (Status.UNCHANGED, Status.NO_ROUTE, RunState.REFUSED):
             return result
         stops = Approval(affected=self._job.prediction.affected)
-        regressions = describe_losses(self._baseline.losses(stops)) if self._baseline else []
+        regressions = describe_losses(self._measure_losses(stops))
         try:
             regressions += added_errors(self._before, self._fresh_report())
         except RefusedError as error:

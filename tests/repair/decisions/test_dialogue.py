@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+from types import SimpleNamespace
 
 import pytest
 
@@ -364,3 +365,14 @@ def test_a_managed_file_is_named_before_the_question(diagnose):
     said = diagnose(FakeCluster([A, B], cautions=cautions), "--fix", "n\n").stdout
     assert said.index("/etc/hosts on n1 and n2 says that Puppet manages it") < said.index("[y/N]")
     assert said.count("Puppet") == 1
+
+
+def test_a_rollout_whose_effects_cannot_be_read_still_has_a_result(diagnose, monkeypatch):
+    def losses(_accepted):
+        raise RefusedError("n2 cannot be reached")
+
+    monkeypatch.setattr(FakeCluster, "_baseline", lambda *_: SimpleNamespace(losses=losses))
+    done = diagnose(FakeCluster([RESTART]), "--fix-cluster --yes --allow failover --format json")
+    (result,) = json.loads(done.stdout)["cluster_repair"]["results"]
+    assert "n2 cannot be reached" in result["worse"][0]
+    assert done.returncode == Exit.CHANGE_FAILED
