@@ -30,7 +30,7 @@ from hadoctor.scheduler.daemons import daemons_of, harm_on_leaving_node, harm_on
 from hadoctor.scheduler.moves import ActiveNodes
 from hadoctor.scheduler.objection import Objection, Risk, StopKind
 from hadoctor.scheduler.plan.stop import Handover, corosync_members
-from hadoctor.scheduler.remaining_quorum import RemainingQuorum, quorum_after_stop
+from hadoctor.scheduler.remaining_quorum import RemainingQuorum, cluster_votes, quorum_after_stop
 
 _STACK_FAILS = (
     Condition.COROSYNC_HANGS
@@ -217,10 +217,8 @@ class _StopJudge:
                 yield Objection(Risk.REPLICA, resource.name, why)
 
     def _is_two_node(self) -> bool:
-        if self.votes:
-            return "2Node" in self.votes.flags
-        conf = self.cluster.facts.get(Corosync)
-        return isinstance(conf, Corosync) and conf.votes.two_node_in_force
+        votes = cluster_votes(self.cluster.facts, self.state)
+        return not isinstance(votes, Unknown) and bool(votes.two_node)
 
     def _stop_failures(self, node: ExaminedNode) -> Iterator[Objection]:
         readiness = node.fact(Readiness) or Readiness()
