@@ -87,6 +87,14 @@ class Synchronization(NamedTuple):
         """Returns whether the clock follows a source; stratum 16 means that it does not."""
         return self.synchronized and (self.stratum or 0) < 16
 
+    @property
+    def follows_own_clock(self) -> bool:
+        """Returns whether the daemon was told to use the local clock (chrony's `local`, ntpd's `orphan`), and
+        has no other source."""
+        # 7F7F0101 is chronyd's reference ID for the local clock.
+        is_local = self.line.startswith("7F7F0101,") or self.source in ("127.0.0.1", "LOOP")
+        return is_local and self.follows_source and self.sources == 0 and not self.unresolved_names
+
     def with_sources(self, sources: list[TimeSource]) -> Synchronization:
         # `*` marks the selected source, and `o` a selected one with a pulse-per-second signal (ntpd).
         selected = any(source.mark in ("*", "o") for source in sources)

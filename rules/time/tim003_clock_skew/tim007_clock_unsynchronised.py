@@ -10,7 +10,8 @@ different nodes, such as when a failure happened or when a node was fenced.
 The finding gives the daemon's reason: sources that do not answer or resolve, are offline, disagree, or are not
 synchronised themselves.
 
-Some servers follow their own clock if they have no source, and report it as synchronised.
+Some servers follow their own clock if they have no source, and report it as synchronised. That is not reported if the
+node has no source on purpose (`local stratum 10`) and serves its time to others, as in a closed network.
 
 ## When to ignore it
 
@@ -46,6 +47,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.logs.quoting import error_lines
 from hadoctor.facts.node.time_sync import Clock, Synchronization, TimeSource
+from hadoctor.facts.node.udp_sockets import Sockets
 from hadoctor.facts.node.unit_notes import with_last_lines
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, Unchecked, guided
@@ -60,6 +62,7 @@ ANSWER_SECONDS = 10.0
 """The time within which at least one source answers. At the start, they are polled every 2 s."""
 MAX_DISTANCE_SECONDS = 3.0
 """The default of chrony's maxdistance."""
+NTP_PORT = 123
 REACH_ADVICE = "configure time sources that this node can reach (UDP port 123)"
 
 
@@ -69,7 +72,9 @@ REACH_ADVICE = "configure time sources that this node can reach (UDP port 123)"
     finds=Condition.CLOCK_UNSYNCHRONISED,
     when=When.NOW_WITHOUT_OUTAGE,
 )
-def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Findings:
+def clock_unsynchronised(
+    clock: Clock, interfaces: Interfaces | Unknown, sockets: Sockets | Unknown
+) -> Findings:
     if not clock.running:
         return  # TIM005 reports that.
     state = clock.state
@@ -78,6 +83,9 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
             f"whether the clock is right: {clock.why_no_state}",
             evidence("clock", clock.why_no_state),
         )
+        return
+    # chronyd opens the port only if it allows clients.
+    if state.follows_own_clock and (isinstance(sockets, Unknown) or sockets.on(NTP_PORT)):
         return
     daemon = clock.running[0]
     at, name = evidence(state.command, state.line), daemon.label
