@@ -612,9 +612,9 @@ def _failing_nodes(facts: Facts) -> CheckResults:
         yield Breach(text, command, explained_by, links(link.state.link), Severity.WARNING)
     losses = [event for event in log.events_between(log.since) if event.kind == "left"]
     for entry in health.running.nodes:
-        own = (item for item in losses if str(entry.nodeid) in item.values.get("id", "").split())
+        own = [item for item in losses if str(entry.nodeid) in item.values.get("id", "").split()]
         times, age = _recent_series([event.time for event in own], log)
-        if times >= MIN_FAILURES:
+        if times >= MIN_FAILURES and not (health.is_intact and log.has_ended(own)):
             yield Breach(
                 f"{entry.name} has dropped out {times} times, the last time {ago(age)}",
                 command,

@@ -6,6 +6,7 @@ A resource, daemon, node or link has failed at least three times and may well fa
 
 Between two failures, everything looks healthy. With `failure-timeout` the cluster even forgets the failures of a resource, so
 that only the log shows the loop. A series counts as over after five minutes, or twice its longest recent pause.
+That of a node or link is over sooner if it is back: after 45 seconds, and three times its longest pause.
 
 ## When to ignore it
 

@@ -133,3 +133,14 @@ class LinkHealth(NamedTuple):
             KnetLinks(()) if isinstance(knet, Unknown) else knet,
             rings,
         )
+
+    @property
+    def is_intact(self) -> bool:
+        """Returns whether all nodes of the nodelist are members, and no link is down."""
+        listed = {node.nodeid for node in self.running.nodes}
+        return (
+            bool(listed)
+            and listed <= self.running.member_ids
+            and all(link.connected for link in self.knet.links)
+            and not any(ring.faulty for ring in self.rings.links)
+        )

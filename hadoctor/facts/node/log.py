@@ -17,6 +17,10 @@ from hadoctor.host_name import short_name
 
 SAME_EVENT_SECONDS = 5.0
 """Seconds within which all daemons log the same event."""
+QUIET_SECONDS, QUIET_FACTOR = 45.0, 3
+"""A series of messages has ended after this many seconds, and this many times its longest pause."""
+SERIES_SECONDS = 600.0
+"""Messages from more than this many seconds before the last one belong to an earlier series."""
 TROUBLE_KINDS = frozenset(
     {"fenced", "sbd", "not fenced", "decided", "left", "token", "paused"}
     | {"failed", "killed", "out-of-memory", "corosync-lost"}
@@ -150,6 +154,16 @@ class Log(NamedTuple):
         recent = self.events_between(max(self.since, self.now - seconds))
         matches = (event for event in recent if values.items() <= event.values.items())
         return max(_group_by_log(matches, kind), key=len, default=[])
+
+    def has_ended(self, events: Iterable[Event]) -> bool:
+        """Returns whether these messages have stopped for much longer than they ever paused; False if there
+        are none, or their times are unknown."""
+        times = sorted(event.time for event in events if event.time)
+        if not times:
+            return False
+        series = [time for time in times if time >= times[-1] - SERIES_SECONDS]
+        longest = max((later - earlier for earlier, later in pairwise(series)), default=0.0)
+        return self.now - times[-1] > max(QUIET_SECONDS, QUIET_FACTOR * longest)
 
     def summarized(self) -> Log:
         """Returns a copy with the summaries computed from the events."""

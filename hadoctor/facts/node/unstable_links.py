@@ -42,7 +42,7 @@ def downs_while_member(running: RunningMap, link: LinkState) -> int:
 
 
 def flapping(running: RunningMap, links: KnetLinks, log: Log) -> Iterator[Flapping]:
-    """Yields the links to members that went down repeatedly, and at least once recently."""
+    """Yields the links to members that went down repeatedly, unless that is over."""
     for state in links.links:
         member = running.member(state.nodeid)
         down = log.down(state.nodeid, state.link)
@@ -50,7 +50,9 @@ def flapping(running: RunningMap, links: KnetLinks, log: Log) -> Iterator[Flappi
             continue
         times = downs_while_member(running, state)
         ago = log.now - down.last
-        if times >= MIN_FLAPS and ago <= RECENT_SECONDS:
+        logged = log.recent_events(log.now, "link", id=str(state.nodeid), link=str(state.link))
+        is_over = ago > RECENT_SECONDS or (state.connected and log.has_ended(logged))
+        if times >= MIN_FLAPS and not is_over:
             lost = _describe_loss(state, links)
             yield Flapping(state, running.name(state.nodeid), times, down, ago, lost)
 

@@ -25,12 +25,18 @@ RECENT_SECONDS = 600.0
 
 
 def log_findings(
-    log: Log, *kinds: str, layer: str = "", includes_earlier_lines: bool = False
+    log: Log,
+    *kinds: str,
+    layer: str = "",
+    includes_earlier_lines: bool = False,
+    repaired_kinds: tuple[str, ...] = (),
 ) -> Iterator[Finding]:
     """Yields a finding for each of these kinds of log line (`facts/logs/messages/`) that occurs more
     often than in a healthy cluster.
 
-    With `includes_earlier_lines`, lines from before the current period count if that period has none."""
+    With `includes_earlier_lines`, lines from before the current period count if that period has none.
+    `repaired_kinds` are those whose fault the present state no longer shows: they are over as soon as their
+    lines have stopped."""
     if log.pasted:
         for complaint, meaning in known_complaints(log):
             if meaning.name in kinds:
@@ -49,6 +55,8 @@ def log_findings(
             continue
         recent = symptom.last is not None and log.now - symptom.last <= RECENT_SECONDS
         recent &= symptom.kind in current
+        if symptom.kind in repaired_kinds:
+            recent &= not log.has_ended(log.recent_events(log.now, kind.event))
         # The catalogue says where to look for the cause. For a message that keeps corosync from running,
         # it has a whole sentence instead.
         where_to_look, keeps_corosync_down = kind.where_to_look, kind.only_while_stopped

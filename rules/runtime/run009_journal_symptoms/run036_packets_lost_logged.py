@@ -9,7 +9,9 @@ move, and a node may be fenced. A network that loses packets and a host that is 
 
 ## When to ignore it
 
-When the cause is known and gone. Ten minutes after the last message, this is only an info finding.
+When the cause is known and gone. Ten minutes after the last message, this is only an info finding. If all nodes
+are members again and all links are up, lost packets count as over after 45 seconds, and three times the longest pause between
+the messages.
 
 ## Bad
 
@@ -40,6 +42,10 @@ from hadoctor.rule import Condition, Findings, When, rule
 
 from . import log_findings
 
+LOSS_KINDS = "no-ring", "token-late", "node-lost", "retransmits", "failed-to-receive", "link-flaps"
+"""The messages that continue as long as packets are lost. A wrong MTU or a starved daemon may be logged only
+once."""
+
 
 @rule(
     "RUN036",
@@ -61,6 +67,7 @@ def packets_lost_logged(log: Log, health: LinkHealth | Unknown) -> Findings:
         *(() if _restarts_explain_downs(log, health) else ("link-flaps",)),
         "mtu",
         "sbd-late",
+        repaired_kinds=LOSS_KINDS if isinstance(health, LinkHealth) and health.is_intact else (),
     )
 
 
