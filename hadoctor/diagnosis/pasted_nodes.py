@@ -42,6 +42,7 @@ from hadoctor.facts.node.daemon_status import Daemons
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.facts.subject import Subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
@@ -61,6 +62,7 @@ def pasted_members(
 ) -> Iterator[Member]:
     """Yields the nodes that the parts describe. `targets` maps the releases that the text shows to the
     releases to check against."""
+    parts = _with_rival_partitions(parts)
     nodes = parts_by_node(parts)
     shared = [part for part in parts if applies_to_all_nodes(part)]
     latest = max(part.extracted.collected_at for part in parts) or current_time
@@ -87,6 +89,22 @@ def pasted_members(
         # defects in pasted text. If they find nothing, they are reported as skipped.
         codes = dict.fromkeys((*undecided_rules(collected), "names"), NOT_PASTED.why)
         yield member._replace(undecided_rules=codes)
+
+
+def _with_rival_partitions(parts: Sequence[ParsedPart]) -> list[ParsedPart]:
+    """Returns the parts with `QuorumState.rival_ids`. Without corosync.conf or the names of the nodes, no
+    rule could compare their outputs. The last output of each node counts."""
+    states = [part.extracted.facts.get(QuorumState) for part in parts]
+    rings = {state.nodeid or state.voters: state.quorate_ids for state in states if state}
+    marked = []
+    for part, state in zip(parts, states, strict=True):
+        if state is None or not state.quorate_ids:
+            marked.append(part)
+            continue
+        rivals = {id_ for ring in rings.values() if not ring & state.quorate_ids for id_ in ring}
+        facts = {**part.extracted.facts, QuorumState: state._replace(rival_ids=(*sorted(rivals),))}
+        marked.append(part._replace(extracted=part.extracted._replace(facts=facts)))
+    return marked
 
 
 def pasted_logs(parts: Sequence[ParsedPart], current_time: float) -> Iterator[NodeLog]:

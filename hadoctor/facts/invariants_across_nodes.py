@@ -30,8 +30,7 @@ def quorate_partitions(peers: Peers) -> list[list[Peer]]:
         return []
     partitions: list[tuple[frozenset[int], list[Peer]]] = []
     for peer, quorum in peers.with_fact(QuorumState):
-        ring = frozenset(voter.nodeid for voter in quorum.voters if voter.nodeid)
-        if quorum.provider and quorum.quorate and ring:
+        if ring := quorum.quorate_ids:
             same = [partition for partition in partitions if partition[0] & ring]
             partitions = [partition for partition in partitions if partition not in same]
             nodes = [member for _, members in same for member in members]

@@ -9,6 +9,8 @@ stops the other side: both answer for the same addresses, and both write to shar
 
 This node cannot tell a broken network from a crash. A node that left with a clean shutdown is not reported.
 
+It is an error if pasted outputs of `corosync-quorumtool -s` show two partitions that both have quorum.
+
 ## When to ignore it
 
 If you have seen that the other node is off.
@@ -42,12 +44,14 @@ If you have seen that the other node is off.
 * votequorum(5): two_node
 """
 
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.membership import Membership
 from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Severity, guided
+from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
@@ -61,6 +65,33 @@ from hadoctor.thing import links, node
     when=When.NOW,
 )
 def split_brain_possible(
+    membership: Membership,
+    quorum: QuorumState | Unknown,
+    running: RunningMap | Unknown,
+    cluster: ClusterState | Unknown,
+    log: Log | Unknown,
+) -> Findings:
+    if isinstance(quorum, QuorumState) and quorum.rival_ids:
+        sides = sorted((sorted(quorum.quorate_ids), list(quorum.rival_ids)))
+        ids = "; ".join(listed(map(str, side)) for side in sides)
+        yield Finding(
+            f"split brain: separate partitions have quorum (node IDs {ids})",
+            at=evidence("corosync-quorumtool -s", "Quorate: Yes"),
+            why="each side may run the resources and change shared data",
+            severity=Severity.ERROR,
+            fix=guided("stop the cluster on all sides but one, then repair the connection"),
+            layer="quorum",
+            causes=Condition.NODE_ABSENT,
+        )
+    elif isinstance(running, Unknown) or isinstance(cluster, Unknown) or isinstance(log, Unknown):
+        gap = next(fact for fact in (running, cluster, log) if isinstance(fact, Unknown))
+        if membership.absent:
+            yield Unchecked(gap.why, evidence(membership.origin))
+    else:
+        yield from _unfenced_loss(membership, running, cluster, log)
+
+
+def _unfenced_loss(
     membership: Membership, running: RunningMap, cluster: ClusterState, log: Log
 ) -> Findings:
     runs_alone = running.keys.get("quorum.two_node") == "1" or cluster.no_quorum_policy == "ignore"

@@ -80,6 +80,14 @@ class QuorumState(NamedTuple):
     flags: tuple[str, ...] = ()
     """2Node, Quorate, WaitForAll, LastManStanding, AutoTieBreaker, AllowDownscale, Qdevice."""
     voters: tuple[Voter, ...] = ()
+    rival_ids: tuple[int, ...] = ()
+    """Only for pasted text: the members of other partitions that have quorum too, by their own output."""
+
+    @property
+    def quorate_ids(self) -> frozenset[int]:
+        """Returns the IDs of the members if votequorum has given them quorum; otherwise none."""
+        ids = frozenset(voter.nodeid for voter in self.voters if voter.nodeid)
+        return ids if self.provider and self.quorate else frozenset()
 
     def device_votes_for(self, nodeid: int) -> int:
         """Returns the votes that the quorum device gives to a node."""
