@@ -48,8 +48,10 @@ from collections.abc import Iterator
 from itertools import combinations
 from typing import NamedTuple
 
+from hadoctor.command import sh
+from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.running_corosync import RunningMap
-from hadoctor.facts.peers import Peers
+from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
@@ -182,7 +184,20 @@ def _format_message(failure: PathFailure, lost: tuple[Pair, ...], link_numbers: 
 def _reason_and_advice(peers: Peers, failure: PathFailure, link: int) -> tuple[str, str]:
     """Returns the possible reasons for the failure, and what to do."""
     sent = pings_by_pair(peers, link)
-    if all(pair in sent and sent[pair].answered for pair in failure.pairs):
+    answers = all(pair in sent and sent[pair].answered for pair in failure.pairs)
+    running = dict(peers.with_fact(RunningMap))
+    group = next((cmap.multicast_address for cmap in running.values()), "")
+    if group and (strangers := _hosts_outside_nodelist(peers, running)):
+        return (
+            f"hosts outside the nodelist have used the multicast address {group}: {listed(strangers)}",
+            "if they belong to another cluster, give one of the two another mcastaddr, and restart it",
+        )
+    if answers and group:
+        return (
+            f"ping gets through; possibilities: another cluster uses the multicast address {group}; multicast or corosync's port is filtered",
+            sh("to see who sends and what arrives, on each end: tcpdump -n -i any host {}", group),
+        )
+    if answers:
         return (
             "ping gets through; possibilities: a firewall or security group filters corosync's port; one end uses another address or port",
             f"check the firewalls and security groups {failure.between_phrase}; to see what arrives, on each end: tcpdump -n -i any udp",
@@ -191,3 +206,15 @@ def _reason_and_advice(peers: Peers, failure: PathFailure, link: int) -> tuple[s
         "corosync runs on both ends, so the packets are lost on the way",
         f"check the cable, switch port and VLAN of {list_names(failure.suspected_peers)}, and any firewall in between",
     )
+
+
+def _hosts_outside_nodelist(peers: Peers, running: dict[Peer, RunningMap]) -> list[str]:
+    """Returns the addresses of other hosts that send to a node's corosync, or that it has had as members.
+    A short capture may miss them, but corosync remembers its members."""
+    captured = (paths for _, paths in peers.with_fact(PacketPaths))
+    hosts = {flow.source for paths in captured for flow in paths.foreign_flows}
+    own = peers.by_address(0)
+    for cmap in running.values():
+        if len(own) >= len(cmap.nodes):
+            hosts |= {member.addresses.get(0, "") for member in cmap.members} - {"", *own}
+    return sorted(hosts)

@@ -64,14 +64,17 @@ def foreign_senders(running: RunningMap, paths: PacketPaths, ring: Ring | Unknow
     flows = [flow for flow in paths.foreign_flows if flow.target == running.multicast_address]
     ids = {node.nodeid for node in running.nodes}
     # The addresses, on link 0, of members that are not in the nodelist. They can only be recognised if
-    # every node in the nodelist has an ID (0 means that it has none).
+    # every node in the nodelist has an ID (0 means that it has none). A foreign host may also have the ID
+    # of a listed node, so that the ring looks complete.
+    senders = {flow.source for flow in flows}
     joined = [
         member.addresses[0]
         for member in running.members
         if running.multicast_address and ids and 0 not in ids and 0 in member.addresses
-        if member.status == "joined" and member.nodeid not in ids
+        if member.status == "joined"
+        if member.nodeid not in ids or member.addresses[0] in senders
     ]
-    if hosts := sorted({*joined, *(flow.source for flow in flows)}):
+    if hosts := sorted({*joined, *senders}):
         stuck = isinstance(ring, Ring) and (ring.firewall_suspected or ring.stuck(running))
         # The cluster is disrupted if foreign hosts have joined, the ring is stuck, or one of its own nodes is
         # missing.

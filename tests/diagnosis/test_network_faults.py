@@ -12,7 +12,7 @@ from hadoctor.engine.settings import Settings
 from hadoctor.finding import Severity
 from hadoctor.target import DEFAULT_TARGETS
 
-from .recorded import FOLDER, alone
+from .recorded import FOLDER, alone, recorded
 
 RULES = select_rules(
     "RUN002 RUN004 RUN005 RUN017 RUN351 SYS010 FW001 NET021 NET343 NET350 CLU026".split()
@@ -155,3 +155,20 @@ def test_a_diagnosis_of_all_nodes_does_not_advise_to_diagnose_them():
     for fault in "dead-device", "no-cipher", "one-way-switch":
         fixes = [found.finding.fix for cause in on_all(saved(fault)) for found in cause.findings]
         assert not [fix for fix in fixes if fix and "hadoctor diagnose" in fix.title]
+
+
+def test_a_firewall_is_not_guessed_if_another_cluster_may_use_the_multicast_address():
+    def path_finding(nodes):
+        (cause,) = on_all(nodes, select_rules(["CLU022"]))
+        return cause.finding.finding
+
+    nodes = recorded("no-multicast")
+    assert "firewall" not in path_finding(nodes).fix.title
+    assert "another cluster" in path_finding(nodes).why
+    former_member = {
+        "runtime.members.8.ip": "r(0) ip(10.10.0.8)",
+        "runtime.members.8.status": "left",
+    }
+    nodes["n1"]["facts"]["RunningMap"]["keys"] |= former_member
+    assert path_finding(nodes).why.endswith(": 10.10.0.8")
+    assert "another mcastaddr" in path_finding(nodes).fix.title
