@@ -10,18 +10,12 @@ from hadoctor.collect.probe.configuration import pacemaker_variable, read_corosy
 from hadoctor.collect.probe.declarations import Probe
 from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.identity.host import runs_systemd
-from hadoctor.collect.probe.network.udp import sockets
-from hadoctor.collect.probe.routes.boot_setup import IFUPDOWN_CONF
-from hadoctor.collect.probe.routes.interfaces import own_interfaces
-from hadoctor.collect.probe.tasks.excerpts import file_excerpts
+from hadoctor.collect.probe.routes.stored_addresses import compare_stored_addresses
 from hadoctor.collect.probe.world import Mounts, World, is_absent
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.next_boot import BootMounts, NextBoot
-from hadoctor.facts.node.udp_sockets import Sockets
-from hadoctor.model.address import parse
 from hadoctor.model.boot_mounts import FSTAB, is_same_directory, mount_of_unit, read_fstab
-from hadoctor.model.distributions import IFCFG_FOLDERS
 
 UNIT_FOLDER = "/etc/systemd/system"
 _DEPENDENCY_SUFFIXES = (".wants", ".requires")
@@ -53,16 +47,6 @@ def _enabled_mount_units(world: World) -> Iterator[str]:
                 yield name
 
 
-_NETWORK_FILES = {
-    f"{IFUPDOWN_CONF}.d": r"[\w-]+(\.cfg|\.conf)?",
-    "/etc/netplan": r".*\.yaml",
-    "/etc/systemd/network": r".*\.network",
-    "/etc/NetworkManager/system-connections": r"[^.~]+|.*\.nmconnection",
-    **dict.fromkeys(IFCFG_FOLDERS, r"ifcfg-[\w:-]+(\.\d+)?"),
-}
-"""The folders of the programs that set up the network, with the names of the files that they read."""
-_ADDRESS_LINE = rb"^[^#;\n]{0,80}(?:addr|- )[^#\n]{0,300}"
-"""Matches the lines that can set an address. The others may have secrets, and stay on the node."""
 _DATA_FILE_SYSTEMS = ("ext", "xfs", "nfs", "cifs", "tmpfs")
 _SYSTEM_FOLDERS = re.compile(r"/|/(?:dev|proc|run|sys|tmp)(?:/.*)?")
 _DAEMONS = {"corosync": "corosync", "pacemakerd": "pacemaker"}
@@ -82,8 +66,9 @@ def next_boot(world: World) -> NextBoot | Unknown:
     started = {_DAEMONS[process.name]: process.started for process in processes}
     conf = read_corosync_conf(world)
     key = (None if isinstance(conf, Unknown) else conf.text("totem.keyfile")) or AUTHKEY
+    unstored, unapplied = compare_stored_addresses(world)
     return NextBoot(
-        _unstored_addresses(world),
+        unstored,
         tuple(
             mount
             for mount in mounts
@@ -101,6 +86,7 @@ def next_boot(world: World) -> NextBoot | Unknown:
         tuple(unit for unit, at in started.items() if _is_newer(world, _drop_ins(world, unit), at)),
         pacemaker_variable(world, "PCMK_node_start_state").lower() == "standby",
         tuple(_unstored_sysctls(best_effort(world))),
+        unapplied_addresses=unapplied,
     )
 
 
@@ -139,35 +125,6 @@ def _is_newer(world: World, paths: list[str], started: float | None) -> bool:
         return False
     states = (state for state in world.stats(paths) if not isinstance(state, Unknown))
     return any(state.modified > started + 1 for state in states)
-
-
-def _unstored_addresses(world: World) -> tuple[str, ...] | None:
-    """Returns corosync's fixed addresses that no network configuration has; None if that is unknown."""
-    interfaces, conf = own_interfaces(world), read_corosync_conf(world)
-    if isinstance(interfaces, Unknown) or isinstance(conf, Unknown):
-        return None
-    used = {parse(entry.text) for node in conf.nodes for entry in node.addresses.values()}
-    # The sockets show the addresses if the nodelist has names.
-    if isinstance(bound := sockets(world), Sockets):
-        used |= {parse(socket.address) for socket in bound.udp if socket.process == "corosync"}
-    own = [address for address in interfaces.addresses if address.literal in used]
-    paths = [IFUPDOWN_CONF]
-    for folder, names in zip(_NETWORK_FILES, world.listings([*_NETWORK_FILES]), strict=True):
-        if isinstance(names, Unknown):
-            continue
-        for name in names:
-            if re.fullmatch(_NETWORK_FILES[folder], name):
-                paths.append(f"{folder}/{name}")
-    texts = world.on_node(file_excerpts, paths[:200], 1 << 18, _ADDRESS_LINE)
-    if isinstance(texts, Unknown) or not (own and texts):
-        return None
-    words = re.findall(r"[\da-fA-F:.]{3,45}", b"\n".join(texts.values()).decode("latin-1"))
-    stored = set(map(parse, words))
-    return tuple(
-        str(address.literal)
-        for address in own
-        if not (address.dynamic or address.literal in stored)
-    )
 
 
 PROBES = (

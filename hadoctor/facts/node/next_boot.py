@@ -21,6 +21,20 @@ class BootMounts(NamedTuple):
 
 
 @ignored_when_comparing_snapshots
+class UnappliedAddress(NamedTuple):
+    """An address of the nodelist that the host's network configuration has, but no interface."""
+
+    address: str
+    path: str
+    interface: str = ""
+    """The interface that the file names; empty if unknown."""
+    unit: str = ""
+    """The unit that applies the file; empty if unknown."""
+    unit_state: str = ""
+    """Its ActiveState; empty if unknown."""
+
+
+@ignored_when_comparing_snapshots
 class NextBoot(NamedTuple):
     """What is in effect now, but may be different after a reboot."""
 
@@ -37,3 +51,4 @@ class NextBoot(NamedTuple):
     joins_on_standby: bool = False
     unstored_sysctls: tuple[str, ...] = ()
     """Those of `net.ipv4.ip_nonlocal_bind` and its IPv6 form that are 1 now, but not in sysctl.d."""
+    unapplied_addresses: tuple[UnappliedAddress, ...] = ()

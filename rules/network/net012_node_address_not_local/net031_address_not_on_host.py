@@ -9,6 +9,9 @@ A link with an address that no interface has never works: there is no redundancy
 same happens if the addresses of two nodes were swapped. This check needs the output of `ip -j addr` in a file
 ip-addr.json next to the configuration.
 
+On a node, the finding also says why the address is missing: its interface is gone, down or without a carrier, the program
+that sets it up does not run, or DHCP has given the host another address.
+
 ## When to ignore it
 
 If the interface with that address did not exist yet when you saved the output.
@@ -47,6 +50,7 @@ totem {
 * the daemon, started: its search for itself
 """
 
+from hadoctor.command import sh
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import HostAddress, Interfaces
@@ -54,6 +58,7 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.kernel_settings import Sysctls
 from hadoctor.facts.node.local_node import LocalNodeFinder
 from hadoctor.facts.node.name_resolution import Names
+from hadoctor.facts.node.next_boot import NextBoot, UnappliedAddress
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import HostName, IpLiteral, parse
 from hadoctor.model.cmap import Entry
@@ -86,10 +91,13 @@ def address_not_on_host(
     identity: Identity | Unknown,
     names: Names | Unknown,
     sysctls: Sysctls | Unknown,
+    boot: NextBoot | Unknown,
 ) -> Findings:
     if isinstance(identity, Identity) and isinstance(names, Names):
         no_ipv6 = not isinstance(sysctls, Unknown) and sysctls.get(DISABLE_IPV6_SYSCTL) == "1"
-        yield from _check_on_host(corosync, LocalNodeFinder(interfaces, identity, names), no_ipv6)
+        host = LocalNodeFinder(interfaces, identity, names)
+        unapplied = () if isinstance(boot, Unknown) else boot.unapplied_addresses
+        yield from _check_on_host(corosync, host, no_ipv6, unapplied)
         return
     candidates = interfaces.nodes_here(corosync)
     split_addresses = [_split_addresses(node, interfaces) for node in candidates]
@@ -112,7 +120,12 @@ def address_not_on_host(
     )
 
 
-def _check_on_host(corosync: Corosync, host: LocalNodeFinder, no_ipv6: bool) -> Findings:
+def _check_on_host(
+    corosync: Corosync,
+    host: LocalNodeFinder,
+    no_ipv6: bool,
+    unapplied: tuple[UnappliedAddress, ...],
+) -> Findings:
     """Checks the addresses with the facts of the host itself, which show which node it is and what names
     resolve to."""
     node = this_node(corosync, host)
@@ -138,6 +151,15 @@ def _check_on_host(corosync: Corosync, host: LocalNodeFinder, no_ipv6: bool) -> 
                 fix=guided(f"set {DISABLE_IPV6_SYSCTL}=0 with sysctl, then restart the interface"),
                 about=links(link),
             )
+        elif stored := next((item for item in unapplied if item.address == str(literal)), None):
+            reason, advice = _why_not_applied(stored, host.interfaces)
+            yield Finding(
+                f"{entry.pair.key} {format_address(entry.text, literal)} is not an address of this host: {reason}",
+                at=entry.span,
+                why=f"{stored.path} has the address, but the link does not come up without it",
+                fix=guided(advice),
+                about=links(link),
+            )
         else:
             matched = ", found by its name" if by_name else ""
             same_network = host.interfaces.in_network_of(literal)
@@ -147,7 +169,10 @@ def _check_on_host(corosync: Corosync, host: LocalNodeFinder, no_ipv6: bool) -> 
             yield Finding(
                 f"{entry.pair.key} {format_address(entry.text, literal)} is not an address of this host"
                 f" (node '{node.label}'{matched})"
-                + "".join(f"; {local.interface} has {local.literal}" for local in same_network[:1]),
+                + "".join(
+                    f"; {local.interface} has {local.literal}{' from DHCP' if local.dynamic else ''}"
+                    for local in same_network[:1]
+                ),
                 at=entry.span,
                 why=f"corosync uses {substitutes[0].literal} instead, but the other nodes send to the address in their"
                 " own file"
@@ -166,12 +191,45 @@ def _check_on_host(corosync: Corosync, host: LocalNodeFinder, no_ipv6: bool) -> 
             )
 
 
+def _why_not_applied(stored: UnappliedAddress, interfaces: Interfaces) -> tuple[str, str]:
+    """Returns why an address of the host's network configuration is not in effect, and what to do."""
+    name = stored.interface
+    device = next((nic for nic in interfaces.interfaces if name in (nic.name, *nic.altnames)), None)
+    if stored.unit_state == "inactive":
+        return f"{stored.unit}, which sets it up, is not running", sh(
+            "systemctl start -- {}", stored.unit
+        )
+    if name and device is None:
+        return (
+            f"its interface {name} does not exist",
+            f"see whether it was renamed or removed (ip link), and correct {stored.path}",
+        )
+    if device and "NO-CARRIER" in device.flags:
+        return f"its interface {name} has no carrier", "check the cable and the switch"
+    if stored.unit_state == "failed":
+        return f"{stored.unit}, which sets it up, has failed", sh(
+            "see why: journalctl -u {} -n 20", stored.unit
+        )
+    if device is None:
+        return f"it is set in {stored.path}, but not in effect", "apply that file again"
+    advice = {
+        "networking.service": sh("ifup --force {}", name),
+        "systemd-networkd.service": sh("networkctl reconfigure {}", name),
+        "NetworkManager.service": sh("nmcli device connect {}", name),
+    }.get(stored.unit, f"apply {stored.path} again")
+    if not device.up:
+        return f"its interface {name} is down", advice
+    return f"it is set in {stored.path}, but {name} does not have it", advice
+
+
 def _advise_host_or_file(listed_address: IpLiteral, same_network: list[HostAddress]) -> str:
     """Returns advice for both cases: the host may have lost its address, or the file may be wrong."""
     if not same_network:
         return (
             f"give this host the address {listed_address}, or correct it in the file on all nodes"
         )
+    if same_network[0].dynamic:
+        return f"set {listed_address} as a fixed address of {same_network[0].interface}, or reserve it on the DHCP server"
     other = f"{same_network[0].literal} on {same_network[0].interface}"
     return f"if {other} is right, correct the file on all nodes; if not, give this host {listed_address}"
 

@@ -2,7 +2,8 @@
 
 * `ip_route` finds the routes to them, and the networks of this host.
 * `names` resolves their names.
-* `interfaces` lists this host's interfaces, and `boot_setup` the programs that bring them up."""
+* `interfaces` lists this host's interfaces, and `boot_setup` the programs that bring them up.
+* `stored_addresses` compares their addresses with those in the network configuration."""
 
 from __future__ import annotations
 
