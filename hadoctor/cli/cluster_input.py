@@ -42,7 +42,7 @@ class ClusterInput(NamedTuple):
     file: PacemakerFile
     facts: Facts
     """All that is known about the node that it comes from. For a live node, these are only the
-    configurations, `Identity`, `ReplicaReports` and `RunningServices`."""
+    configurations, `Identity`, `FenceHistory`, `ReplicaReports` and `RunningServices`."""
     live: bool = False
     """Whether it was read from a running node just now, and not from a file."""
     collected_at: float = 0.0
@@ -135,12 +135,13 @@ def _from_nodes(
 ) -> Iterator[ClusterInput | Unknown]:
     from hadoctor.collect.inputs.node_subjects import find_node_subject, node_subjects
     from hadoctor.collect.inputs.snapshot import installed_targets
+    from hadoctor.collect.probe.fencing import HISTORY_PROBE
     from hadoctor.collect.probe.node import probe_configurations
     from hadoctor.collect.probe.outage import PROBES as SERVICE_PROBES
     from hadoctor.collect.probe.replicas import PROBES as REPLICA_PROBES
 
     def poll(world: World) -> NodeSnapshot:
-        return probe_configurations(world, *REPLICA_PROBES, *SERVICE_PROBES)
+        return probe_configurations(world, HISTORY_PROBE, *REPLICA_PROBES, *SERVICE_PROBES)
 
     nodes: list[tuple[NodeSnapshot, SshRoute | None]]
     if on is None:

@@ -5,10 +5,11 @@ from __future__ import annotations
 from hadoctor.collect.snapshots import Snapshots
 from hadoctor.command import sh
 from hadoctor.condition import Condition
-from hadoctor.diagnosis.graph import OBSERVED, causal_role
+from hadoctor.diagnosis.graph import OBSERVED, UNOBSERVABLE, causal_role, prevents_fencing
 from hadoctor.engine import Cause
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.absent_nodes import Alive, WaitsForAll
+from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
 from hadoctor.facts.node.packet_paths import PacketPath
 from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.node.wording import evidence
@@ -16,6 +17,7 @@ from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.finding import Note, Reported, guided
 from hadoctor.hint import HintKind
 from hadoctor.phrase import listed
+from hadoctor.thing import ThingKind
 
 NEXT_STEPS = {
     Condition.PACKETS_REJECTED: "give all nodes the same authkey and crypto settings",
@@ -244,6 +246,36 @@ def with_quorum_wait_first(cause: Cause) -> list[Cause]:
             )
             return [first, cause._replace(consequences=tuple(others))]
     return [cause]
+
+
+def with_fencing_way_out(cause: Cause) -> Cause:
+    """Returns the cause with the way to continue without fencing, if a lost node waits for a fencing that has
+    failed or cannot work.
+
+    A known defect of the network keeps its own advice: the node is then still running."""
+    roles = [(reported, causal_role(reported)) for reported in cause.findings]
+    lost = sorted(
+        {
+            thing.name
+            for reported, role in roles
+            if role.shows == Condition.NODE_UNCLEAN
+            for thing in reported.finding.about
+            if thing.kind is ThingKind.NODE
+        }
+    )
+    if not lost or not any(prevents_fencing(*pair) for pair in roles):
+        return cause
+    finding, why = cause.finding.finding, blocked_recovery(lost)
+    if roles[0][1].causes & UNOBSERVABLE and not finding.by_exclusion:
+        return cause
+    way_out = f"{confirmation_warning(lost)}; only then: {' && '.join(map(confirmation, lost))}"
+    if finding.fix and finding.fix.edits:
+        # The title of such a fix describes its edits.
+        finding = finding._replace(why=f"{why}. To continue at once, {way_out}")
+    else:
+        title = f"{way_out}; or else {finding.fix.title}" if finding.fix else way_out
+        finding = finding._replace(why=why, fix=guided(title))
+    return cause._replace(finding=cause.finding._replace(finding=finding))
 
 
 def with_likely_cause(cause: Cause, snapshots: Snapshots) -> Cause:

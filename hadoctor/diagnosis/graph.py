@@ -12,7 +12,7 @@ from typing import NamedTuple
 from hadoctor.condition import Condition
 from hadoctor.engine.registry import rule_files, rule_of
 from hadoctor.facts.subject import FLEET, PEERS
-from hadoctor.finding import Reported
+from hadoctor.finding import Reported, Severity
 from hadoctor.rule import Selector, When
 
 UNOBSERVABLE = Condition.CUT_OFF | Condition.COROSYNC_HANGS | Condition.PACEMAKER_HANGS
@@ -158,6 +158,17 @@ def causal_role(reported: Reported) -> CausalRole:
         if downgraded
         else certain_causes | direct_effects(certain_causes & UNOBSERVABLE),
         rule.explains,
+    )
+
+
+def prevents_fencing(reported: Reported, role: CausalRole) -> bool:
+    """Returns whether a finding with this role says that fencing cannot work now."""
+    fails = Condition.NO_FENCE_DEVICE | Condition.FENCING_FAILED
+    return (
+        bool((role.shows | role.certain_effects) & fails)
+        # A cut network or a hung daemon makes fencing fail only as one of many consequences.
+        and not role.causes & UNOBSERVABLE
+        and reported.severity is Severity.ERROR
     )
 
 

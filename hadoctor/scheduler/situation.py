@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from hadoctor.facts import Facts
+from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.replication import ReplicaReport, ReplicaReports
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.model.cib.releases import SHIPPED_SCHEMAS, first_release_with_schema, newest_schema
@@ -29,6 +30,8 @@ class Situation(NamedTuple):
     """When the status was saved, in seconds since the epoch; 0 for now."""
     replicas: tuple[ReplicaReport, ...] = ()
     """What the services themselves say about their replicas."""
+    failed_fencing: frozenset[str] = frozenset()
+    """The nodes whose last fencing has failed. The CIB does not show that."""
 
 
 def has_status(file: PacemakerFile) -> bool:
@@ -51,7 +54,9 @@ def build_situation(
     if has_status(file):
         asked = facts.get(ReplicaReports)
         replicas = asked.reports if isinstance(asked, ReplicaReports) else ()
-        return Situation(pacemaker, file.source.data.lstrip(), (), collected_at, replicas)
+        history = facts.get(FenceHistory)
+        failed = frozenset(history.last_failures if isinstance(history, FenceHistory) else ())
+        return Situation(pacemaker, file.source.data.lstrip(), (), collected_at, replicas, failed)
     corosync = facts.get(Corosync)
     simplified = (
         without_monitors(pacemaker.configuration, pacemaker.target) if skip_monitors else None

@@ -10,13 +10,12 @@ from collections.abc import Hashable, Iterator, Sequence
 from itertools import chain
 
 from hadoctor.condition import Condition
-from hadoctor.diagnosis.graph import CLUSTER_WIDE, PEER_SYMPTOMS, UNOBSERVABLE
+from hadoctor.diagnosis.graph import CLUSTER_WIDE, PEER_SYMPTOMS, prevents_fencing
 from hadoctor.diagnosis.root_causes.located import LocatedFinding
 from hadoctor.diagnosis.root_causes.measurements import is_path_measurement
 from hadoctor.diagnosis.root_causes.network_paths import causes_on_paths
 from hadoctor.diagnosis.urgency import finding_sort_key
 from hadoctor.engine.registry import is_selected
-from hadoctor.finding import Severity
 from hadoctor.thing import ThingKind, related
 
 
@@ -200,16 +199,8 @@ class CauseTree:
 
 def _prevents_fencing(finding: LocatedFinding) -> bool:
     """Returns whether a finding says that fencing cannot work now, for the nodes that it names or for all."""
-    role, reported = finding.role, finding.reported
-    return (
-        bool(
-            (role.shows | role.certain_effects)
-            & (Condition.NO_FENCE_DEVICE | Condition.FENCING_FAILED)
-        )
-        # A cut network or a hung daemon makes fencing fail only as one of many consequences.
-        and not role.causes & UNOBSERVABLE
-        and reported.severity is Severity.ERROR
-        and bool(finding.named_nodes or not _resource_names(finding))
+    return prevents_fencing(finding.reported, finding.role) and bool(
+        finding.named_nodes or not _resource_names(finding)
     )
 
 

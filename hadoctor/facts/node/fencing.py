@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from typing import NamedTuple
 
+from hadoctor.command import Command, sh
 from hadoctor.facts.compared import ignored_when_comparing_snapshots
+from hadoctor.phrase import listed
 
 
 class Coverage(NamedTuple):
@@ -64,3 +67,29 @@ class FenceHistory(NamedTuple):
     """The fencing events, newest first."""
 
     events: tuple[FenceEvent, ...] = ()
+
+    @property
+    def last_failures(self) -> dict[str, FenceEvent]:
+        """Returns the latest finished attempt for each node for which it has failed."""
+        ended = {event.target: event for event in self.events[::-1] if event.status != "pending"}
+        return {target: event for target, event in ended.items() if event.status == "failed"}
+
+
+def blocked_recovery(nodes: Sequence[str]) -> str:
+    """Returns what it means that these lost nodes cannot be fenced."""
+    are = "are" if nodes[1:] else "is"
+    until = f"until {listed(nodes)} {are} known to be off"
+    return f"this blocks everything: no resource is started or moved {until}"
+
+
+def confirmation_warning(nodes: Sequence[str]) -> str:
+    """Returns what a person has to do before `confirmation`."""
+    return (
+        f"switch {listed(nodes)} off by hand and make sure of it,"
+        " as confirming a node that still runs can destroy shared data"
+    )
+
+
+def confirmation(node: str) -> Command:
+    """Returns the command that tells the cluster that a node is off."""
+    return sh("stonith_admin --confirm {}", node)

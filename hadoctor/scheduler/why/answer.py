@@ -50,6 +50,8 @@ class FactorKind(IntEnum):
     MAINTENANCE = auto()
     QUORUM = auto()
     NO_FENCE_DEVICE = auto()
+    FENCING_FAILED = auto()
+    """The scheduler waits for a fencing that has failed."""
     TICKET = auto()
     """A ticket is not granted, or is in standby."""
     ABSENT = auto()

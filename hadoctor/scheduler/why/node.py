@@ -27,11 +27,12 @@ def explain_node(search: Search, name: str) -> WhyAnswer:
     notes = [
         format_planned(entry)
         for entry in cluster.outcome.planned
-        if entry.node == name and not entry.resource
+        if entry.node == name and not entry.resource and name not in search.unfenced
     ]
     goal = Goal(Aim.AVAILABLE, "", name)
     if not is_reached(goal, cluster.pacemaker, cluster.outcome):
-        state = "fencing" if name in cluster.outcome.fenced else unavailable_state(node)
+        will_be_fenced = name in cluster.outcome.fenced and name not in search.unfenced
+        state = "fencing" if will_be_fenced else unavailable_state(node)
         text = f"{name} {_NODE_STATE_TEXTS.get(state, 'cannot run resources')}"
         claim = text
         connection = next(

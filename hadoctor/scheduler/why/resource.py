@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from hadoctor.command import sh
 from hadoctor.facts.node.cluster import without_instance_number
+from hadoctor.facts.node.fencing import blocked_recovery
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.node_names import remote_name
 from hadoctor.model.pacemaker.resources import Resource
@@ -66,6 +67,11 @@ class _ResourceQuestion:
         """Yields the scheduler's own plans and the failures. If the search has found reasons, it yields
         only fencing."""
         planned, goal = self.outcome.planned, self.goal(Aim.RUNS)
+        if self.search.unfenced:
+            # The scheduler's plans are not carried out.
+            if not explained:
+                yield f"fencing has failed, and {blocked_recovery(self.search.unfenced)}"
+            return
         for entry in planned:
             if entry.task == "fence" and (not explained or entry.node in self._active_nodes()):
                 yield format_planned(entry)

@@ -21,6 +21,7 @@ from hadoctor.scheduler.outcome import TransitionOutcome
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.scheduler.situation import Situation
 from hadoctor.scheduler.why.answer import Aim, FactorKind, Goal, GoalExplanation, Remedy
+from hadoctor.scheduler.why.failed_fencing import with_failed_fencing
 from hadoctor.scheduler.why.goals import describe_placement, is_reached, nodes_of
 from hadoctor.scheduler.why.obstacles import Obstacle, RemedyOption
 from hadoctor.scheduler.why.obstacles.cib_draft import CibEdit
@@ -52,10 +53,16 @@ class Search:
     ) -> None:
         self.simulator = CibSimulator(scheduler, situation, shell, max_runs)
         self.cluster = self.simulator.cluster
+        self.unfenced = sorted(situation.failed_fencing & self.cluster.outcome.fenced)
+        """The nodes that the scheduler wants to fence, although that has failed."""
 
     def explain(self, goal: Goal, *, remedies: bool = True) -> GoalExplanation:
         """Returns the reasons and remedies for a goal. At a limit, it returns what has been confirmed so
         far."""
+        explanation = self._explain_by_simulation(goal, remedies=remedies)
+        return with_failed_fencing(explanation, self.simulator, self.unfenced)
+
+    def _explain_by_simulation(self, goal: Goal, *, remedies: bool) -> GoalExplanation:
         goal_search, limit = _GoalSearch(self.simulator, goal), ""
         confirmed: list[Remedy] = []
         try:

@@ -7,6 +7,9 @@ The last attempt to fence a node failed.
 If the node is lost, its resources stay down: the cluster waits until it is certain that the node is off. If the node
 is back, the next attempt will probably fail for the same reason. The history is kept until the daemons stop.
 
+While a lost node is not fenced, no resource is started or moved. If you cannot repair the device now, switch the node off by hand
+and make sure of it. Only then run `stonith_admin --confirm NODE`: if the node still runs, that can destroy shared data.
+
 ## When to ignore it
 
 After the cause is corrected and tested: `stonith_admin --cleanup --history NODE`.
@@ -49,7 +52,6 @@ from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
 
 from . import (
-    events_by_target,
     history_evidence,
     with_agent_message,
 )
@@ -81,10 +83,7 @@ def fencing_failed(
     )
     # For each node, the devices that can fence it.
     coverage = () if isinstance(devices, Unknown) else devices.coverage
-    for target, events in events_by_target(history).items():
-        last = next((event for event in events if event.status != "pending"), None)
-        if last is None or last.status != "failed":
-            continue
+    for target, last in history.last_failures.items():
         state = nodes.get(target)
         lost = state is not None and state.unclean
         by = f" by {last.delegate}" if last.delegate else ""

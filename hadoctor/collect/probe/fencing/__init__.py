@@ -16,9 +16,10 @@ from hadoctor.facts.node.power_button import PowerKey
 from hadoctor.facts.node.sbd import SbdDisks
 from hadoctor.facts.node.watchdog import Softdog, Watchdogs
 
+HISTORY_PROBE = Probe(FenceHistory, "history of fencing", fence_history)
 PROBES = (
     Probe(FenceDevices, "fence devices", fence_devices),
-    Probe(FenceHistory, "history of fencing", fence_history),
+    HISTORY_PROBE,
     Probe(SbdDisks, "SBD disks", sbd_disks, runs_on_bundles=sbd_config_path),
     Probe(Watchdogs, "watchdogs", watchdogs),
     Probe(Softdog, "softdog", softdog),
