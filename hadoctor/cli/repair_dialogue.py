@@ -11,7 +11,7 @@ from hadoctor.cli.options import Options
 from hadoctor.cli.output import write_report
 from hadoctor.cli.progress import progress_paused, showing_progress
 from hadoctor.cli.prompts import ask_cluster_name, ask_to_keep_repair, ask_yes_or_no
-from hadoctor.command import sh
+from hadoctor.command import Command, sh
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.repair import events
 from hadoctor.repair.agent_result import Status
@@ -61,7 +61,7 @@ class RepairDialogue(Dialogue):
     def progress(self, activity: str) -> AbstractContextManager[None]:
         return showing_progress(activity)
 
-    def undo_command(self, identities: Sequence[str]) -> str:
+    def undo_command(self, identities: Sequence[str]) -> Command:
         return sh("hadoctor undo {}", [*self.node_options, *identities])
 
     def can_be_asked(self) -> bool:

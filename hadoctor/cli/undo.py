@@ -80,7 +80,8 @@ def undo(
         if list_:
             list_repairs(nodes)
         else:
-            for repair_id in repair_ids or [None]:
+            chosen: Sequence[str | None] = repair_ids or (None,)
+            for repair_id in chosen:
                 undo_repair(nodes, repair_id, stop_cluster, yes=yes)
                 extent = "nothing more"
     except UsageError as error:
