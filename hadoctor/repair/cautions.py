@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from hadoctor.facts import Unknown
 from hadoctor.repair.dependent_units import running_dependents
 from hadoctor.repair.jobs import Job
 from hadoctor.repair.rollout.actions import Install, Rollout, TextEdit, WhileStopped, flatten
@@ -59,7 +60,9 @@ def find_cautions(job: Job, access: NodeAccess) -> Iterator[Caution]:
     actions = flatten(job.work.actions) if isinstance(job.work, Rollout) else ()
     stops = (action for action in actions if isinstance(action, WhileStopped))
     for node, units in {node: stop.units for stop in stops for node in stop.nodes}.items():
-        if dependents := running_dependents(access.world(node), units):
+        dependents = running_dependents(access.world(node), units)
+        # If systemd does not answer, the verification says that these units were not checked.
+        if not isinstance(dependents, Unknown) and dependents:
             yield StoppedUnits(node, dependents)
 
 

@@ -1,4 +1,6 @@
-"""Asks systemd which units stop with corosync or Pacemaker, and whether they have started again."""
+"""Asks systemd which units stop with corosync or Pacemaker, and whether they have started again.
+
+If systemd runs but does not answer, the result is Unknown."""
 
 from __future__ import annotations
 
@@ -28,13 +30,15 @@ _MANAGED = re.compile(r"/50-pacemaker\.conf(?: |$)")
 
 def running_dependents(
     world: World, units: Iterable[str] = UNITS, *, managed: bool = False
-) -> tuple[str, ...]:
+) -> tuple[str, ...] | Unknown:
     """Returns the active units that stop with these daemons: those that Pacemaker does not run, or with
     `managed` those that it does. A unit such as sbd, which only starts with corosync, is left out."""
     reached: dict[str, dict[str, str]] = {}
     pending = {f"{unit}.service" for unit in units}
     while pending:
         shown = _show(world, pending)
+        if isinstance(shown, Unknown):
+            return shown
         reached |= shown
         stopped = (name for unit in shown.values() for name in _names(unit, _STOPS_THESE))
         pending = set(filter(is_unit_name, stopped)) - reached.keys()
@@ -50,10 +54,12 @@ def running_dependents(
 
 def confirmed_dependents(
     world: World, names: Collection[str], daemons: Iterable[str] = UNITS
-) -> tuple[str, ...]:
+) -> tuple[str, ...] | Unknown:
     """Returns those of the named units that stop with these daemons according to this node's systemd, whether
     they are active or not. The names may come from the record of a run, which another node could forge."""
     shown, confirmed = _show(world, names), {f"{daemon}.service" for daemon in daemons}
+    if isinstance(shown, Unknown):
+        return shown
     while more := {
         name
         for name, unit in shown.items()
@@ -74,36 +80,49 @@ def managed_units(state: ResourceHealth, node: str) -> dict[str, str]:
     return {id_: unit for id_, unit in units.items() if is_unit_name(unit)}
 
 
-def managed_dependents(world: World, names: Collection[str], daemons: Collection[str]) -> list[str]:
+def managed_dependents(
+    world: World, names: Collection[str], daemons: Collection[str]
+) -> list[str] | Unknown:
     """Returns the units of resources that stop with these daemons. `names` are those on the node.
 
     A printed procedure can only ask the node that prints it, where they may not be active."""
     if not names:
         return []
     active = running_dependents(world, daemons, managed=True)
-    return sorted({*active, *confirmed_dependents(world, names, daemons)} & {*names})
+    if isinstance(active, Unknown):
+        return active
+    confirmed = confirmed_dependents(world, names, daemons)
+    return confirmed if isinstance(confirmed, Unknown) else sorted({*active, *confirmed} & {*names})
 
 
-def invocations(world: World, names: Collection[str]) -> dict[str, str]:
+def invocations(world: World, names: Collection[str]) -> dict[str, str] | Unknown:
     """Returns systemd's ID of the last start of each unit that has one."""
-    ids = {name: unit.get("InvocationID", "") for name, unit in _show(world, names).items()}
+    shown = _show(world, names)
+    if isinstance(shown, Unknown):
+        return shown
+    ids = {name: unit.get("InvocationID", "") for name, unit in shown.items()}
     return {name: id_ for name, id_ in ids.items() if id_}
 
 
-def stopped_units(world: World, names: Collection[str]) -> tuple[str, ...]:
-    """Returns those of the units that are not known to be active."""
+def stopped_units(world: World, names: Collection[str]) -> tuple[str, ...] | Unknown:
     shown = _show(world, names)
+    if isinstance(shown, Unknown):
+        return shown
     return tuple(name for name in names if shown.get(name, {}).get("ActiveState") != "active")
 
 
-def _show(world: World, names: Collection[str]) -> dict[str, dict[str, str]]:
-    """Returns the properties of each unit; nothing if systemd does not answer."""
+def _show(world: World, names: Collection[str]) -> dict[str, dict[str, str]] | Unknown:
+    """Returns the properties of each unit; nothing on a host without systemd."""
     if not names or not runs_systemd(world):
         return {}
     units, wanted = sorted(names), f"--property={','.join(_PROPERTIES)}"
     result = run_checked(world, "systemctl", "show", "--no-pager", wanted, *units, limit=30.0)
-    blocks = [] if isinstance(result, Unknown) else read_show(result.out)
-    return dict(zip(units, blocks, strict=True)) if len(blocks) == len(units) else {}
+    if isinstance(result, Unknown):
+        return result
+    blocks = read_show(result.out)
+    if len(blocks) != len(units):
+        return Unknown("unexpected output of 'systemctl show'")
+    return dict(zip(units, blocks, strict=True))
 
 
 def _names(unit: Mapping[str, str], properties: Iterable[str]) -> Iterator[str]:

@@ -61,6 +61,8 @@ class ActionRecord:
             for name, log in earlier.items()
         }
         self._old_fencings = set(self._fence_events(polled))
+        self._unchecked: dict[str, str] = {}
+        """Why the restarts on a node are not all known, by node."""
         self._old_invocations = self._invocations(polled)
 
     def losses(self, polled: ClusterStatus, after: ResourceHealth) -> Iterator[LiveLoss]:
@@ -109,9 +111,9 @@ class ActionRecord:
                 run.node == node for run in executions(log.complete)
             ):
                 why = "Pacemaker has renewed its history there, and its log cannot be read in full"
-                yield LiveLoss(
-                    LossKind.UNCHECKED, node, f"restarts on {node} were not checked: {why}"
-                )
+                self._unchecked[node] = why
+        for node, why in self._unchecked.items():
+            yield LiveLoss(LossKind.UNCHECKED, node, f"restarts on {node} were not checked: {why}")
 
     def _new_operations(
         self, polled: ClusterStatus, after: ResourceHealth, entry: str
@@ -139,6 +141,9 @@ class ActionRecord:
             units = managed_units(self._before, node) if self._before else {}
             with suppress(RefusedError):
                 by_unit = invocations(self._access.world(name), units.values())
+                if isinstance(by_unit, Unknown):
+                    self._unchecked[node] = by_unit.why
+                    continue
                 ids |= {
                     (id_, node): by_unit[unit] for id_, unit in units.items() if unit in by_unit
                 }

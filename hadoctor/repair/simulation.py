@@ -55,6 +55,7 @@ from hadoctor.repair.strays import (
     find_strays,
     name_on_joining,
     own_partition,
+    services_before_start,
     services_of_new_node,
     unseen_partition,
 )
@@ -171,6 +172,7 @@ class Simulation:
             self.join_all()
         elif starts_pacemaker(words) and node not in self._status.running(PACEMAKER):
             self._refuse_fencing(self._join({node: self._strays(node, restarts=True)}))
+            self._show_restarts(services_before_start(self._status, self._access, node))
         elif words[:2] == ("cibadmin", "--patch") and (state := self._state(managed=False)):
             cib = cib_xml.patched(state.cib, words[-1])
             model = pacemaker_of(NodeText("cib.xml", cib), self._access.targets[node])
@@ -191,7 +193,10 @@ class Simulation:
         outside = sorted(set(self._status.running(PACEMAKER)) - self._main_partition - self._joined)
         joining = {node: self._strays(node, restarts=False) for node in outside}
         self._join(joining | unseen_partition(self._status, self._state_if_readable))
-        for service, node in services_of_new_node(self._status, self._access):
+        self._show_restarts(services_of_new_node(self._status, self._access))
+
+    def _show_restarts(self, services: Iterable[tuple[str, str]]) -> None:
+        for service, node in services:
             text = f"{service} is restarted if the cluster runs it too; to avoid this, first stop it there"
             self._show(f"once {node} has joined", [LiveLoss(LossKind.INTERRUPTION, service, text)])
 
@@ -413,7 +418,13 @@ class Simulation:
             return
         for node in action.nodes:
             units = managed_units(state, self._status.uname(node)).values()
-            for unit in managed_dependents(self._access.world(node), units, action.units):
+            stopping = managed_dependents(self._access.world(node), units, action.units)
+            if isinstance(stopping, Unknown):
+                self._unsafe_stops.append(
+                    f"it is not known which resources stop with the cluster on {node}: {stopping.why}"
+                )
+                continue
+            for unit in stopping:
                 text = f"{unit} stops with the cluster on {node}, even in maintenance mode"
                 self._side_effects.append(LiveLoss(LossKind.UNIT, unit, text))
 

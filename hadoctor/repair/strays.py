@@ -110,10 +110,22 @@ def services_of_new_node(status: ClusterStatus, access: NodeAccess) -> list[tupl
     answer = status.pacemaker()
     if answer is None or answer[1].cluster.resources or status.nodes[answer[0]].quorate:
         return []
+    return _known_services(access, answer[0])
+
+
+def services_before_start(
+    status: ClusterStatus, access: NodeAccess, node: str
+) -> list[tuple[str, str]]:
+    """Returns each known service that runs on a node whose Pacemaker is about to start, and that node.
+    Returns none if another node can be asked, as that shows what the cluster runs."""
+    return _known_services(access, node) if status.nodes.keys() == {node} else []
+
+
+def _known_services(access: NodeAccess, node: str) -> list[tuple[str, str]]:
     names = {program: entry.name for entry in catalogue() for program in entry.processes}
-    running = running_programs(access.world(answer[0]), names)
+    running = running_programs(access.world(node), names)
     services = () if isinstance(running, Unknown) else {names[program] for program in running}
-    return [(service, answer[0]) for service in sorted(services)]
+    return [(service, node) for service in sorted(services)]
 
 
 def _examine(world: World, pacemaker: Pacemaker) -> Iterator[tuple[str, bool]]:

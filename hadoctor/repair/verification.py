@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
-from hadoctor.repair.dependent_units import UnitsByNode, running_dependents, stopped_units
+from hadoctor.facts import Unknown
+from hadoctor.repair.dependent_units import running_dependents, stopped_units
 from hadoctor.repair.health import (
     SYNC_TIME,
     Approval,
@@ -87,11 +88,18 @@ class Baseline:
         return new_losses + [loss for loss in further if not accepted.covers(loss)]
 
 
-def unit_losses(access: NodeAccess, units: UnitsByNode) -> Iterator[LiveLoss]:
-    """Yields a loss for each of these units that is not active."""
+def unit_losses(
+    access: NodeAccess, units: Mapping[str, tuple[str, ...] | Unknown]
+) -> Iterator[LiveLoss]:
+    """Yields a loss for each of these units that is not active, and for each node where that is unknown."""
     for node, names in sorted(units.items()):
-        for unit in stopped_units(access.world(node), names):
-            yield LiveLoss(LossKind.UNIT, unit, f"{unit} is not running on {node}")
+        stopped = names if isinstance(names, Unknown) else stopped_units(access.world(node), names)
+        if isinstance(stopped, Unknown):
+            text = f"the units that stop with the cluster on {node} were not checked: {stopped.why}"
+            yield LiveLoss(LossKind.UNCHECKED, node, text)
+        else:
+            for unit in stopped:
+                yield LiveLoss(LossKind.UNIT, unit, f"{unit} is not running on {node}")
 
 
 def _has_grown(before: ClusterHealth, after: ClusterHealth) -> bool:

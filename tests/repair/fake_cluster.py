@@ -139,6 +139,8 @@ class Node(DirectWorld):
         return CommandResult(1, "", "failed") if out is None else CommandResult(0, out, "")
 
     def _output(self, command: tuple[str, ...]) -> str | None:
+        if command[:2] == ("systemctl", "show") and "InvocationID" in command[3]:
+            return "\n".join(f"Id={unit}\n" for unit in command[4:])
         programs = {"ip -j": _addresses}
         if self.runs(COROSYNC):
             programs |= {"corosync-quorumtool -s": _quorum, "corosync-cmapctl": _cmap}

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.repair import dependent_units, simulation
+from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import LossKind
 from hadoctor.repair.planners.restarts import with_standby
 from hadoctor.repair.step import Disruption
@@ -84,6 +85,22 @@ def test_the_plan_names_the_restart_and_how_to_avoid_it():
 })  # fmt: skip
 def test_a_new_node_that_cannot_ask_the_cluster(cluster, expected):
     assert stopped(cluster.gate.repair("n1", OPEN_FIREWALL)) == expected
+
+
+@table("asked, also, expected", {
+    "it runs nginx": (["n3"], "nginx", {"nginx"}),
+    "it runs no known service": (["n3"], "", set()),
+    "the other nodes show that the cluster has no such resource": (["n1", "n3"], "nginx", set()),
+})  # fmt: skip
+def test_a_start_on_a_node_that_cannot_ask_the_cluster(asked, also, expected):
+    gate = Gate(Cluster("12", down="3").on("3", also=also).access, asked)
+    assert stopped(gate.repair("n3", repair(("systemctl", "start", "pacemaker")))) == expected
+
+
+def test_maintenance_mode_is_not_trusted_if_systemd_does_not_answer():
+    cluster = Cluster("12", quorum=TWO_NODE).running(Resource("shop", "2", "systemd:shop"))
+    prediction = cluster.on("2", hangs="systemctl").gate.predict_printed(ROLLING)
+    assert_objects(prediction.objections, "not known which resources stop with the cluster on n2")
 
 
 def test_every_way_of_joining_is_predicted():

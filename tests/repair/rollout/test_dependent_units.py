@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import pytest
+
 from hadoctor.collect.probe.world import CommandResult
+from hadoctor.facts import Unknown
 from hadoctor.repair.dependent_units import managed_dependents, running_dependents
 from hadoctor.repair.health import Approval
 from hadoctor.repair.planners.script import script
@@ -116,6 +119,22 @@ def test_a_unit_that_stays_down_is_a_loss():
     run(sessions.failing("systemctl start traps"), restart_corosync("1"))
     assert [loss.text for loss in baseline.losses(Approval())] == [
         "traps.service is not running on n1"
+    ]
+
+
+@pytest.mark.parametrize("is_silent_before", [True, False])
+def test_a_silent_systemd_is_not_an_all_clear(is_silent_before):
+    sessions, node = with_units()
+    answering = node.run
+
+    def silent(*command, limit=0):
+        return Unknown("systemctl timed out") if command[0] == "systemctl" else answering(*command)
+
+    node.run = silent if is_silent_before else answering
+    baseline = Baseline(sessions.access, [].append)
+    node.run = answering if is_silent_before else silent
+    assert [loss.text for loss in baseline.losses(Approval())] == [
+        "the units that stop with the cluster on n1 were not checked: systemctl timed out"
     ]
 
 
