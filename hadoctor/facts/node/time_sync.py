@@ -122,6 +122,7 @@ class ClockStep(NamedTuple):
     other_setters="program {} that sets the clock",
     why_no_state=NOT_COMPARED,
     virtual="virtual machine",
+    masked_units="masked time service {}",
 )
 @stored_as(other_setters="helpers", why_no_state="why", daemon_age="age")
 class Clock(NamedTuple):
@@ -142,6 +143,8 @@ class Clock(NamedTuple):
     """Whether the node shares the clock of another host."""
     virtual: bool = False
     """Whether the node is a virtual machine."""
+    masked_units: tuple[str, ...] = ()
+    """The time services that are installed but masked, if none runs. They are not among the `daemons`."""
 
     @property
     def running(self) -> tuple[TimeDaemon, ...]:

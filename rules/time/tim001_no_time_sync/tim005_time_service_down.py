@@ -52,11 +52,22 @@ WHY = (
 def time_service_down(clock: Clock) -> Findings:
     if clock.running:
         return
+    # timesyncd comes with the image of a container, and systemd never starts it there.
+    masked = [unit for unit in clock.masked_units if not (clock.container and "timesyncd" in unit)]
+    startable = [
+        item for item in clock.daemons if not (clock.container and item.kind == "timesyncd")
+    ]
     if clock.other_setters:
         setters = listed(clock.other_setters)
         yield Unchecked(f"whether {setters} sets the clock", evidence("/proc", setters))
-    elif clock.container and all(daemon.kind == "timesyncd" for daemon in clock.daemons):
-        # timesyncd comes with the image, and systemd never starts it in a container.
+    elif masked and not startable:
+        yield Finding(
+            f"no time service is running: {masked[0]} is masked",
+            at=evidence(sh("systemctl is-enabled -- {}", masked[0]), "masked"),
+            why=WHY,
+            fix=guided(sh("systemctl unmask -- {0} && systemctl enable --now -- {0}", masked[0])),
+        )
+    elif clock.container and not startable:
         yield Unchecked("whether the host of this container sets the clock", evidence("/proc"))
     elif clock.daemons:
         yield _stopped_finding(clock.daemons)

@@ -46,7 +46,7 @@ def find_clock_steps(world: World, kinds: Iterable[str]) -> tuple[ClockStep, ...
     kinds = set(kinds)
     clock_steps: list[ClockStep] = []
     if "chrony" in kinds:
-        for path in (*CHRONY_FILES, *_files_in(world, CHRONY_FOLDERS, ".conf")):
+        for path in (*CHRONY_FILES, *files_in(world, CHRONY_FOLDERS, ".conf")):
             clock_steps += matching_steps(
                 path, decode_lines(world.read(path, _FILE_SIZE_MAX)), _MAKESTEP, "makestep"
             )
@@ -57,7 +57,7 @@ def find_clock_steps(world: World, kinds: Iterable[str]) -> tuple[ClockStep, ...
             )
     jobs = world.on_node(
         file_excerpts,
-        [*CRONTABS, *_files_in(world, CRON_FOLDERS, "")],
+        [*CRONTABS, *files_in(world, CRON_FOLDERS, "")],
         _FILE_SIZE_MAX,
         _TIME_JOB_LINE,
     )
@@ -67,7 +67,7 @@ def find_clock_steps(world: World, kinds: Iterable[str]) -> tuple[ClockStep, ...
     return tuple(clock_steps)
 
 
-def _files_in(world: World, folders: Sequence[str], ending: str) -> Iterator[str]:
+def files_in(world: World, folders: Sequence[str], ending: str) -> Iterator[str]:
     for folder, names in zip(folders, world.listings(folders), strict=True):
         if not isinstance(names, Unknown):
             matching = [name for name in names if name.endswith(ending) and name[0] != "."]

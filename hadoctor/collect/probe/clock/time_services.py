@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from hadoctor.collect.probe.clock.chrony import chrony_config_error, chrony_state
 from hadoctor.collect.probe.clock.ntpd import ntp_state
@@ -11,7 +11,7 @@ from hadoctor.collect.probe.clock.timesyncd import timesyncd_state
 from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.identity.host import CONTAINERS, virtualization
 from hadoctor.collect.probe.systemd.cluster_units import PROPERTIES, read_service
-from hadoctor.collect.probe.systemd.show import show_units, starts_at_boot
+from hadoctor.collect.probe.systemd.show import UNIT_FOLDERS, show_units, starts_at_boot
 from hadoctor.collect.probe.systemd.unit_failures import explain_unit
 from hadoctor.collect.probe.world import World, running_programs
 from hadoctor.facts import Missing, Unknown
@@ -35,9 +35,12 @@ def clock(world: World) -> Clock | Unknown:
     processes = running_programs(world, (*PROCESSES, *OTHER_CLOCK_SETTERS))
     if isinstance(processes, Unknown):
         return processes
-    daemons = _time_daemons(
-        world, {PROCESSES[process] for process in processes if process in PROCESSES}
+    shown = show_units(
+        world, (f"{unit}.service" for units in UNITS.values() for unit in units), _PROPERTIES
     )
+    properties = {} if isinstance(shown, Unknown) else shown
+    kinds = {PROCESSES[process] for process in processes if process in PROCESSES}
+    daemons = _time_daemons(world, properties, kinds)
     state = _best_state(best_effort(world), [daemon.kind for daemon in daemons if daemon.running])
     # systemd is asked for details only if the clock does not follow a source.
     if not (
@@ -58,7 +61,18 @@ def clock(world: World) -> Clock | Unknown:
         min((world.now() - start for start in starts if start is not None), default=None),
         container=platform in CONTAINERS,
         virtual=platform not in ("none", "") and platform not in CONTAINERS,
+        masked_units=() if kinds else tuple(_masked_units(best_effort(world), properties)),
     )
+
+
+def _masked_units(world: World, properties: dict[str, dict[str, str]]) -> Iterator[str]:
+    """Yields the masked units that are installed. A mask can outlive its package."""
+    for unit, values in properties.items():
+        files = (world.stat(f"{folder}/{unit}") for folder in UNIT_FOLDERS)
+        if values.get("LoadState") == "masked" and any(
+            not isinstance(file, Unknown) and file.kind == "file" and file.size for file in files
+        ):
+            yield unit.removesuffix(".service")
 
 
 def _with_service(world: World, daemon: TimeDaemon, daemons: Sequence[TimeDaemon]) -> TimeDaemon:
@@ -73,11 +87,9 @@ def _with_service(world: World, daemon: TimeDaemon, daemons: Sequence[TimeDaemon
     return daemon._replace(service=explain_unit(world, read_service(daemon.unit, shown[unit])))
 
 
-def _time_daemons(world: World, processes: set[str]) -> tuple[TimeDaemon, ...]:
-    shown = show_units(
-        world, (f"{unit}.service" for units in UNITS.values() for unit in units), _PROPERTIES
-    )
-    properties = {} if isinstance(shown, Unknown) else shown
+def _time_daemons(
+    world: World, properties: dict[str, dict[str, str]], processes: set[str]
+) -> tuple[TimeDaemon, ...]:
     daemons = []
     for kind, units in UNITS.items():
         # chronyd.service may be an alias of chrony.service: the first existing one counts.
