@@ -11,6 +11,7 @@ from hadoctor.collect.probe.systemd.show import show_units
 from hadoctor.collect.probe.tasks.change_times import changed_since, monotonic_origin
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.services import Service
 from hadoctor.repair.journal import Journal, JournalEntry, Unreadable
 from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.procedure import Procedure, repair_lines, without_prompt
@@ -62,14 +63,16 @@ def _retry_procedure(repair: Repair, entry: JournalEntry) -> Procedure:
     )
 
 
-def unchanged_since_failed_start(world: World, name: str) -> bool:
+def unchanged_since_failed_start(world: World, service: Service) -> bool:
     """Returns whether a service's last start failed, whoever started it, and nothing has changed since."""
-    unit = f"{name}.service"
+    unit = f"{service.name}.service"
     properties = show_units(world, [unit], _START_TIMES)
     if isinstance(properties, Unknown) or unit not in properties:
         return False
     tried, active = (int(properties[unit].get(key) or 0) / 1e6 for key in _START_TIMES)
-    if tried <= active:
+    # A unit of the type simple counts as started even if its program exits at once.
+    exits_at_once = service.result == "start-limit-hit" and not service.signal
+    if tried <= active and not exits_at_once:
         return False
     origin = world.on_node(monotonic_origin)
     return not isinstance(origin, Unknown) and _is_unchanged(world, origin + tried, 0.0)

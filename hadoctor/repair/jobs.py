@@ -40,6 +40,7 @@ _CLUSTER_WIDE_PROGRAMS = (
 )
 SELECTED_WITH = {"FEN008": "RES022"}
 """For a rule, another one that --select must name too: the start of a stopped fence device needs both."""
+_NO_TIME_SOURCE = ("TIM005", "TIM007", "FW100")
 _UNSAFE_WARNING = "Do not follow these steps until the reason above is resolved."
 
 
@@ -117,7 +118,10 @@ class Job(NamedTuple):
 
     def reveals(self, finding: Reported) -> bool:
         """Returns whether a new error only became visible through this job. Packets that pass the firewall
-        show the faults behind it, and a node that joins brings its CIB."""
+        show the faults behind it, a time source shows that the clock is wrong, and a node that joins
+        brings its CIB."""
+        if finding.code == "TIM008" and any(item.code in _NO_TIME_SOURCE for item in self.cures):
+            return True
         if opens_firewall_links(self.cures):
             return not finding.code.startswith("FW")
         return bool(self.prediction.joining) and when_of(finding) is When.SETUP

@@ -22,16 +22,17 @@ from hadoctor.repair.dependent_units import running_dependents
 from hadoctor.repair.intents import intent_of_finding
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.context import Context, Planner
+from hadoctor.repair.planners.sound_peers import SoundPeers
 from hadoctor.repair.procedure import Procedure, repair_lines
-from hadoctor.repair.rollout.actions import CONF
+from hadoctor.repair.rollout.actions import CONF, WhileStopped, flatten
 from hadoctor.repair.step import Repair, Run, Step, WriteFile
 from hadoctor.target import Targets
 from hadoctor.thing import Thing
 
 MODULES = """
-    storage upgrades hostname cluster_files sysctl hosts_file firewall firewall_procedures clock services
-    mounts fencing sbd sbd_timeouts corosync_conf authkey conf_improvements network daemons cib failures
-    missing_nodes quorum_device forgotten_nodes
+    storage upgrades hostname cluster_files sysctl hosts_file firewall firewall_procedures clock time_sources
+    services mounts fencing sbd sbd_timeouts corosync_conf authkey conf_improvements network start_overrides
+    stray_services daemons cib failures missing_nodes quorum_device forgotten_nodes
 """.split()
 """The modules that plan repairs and procedures. Later repairs may depend on earlier ones."""
 
@@ -69,8 +70,13 @@ def plan_node(
     files = shared_files(facts)
     dependents = cache(partial(running_dependents, world))
     preparations = report.upgrade.preparations if report.upgrade else ()
+    peers = facts.get(SoundPeers)
+    differences = () if isinstance(peers, Unknown) else peers.differences
     for planner in all_planners():
-        matching = tuple(reported for reported in report.findings if reported.within(planner.codes))
+        matching = (
+            *(reported for reported in report.findings if reported.within(planner.codes)),
+            *(reported for reported in differences if reported.code in planner.codes),
+        )
         candidates = (
             (prep for prep in preparations if prep.within(planner.codes))
             if planner.upgrade
@@ -82,7 +88,9 @@ def plan_node(
             continue
         for name, value in arguments.items():
             if isinstance(value, ClusterContext):
-                arguments[name] = value._replace(dependent_units=dependents())
+                units = dependents()
+                if not isinstance(units, Unknown):
+                    arguments[name] = value._replace(dependent_units=units)
         try:
             for item in planner.make(Context(causes, matching, world, targets), **arguments):
                 if isinstance(item, Procedure):
@@ -93,6 +101,7 @@ def plan_node(
                     repairs.append(item)
         except Exception as error:  # one broken function must not stop the others
             broken.append(f"{'/'.join(planner.codes)}: {describe_exception(error)}")
+    procedures = [_with_unchecked_units(procedure, dependents) for procedure in procedures]
     if facts.get(Proxmox) == Proxmox(present=True):
         procedures = [with_ha_paused(procedure) for procedure in procedures]
     intents = {
@@ -100,6 +109,19 @@ def plan_node(
         for reported in report.findings
     }
     return Plan(tuple(repairs), _merge_duplicates(procedures), tuple(broken), intents)
+
+
+def _with_unchecked_units(
+    procedure: Procedure, dependents: Callable[[], tuple[str, ...] | Unknown]
+) -> Procedure:
+    """Adds a note to a procedure that stops the cluster, if it cannot start again what stops with it."""
+    actions = (action for rollout in procedure.rollouts for action in flatten(rollout.actions))
+    if not any(isinstance(action, WhileStopped) for action in actions):
+        return procedure
+    if not isinstance(units := dependents(), Unknown):
+        return procedure
+    note = f"Not checked: which other units stop with the cluster, and need a start ({units.why})."
+    return procedure._replace(lines=(*procedure.lines, note))
 
 
 def _merge_duplicates(procedures: list[Procedure]) -> tuple[Procedure, ...]:

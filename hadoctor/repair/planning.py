@@ -29,6 +29,7 @@ from hadoctor.repair.node_plan import Plan, plan_node
 from hadoctor.repair.operator import RepairOperator
 from hadoctor.repair.own_share import absent_nodes, with_own_share
 from hadoctor.repair.planners.context import Context
+from hadoctor.repair.planners.sound_peers import peers_of, with_differences
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.remote_plan import plan_remote_node
@@ -151,12 +152,11 @@ class RepairPlanner:
                     diagnoser.rules,
                     diagnoser.settings,
                 )
+                report = with_differences(node_diagnosis.report, self.full_diagnosis.report)
                 upgrade_targets = self._request.targets
                 if not upgrade_targets.distribution:
-                    return node_diagnosis.report
-                return with_upgrade(
-                    node_diagnosis.report, upgrade_targets, diagnoser.rules, diagnoser.settings
-                )
+                    return report
+                return with_upgrade(report, upgrade_targets, diagnoser.rules, diagnoser.settings)
         raise RefusedError(f"{node} no longer answers")
 
     def plan(self, access: NodeAccess, scope: Scope | None = None) -> RepairPlan:
@@ -191,7 +191,7 @@ class RepairPlanner:
                 return planned.within(scope)._replace(nodes_with_share=absent)
             files = proposals(self.hosts(), everywhere=scope is Scope.CLUSTER)
             files = tuple(proposal for proposal in files if proposal.code in self._selected)
-            plans = self._node_plans(files)
+            plans = self._node_plans(files, access)
             copies = [*self.installed, *(copy for file in files for copy in file.transfers)]
             repairs = tuple(repair for node in plans.values() for repair in node.repairs)
             # Repairs that open blocked links are carried out first, so no cluster-wide procedure is planned
@@ -276,8 +276,8 @@ class RepairPlanner:
         if was_busy[0]:
             self.diagnose_again()
 
-    def _node_plans(self, files: Collection[Proposal]) -> dict[str, Plan]:
-        """Returns the plan of each node, which is made from that node's facts alone.
+    def _node_plans(self, files: Collection[Proposal], access: NodeAccess) -> dict[str, Plan]:
+        """Returns the plan of each node, which is made from its own findings and what its peers show.
 
         If a node may have a wrong copy of a file, its plan would take that copy for granted, and could
         contradict the plan for the cluster. So a node with a suspect corosync.conf gets no plan, and one
@@ -295,10 +295,17 @@ class RepairPlanner:
             selected=self._request.has_selection,
             upgrade_to=upgrade_targets,
         )
+        facts = {node.name: node.facts for node in snapshots.members}
         with ThreadPoolExecutor() as pool:
             futures = {
                 node.name: pool.submit(
-                    for_node, result, node.targets, codes, diagnoser.rules, diagnoser.settings
+                    for_node,
+                    result,
+                    node.targets,
+                    codes,
+                    diagnoser.rules,
+                    diagnoser.settings,
+                    peers=peers_of(node.name, facts, access.world, self.full_diagnosis.report),
                 )
                 for node, result in zip(snapshots.members, snapshots.ssh_results, strict=True)
                 if (codes := causes.get(node.name, set()) | preparations)

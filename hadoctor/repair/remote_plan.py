@@ -1,4 +1,4 @@
-"""Plans the repairs of another node over ssh, from the facts of that node alone."""
+"""Plans the repairs of another node over ssh, from the findings of that node and what its peers show."""
 
 from __future__ import annotations
 
@@ -23,6 +23,7 @@ from hadoctor.repair.failed_before import defer_failed
 from hadoctor.repair.journal import Journal
 from hadoctor.repair.node_plan import Plan, plan_node
 from hadoctor.repair.planners.cluster_context import ClusterContext
+from hadoctor.repair.planners.sound_peers import SoundPeers
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.unmask import AFFECTS_SECRET, has_stars
 from hadoctor.repair.urgency import sort_by_urgency
@@ -38,6 +39,7 @@ def plan_remote_node(
     *,
     selected: bool = False,
     upgrade_to: Targets | None = None,
+    peers: SoundPeers,
 ) -> Plan | None:
     """Plans for one node, or returns None if it no longer answers.
 
@@ -45,8 +47,9 @@ def plan_remote_node(
     `selected` means that the user asked for these rules. `upgrade_to` is the distribution to prepare for."""
     alone = diagnose(local_snapshots(result.node, targets), rules, settings)
     report = with_upgrade(alone.report, upgrade_to, rules, settings) if upgrade_to else alone.report
+    facts = alone.facts.with_({SoundPeers: peers})
     try:
-        planned = _plan_remotely(result, report, alone.facts, targets, codes)
+        planned = _plan_remotely(result, report, facts, targets, codes)
     except ConnectionLostError:
         return None
     if ClusterContext.derived(alone.facts).local not in ("", result.name):

@@ -52,7 +52,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.firewall.evaluate import Blocked, verdict
-from hadoctor.model.firewall.obstacles import obstacles_for
+from hadoctor.model.firewall.obstacles import FirewallObstacle, obstacles_for
 from hadoctor.model.firewall.packets import (
     EPHEMERAL,
     ConnectionState,
@@ -102,16 +102,24 @@ def ntp_blocked(clock: Clock, firewall: FirewallContext, interfaces: Interfaces)
                 data=obstacle,
             )
         return
-    replies = [
-        verdict(firewall.rules, reverse(request)._replace(state=ConnectionState.ESTABLISHED))
-        for request in requests
-    ]
+    answers = [reverse(request)._replace(state=ConnectionState.ESTABLISHED) for request in requests]
+    replies = [verdict(firewall.rules, answer) for answer in answers]
     if all(isinstance(reply, Blocked) for reply in replies) and (decisive := replies[0].rule):
         yield Finding(
             f"the firewall blocks the replies of {listed(servers, 3)} (NTP)",
             evidence(decisive.place, decisive.text),
             why=WHY,
             fix=guided("accept UDP packets from port 123 of these servers"),
+            data=FirewallObstacle(
+                Passage.BLOCKED,
+                "replies",
+                decisive.place,
+                decisive.text,
+                "",
+                "NTP",
+                tuple(answers),
+                decisive,
+            ),
         )
 
 

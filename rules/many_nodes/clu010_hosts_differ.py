@@ -68,6 +68,7 @@ nodelist {
 from collections.abc import Iterator
 
 from hadoctor.command import sh
+from hadoctor.defect import WrongHosts
 from hadoctor.facts.node.name_resolution import Answer, Names
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
@@ -127,6 +128,7 @@ def hosts_differ(peers: Peers) -> Findings:
             severity=None if name in used else Severity.WARNING,
             fix=FIX,
             about=minority_nodes(groups),
+            data=WrongHosts((name,)),
         )
 
 

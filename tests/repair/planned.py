@@ -17,6 +17,7 @@ from hadoctor.collect.inputs.snapshot import (
 )
 from hadoctor.collect.probe.world import World
 from hadoctor.repair.node_plan import Plan, plan_node
+from hadoctor.repair.planners.sound_peers import SoundPeers
 from hadoctor.repair.step import Argv, Repair, Run
 from hadoctor.report.repairs import plan_object
 from hadoctor.target import Targets
@@ -42,6 +43,7 @@ def planned(
     hosts: bytes = b"",
     addresses: str = "",
     sbd: bytes = b"",
+    peers: SoundPeers | None = None,
 ) -> Plan:
     """Uses all rules that need one of the facts; one fact of each kind."""
     texts = {
@@ -56,10 +58,12 @@ def planned(
     node = NodeSnapshot("node", 0.0, given, {type(fact): fact for fact in facts})
     looked = alone(node)
     assert looked.report.broken == ()
-    plans = plan_node(looked.report, looked.facts, world, Targets(), lambda _: True)
+    known = looked.facts.with_({SoundPeers: peers}) if peers else looked.facts
+    plans = plan_node(looked.report, known, world, Targets(), lambda _: True)
     assert plans.broken == ()
     assert json.loads(json.dumps(plan_object(plans))) == plan_object(plans)
-    check_plan(plans, looked.report, looked.facts, world, Targets())
+    if peers is None:  # Peers add repairs, but no procedures.
+        check_plan(plans, looked.report, known, world, Targets())
     return plans
 
 

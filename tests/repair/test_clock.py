@@ -5,8 +5,10 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.collect.probe.clock.time_services import UNITS
+from hadoctor.collect.probe.clock.time_services import clock as probe_clock
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.processes import Process, Stack
+from hadoctor.facts.node.services import Service
 from hadoctor.facts.node.time_sync import Clock, ClockStep, Synchronization, TimeDaemon
 from hadoctor.repair.planners.systemd import disable, enable, start, stop
 from hadoctor.repair.step import Disruption, Run, WriteFile
@@ -77,15 +79,51 @@ def test_one_that_refuses_its_file_is_not_started() -> None:
     assert why in found.procedures[0].why
 
 
-def test_a_mask_without_its_package() -> None:
-    (procedure,) = planned(units(*ALL, ntpsec="masked"), Clock()).procedures
-    assert procedure.title == "install a time service on every node"
-
-
-def test_a_masked_one_is_left() -> None:
-    found = planned(units(*ALL, chrony="masked"), Clock())
-    assert found.repairs == ()
+@pytest.mark.real
+def test_a_masked_one_needs_a_terminal() -> None:
+    found = planned(NOTHING, Clock(masked_units=("chrony",), container=True), RUNS)
+    assert only(found).needs_terminal
+    assert [command[1] for command in commands(only(found))] == [
+        "unmask",
+        "enable",
+        "start",
+        "makestep",
+    ]
     assert "  systemctl unmask chrony" in found.procedures[0].lines
+
+
+@pytest.mark.parametrize(("stack", "repairs"), [(RUNS, 0), (Stack(), 1)])
+@pytest.mark.real
+def test_a_masked_one_that_may_step_the_clock(stack: Stack, repairs: int) -> None:
+    assert len(planned(NOTHING, Clock(masked_units=("ntpsec",)), stack).repairs) == repairs
+
+
+@pytest.mark.parametrize(("mask", "expected"), [("chrony", ("chrony",)), ("ntpsec", ())])
+def test_a_mask_counts_only_with_its_package(mask: str, expected: tuple[str, ...]) -> None:
+    names = " ".join(f"{name}.service" for name in ALL)
+    show = f"systemctl show --no-pager --property=LoadState,UnitFileState,ActiveState,Conflicts {names}"
+    shown = "\n".join(f"LoadState={'masked' if name == mask else 'not-found'}\n" for name in ALL)
+    where = world({"/lib/systemd/system/chrony.service": "[Service]"}, {show: shown}, stats=SYSTEMD)
+    assert probe_clock(where).masked_units == expected
+
+
+@pytest.mark.real
+def test_the_line_that_chronyd_rejects_is_commented_out() -> None:
+    path = "/etc/chrony/chrony.conf"
+    why = f"Invalid directive at line 2 in file {path}"
+    refusing = TimeDaemon("chrony", "chrony", False, True, failed=True, config_error=why)
+    repair = only(planned(world({path: "pool a\nnonsense\n"}), Clock((refusing,)), Stack()))
+    edit = WriteFile(path, b"pool a\nnonsense\n", b"pool a\n# hadoctor:TIM001 nonsense\n")
+    assert (repair.steps, repair.needs_terminal) == ((edit, start("chrony")), True)
+
+
+@pytest.mark.parametrize(
+    ("setting", "repairs"), [("ConditionCapability=CAP_SYS_TIME", 0), ("ConditionPathExists=/a", 1)]
+)
+def test_one_that_systemd_skips(setting: str, repairs: int) -> None:
+    unit = Service("chrony", unmet_condition=True, unmet_setting=setting)
+    clock = Clock((TimeDaemon("chrony", "chrony", False, True, service=unit),))
+    assert len(planned(NOTHING, clock, Stack()).repairs) == repairs
 
 
 @pytest.mark.parametrize(

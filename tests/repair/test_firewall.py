@@ -3,24 +3,35 @@
 from __future__ import annotations
 
 import json
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
 from hadoctor.collect.probe.world import World
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.firewall import Firewall, FirewallUnit, FirewallUnits
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.routing import Routes
 from hadoctor.facts.node.services import Service, Services
+from hadoctor.facts.node.time_sync import Clock, Synchronization, TimeDaemon
+from hadoctor.finding import Severity
+from hadoctor.model.address import parse
 from hadoctor.model.firewall.firewalld_zones import Zone
+from hadoctor.model.firewall.obstacles import obstacles_for
+from hadoctor.model.firewall.packets import Direction, Packet, single_port
 from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.planners.context import Context
+from hadoctor.repair.planners.firewall import exempt_from_uncertain_rules
 from hadoctor.repair.planners.firewall_procedures import extra_ports
 from hadoctor.repair.step import NftRule, Run, WriteFile
+from hadoctor.target import Targets
 from hadoctor.thing import port
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 from tests.model.firewall.recorded import text
 
+from .decisions.fakes import finding
 from .planned import commands, only, planned
 
 NOTHING = world()
@@ -285,3 +296,49 @@ def test_what_helpers_need() -> None:
     (command,) = commands(repair)
     assert "-s 10.0.0.2 -i eth1 -p tcp -m tcp --dport 2224" in " ".join(command)
     assert "hadoctor:FW007 in 10.0.0.2 eth1 2224" in command
+
+
+@pytest.mark.parametrize(("code", "repairs"), [(0, 1), (1, 0)])
+def test_panic_mode_ends_only_on_a_terminal(code: int, repairs: int) -> None:
+    hook = {"type": "filter", "hook": "prerouting", "prio": -290, "policy": "drop"}
+    place = {"family": "inet", "table": "firewalld_policy_drop"}
+    items = [
+        {"table": {"family": "inet", "name": place["table"]}},
+        {"chain": {**place, "name": "raw_prerouting", **hook}},
+    ]
+    asked = world({}, {"firewall-cmd --query-panic": (code, "", "")})
+    found = plan(Firewall(nft=json.dumps({"nftables": items})), asked)
+    assert [commands(repair) for repair in found.repairs if repair.needs_terminal] == [
+        [("firewall-cmd", "--panic-off")]
+    ] * repairs
+
+
+@pytest.mark.parametrize(
+    ("rule", "needs_terminal"),
+    [("INPUT -p udp -m udp --sport", True), ("OUTPUT -p udp -m udp --dport", False)],
+)
+def test_the_packets_of_a_time_source(rule: str, needs_terminal: bool) -> None:
+    state = Synchronization("chronyc -n -c tracking", servers=("10.0.0.7",))
+    clock = Clock((TimeDaemon("chrony", "chrony", True, True),), state=state)
+    found = plan(Firewall(iptables=table(f"-A {rule} 123 -j DROP\n")), NOTHING, clock)
+    assert only(found).needs_terminal is needs_terminal
+    assert " 10.0.0.7 " in opened(found)
+
+
+@pytest.mark.parametrize(("severity", "repairs"), [(Severity.ERROR, 1), (Severity.WARNING, 0)])
+def test_an_uncertain_rule_is_bypassed_only_if_it_was_seen_to_drop(
+    severity: Severity, repairs: int
+) -> None:
+    limit = "-A INPUT -p udp -m statistic --mode random --probability 0.9 -j DROP\n"
+    rules = Firewall(iptables=table(limit))
+    peer, local = parse("10.0.0.2"), parse("10.0.0.1")
+    packet = Packet(Direction.IN, "udp", peer, local, single_port(5405), single_port(5405), "eth1")
+    (obstacle,) = obstacles_for(rules.rules(), [packet])
+    reported = finding("FW001", severity)
+    seen = (reported._replace(finding=reported.finding._replace(data=obstacle)),)
+    network = SimpleNamespace(rules=rules.rules())
+    made = exempt_from_uncertain_rules.make(
+        Context(seen, seen, NOTHING, Targets()), rules, network, Unknown("")
+    )
+    added = [command for repair in made if repair.needs_terminal for command in commands(repair)]
+    assert [command[4:8] for command in added] == [("-I", "INPUT", "-s", "10.0.0.2")] * repairs

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.facts import Facts
 from hadoctor.facts.node.processes import Process, Stack
-from hadoctor.facts.node.services import Service, Services
-from hadoctor.repair.planners import conf_change
-from hadoctor.repair.step import Disruption
+from hadoctor.facts.node.services import Retest, Service, Services
+from hadoctor.repair.planners import conf_change, start_overrides
+from hadoctor.repair.planners.sound_peers import Peer, SoundPeers
+from hadoctor.repair.step import Disruption, WriteFile
 from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.worlds import CONF, world
 
@@ -116,6 +118,79 @@ def test_not_with_a_file_that_is_refused() -> None:
     found = planned(refuses, Stack(), services(), conf=QUORATE)
     assert found.repairs == ()
     assert "corosync rejects" in found.procedures[-1].why
+
+
+@pytest.mark.parametrize(("code", "repairs"), [(127, 0), (0, 1)])
+def test_not_without_a_library(code: int, repairs: int) -> None:
+    error = "pacemakerd: error while loading shared libraries: libcib.so.27"
+    where = world({}, {TEST: "", "pacemakerd --version": (code, "", error)})
+    found = planned(where, Stack(), services(), conf=QUORATE)
+    assert len(found.repairs) == repairs
+    assert (error in [procedure.why for procedure in found.procedures]) is not bool(repairs)
+
+
+def failed(**fields: object) -> Services:
+    corosync, pacemaker = services(corosync="failed").services
+    return Services((corosync._replace(**fields), pacemaker))
+
+
+@pytest.mark.parametrize(("holds", "repairs"), [(True, 0), (False, 1), (None, 1)])
+def test_not_while_the_logged_reason_holds(holds: bool | None, repairs: int) -> None:
+    known = failed(retest=Retest(holds, "'beta' does not resolve"))
+    assert len(planned(FINE, Stack(), known, conf=QUORATE).repairs) == repairs
+
+
+DROP_IN = "/etc/systemd/system/corosync.service.d/limits.conf"
+LIMIT = b"[Service]\nLimitNOFILE=12\n"
+LIMITED = world({DROP_IN: LIMIT}, {TEST: ""})
+
+
+@pytest.fixture
+def nothing_has_changed(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(start_overrides, "unchanged_since_failed_start", lambda *_: True)
+
+
+@pytest.mark.usefixtures("nothing_has_changed")
+class TestDropIn:
+    def test_it_is_removed_for_the_start(self) -> None:
+        repair = only(planned(LIMITED, Stack(), failed(drop_ins=(DROP_IN,)), conf=QUORATE))
+        assert repair.needs_terminal
+        assert WriteFile(DROP_IN, LIMIT, None) in repair.steps
+        assert commands(repair)[-1] == ("systemctl", "start", "pacemaker")
+
+    @pytest.mark.parametrize(("text", "repairs"), [(LIMIT, 0), (b"[Service]\n", 1)])
+    def test_not_if_a_peer_runs_with_it(self, text: bytes, repairs: int) -> None:
+        running = Services((Service("corosync", active_state="active", drop_ins=(DROP_IN,)),))
+        peer = Peer("beta", Facts({Services: running}), lambda: world({DROP_IN: text}))
+        known = failed(drop_ins=(DROP_IN,))
+        found = planned(LIMITED, Stack(), known, conf=QUORATE, peers=SoundPeers((peer,)))
+        assert len(found.repairs) == repairs
+
+    def test_not_if_the_log_names_another_cause(self) -> None:
+        known = failed(drop_ins=(DROP_IN,), retest=Retest(False, "'beta' resolves now"))
+        assert planned(LIMITED, Stack(), known, conf=QUORATE).repairs == ()
+
+    def test_not_if_the_node_could_fence_the_other(self) -> None:
+        assert planned(LIMITED, Stack(), failed(drop_ins=(DROP_IN,)), conf=ALONE).repairs == ()
+
+
+DEFAULTS = "/etc/default/corosync"
+
+
+@pytest.mark.parametrize(("files", "is_removed"), [({}, True), ({"/etc/a.conf": ""}, False)])
+def test_options_that_name_a_missing_file(files: dict[str, str], is_removed: bool) -> None:
+    line = b'COROSYNC_OPTIONS="-c /etc/a.conf"\n'
+    where = world({DEFAULTS: line, **files}, {TEST: ""})
+    repair = only(planned(where, Stack(), failed(), conf=QUORATE))
+    assert repair.needs_terminal is is_removed
+    assert (WriteFile(DEFAULTS, line, b"# hadoctor: " + line) in repair.steps) is is_removed
+
+
+@pytest.mark.parametrize(("options", "repairs"), [("-x", 1), ("-x -c /etc/a.conf", 0)])
+def test_an_unknown_option(options: str, repairs: int) -> None:
+    line = f'COROSYNC_OPTIONS="{options}"\n'.encode()
+    found = planned(world({DEFAULTS: line}), conf=QUORATE, defaults=line)
+    assert [repair.needs_terminal for repair in found.repairs] == [True] * repairs
 
 
 def test_a_program_that_is_not_executable() -> None:

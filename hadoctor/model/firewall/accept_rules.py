@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from hadoctor.model.address import IpLiteral
-from hadoctor.model.firewall.evaluate import Blocked, chain_verdicts
+from hadoctor.model.firewall.evaluate import Blocked, Undecided, chain_verdicts
 from hadoctor.model.firewall.managers import Manager, manager_of
 from hadoctor.model.firewall.packets import ConnectionState, Direction, Packet
 from hadoctor.model.firewall.ruleset import FirewallRule, RuleSet
@@ -69,11 +69,12 @@ class AcceptRule(NamedTuple):
 
 
 def blocking_chains(
-    node_rules: RuleSet, packet: Packet
+    node_rules: RuleSet, packet: Packet, *, uncertain: bool = False
 ) -> Iterator[tuple[BlockingChain, FirewallRule]]:
     """Yields every base chain that blocks the packet, with the blocking rule. Each of these chains needs an
     accepting rule. A packet that can be a reply (`Packet.can_be_reply`) is checked in both states, as
-    connection tracking may see it as new or as established."""
+    connection tracking may see it as new or as established. With `uncertain`, rules that may block
+    count too."""
     states = (
         (ConnectionState.NEW, ConnectionState.ESTABLISHED)
         if packet.can_be_reply
@@ -81,7 +82,8 @@ def blocking_chains(
     )
     for state in states:
         for step, verdict in chain_verdicts(node_rules, packet._replace(state=state)):
-            if isinstance(verdict, Blocked):
+            may_block = uncertain and isinstance(verdict, Undecided)
+            if (isinstance(verdict, Blocked) or may_block) and verdict.rule is not None:
                 manager = manager_of(step.table, verdict.rule)
                 yield BlockingChain(manager, step.table.label, step.chain.name), verdict.rule
 

@@ -5,7 +5,6 @@ from collections.abc import Iterable, Iterator
 
 from hadoctor.collect.probe.clock.steps import NTP_FILES
 from hadoctor.collect.probe.clock.time_services import UNITS
-from hadoctor.collect.probe.systemd.show import UNIT_FOLDERS
 from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
@@ -19,6 +18,7 @@ from hadoctor.repair.planners.cluster_context import ClusterContext, distributio
 from hadoctor.repair.planners.context import Context, Repairs, repairs
 from hadoctor.repair.planners.remote_shell import on_each, remote
 from hadoctor.repair.planners.script import while_stopped
+from hadoctor.repair.planners.sound_peers import SoundPeers
 from hadoctor.repair.planners.systemd import (
     UnitState,
     disable,
@@ -27,17 +27,21 @@ from hadoctor.repair.planners.systemd import (
     start,
     states,
     stop,
+    unmask,
 )
 from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.step import Disruption, Run, Step, WriteFile
+from hadoctor.repair.step import Disruption, Repair, Run, Step, WriteFile
 
 _PREFERENCE = ("chrony", "ntp", "openntpd", "timesyncd")
 _KIND_BY_TOOL = {"chronyc": "chrony", "ntpq": "ntp", "timedatectl": "timesyncd"}
 """The time service, by the program that has reported the state of the clock."""
 _JUMP_RISK = "if the clock is wrong, it may jump when the service starts"
-_SLEW_RISK = "if the clock is wrong, it is corrected slowly because the cluster is running"
-_NO_STEP = Run(("chronyc", "makestep", "1", "0"), ("chronyc", "--version"), undo_is_harmless=True)
+SLEW_RISK = "if the clock is wrong, it is corrected slowly because the cluster is running"
+NO_STEP = Run(("chronyc", "makestep", "1", "0"), ("chronyc", "--version"), undo_is_harmless=True)
 """Forbids clock jumps until chronyd restarts. It runs before a time source answers. Its undo is a no-op."""
+_PLACE_OF_ERROR = re.compile(r" at line (\d+) in file (/etc/\S+)$")
+_NEVER_STEPPED = 0.1
+"""No time service steps a clock that is wrong by at most this many seconds."""
 _MAKESTEP = re.compile(r"^(\s*makestep\s+(\S+)\s+)-\d+", re.I)
 
 
@@ -47,12 +51,21 @@ def _rank(daemon: TimeDaemon) -> int:
 
 @repairs("TIM001")
 def start_time_service(
-    context: Context, clock: Clock, identity: Identity | Unknown, stack: Stack | Unknown
+    context: Context,
+    clock: Clock,
+    identity: Identity | Unknown,
+    stack: Stack | Unknown,
+    peers: SoundPeers,
 ) -> Repairs:
     """Starts a time service. The clock must not jump in a running cluster; only chronyd can ensure that."""
     cluster_runs = isinstance(stack, Unknown) or stack.corosync is not None
     usable = sorted(
-        (daemon for daemon in clock.daemons if daemon.unit),
+        # systemd never starts timesyncd in a container.
+        (
+            item
+            for item in clock.daemons
+            if item.unit and not (clock.container and item.kind == "timesyncd")
+        ),
         key=lambda daemon: (not daemon.enabled, _rank(daemon)),
     )
     if clock.running:
@@ -62,6 +75,10 @@ def start_time_service(
             yield context.repair(f"start {unit} at boot", enable(unit))
     elif usable and usable[0].config_error:
         unit = usable[0].unit
+        if edit := _without_rejected_line(context.world, usable[0].config_error):
+            started = _start_repair(context, usable[0], edit, cluster_runs=cluster_runs)
+            title = f"{started.title}, without the line that it rejects"
+            yield started._replace(title=title, needs_terminal=True)
         yield context.procedure(
             f"start {unit} to synchronize the clock",
             f"it rejects its configuration: {usable[0].config_error}",
@@ -71,22 +88,11 @@ def start_time_service(
             sh("$ systemctl enable --now -- {}", unit),
         )
     elif usable:
-        first = usable[0]
-        unit_states = states(context.world, first.unit)
-        unit = _real_unit_name(first, unit_states)
-        steps: list[Step] = [enable(unit)] if first.enabled is False else []
-        steps += reset_failed(unit, unit_states.get(first.unit, UnitState()))
-        steps.append(start(unit))
-        slowly = cluster_runs and first.kind == "chrony"
-        yield context.repair(
-            f"start {unit} to synchronize the clock",
-            *steps,
-            *([_NO_STEP] if slowly else []),
-            disruption=Disruption.RESTART if cluster_runs and not slowly else Disruption.NONE,
-            risk=_SLEW_RISK if slowly else _JUMP_RISK,
-            settle_seconds=15.0,
-        )
-    elif masked := _masked_unit(context.world):
+        if not _is_skipped_on_this_host(usable[0]):
+            yield _start_repair(context, usable[0], cluster_runs=cluster_runs)
+    elif clock.masked_units:
+        masked = clock.masked_units[0]
+        yield from _unmask_repair(context, masked, peers, cluster_runs=cluster_runs)
         yield context.procedure(
             "start a time service",
             masked_reason(masked),
@@ -108,16 +114,61 @@ def start_time_service(
         )
 
 
-def _masked_unit(world: World) -> str:
-    """Returns a masked time service that is installed; unmasking any other would not help."""
-    unit_states = states(world, *(unit for units in UNITS.values() for unit in units))
-    for unit, state in unit_states.items():
-        files = (world.stat(f"{folder}/{unit}.service") for folder in UNIT_FOLDERS)
-        if state.masked and any(
-            not isinstance(file, Unknown) and file.kind == "file" and file.size for file in files
-        ):
-            return unit
-    return ""
+def _is_skipped_on_this_host(daemon: TimeDaemon) -> bool:
+    """Returns whether systemd skips the start for good, as in a container that may not set the clock."""
+    setting = daemon.service.unmet_setting if daemon.service else ""
+    return setting.startswith(("ConditionCapability=", "ConditionVirtualization="))
+
+
+def _start_repair(
+    context: Context, daemon: TimeDaemon, *preparation: Step, cluster_runs: bool
+) -> Repair:
+    unit_states = states(context.world, daemon.unit)
+    unit = _real_unit_name(daemon, unit_states)
+    slowly = cluster_runs and daemon.kind == "chrony"
+    return context.repair(
+        f"start {unit} to synchronize the clock",
+        *preparation,
+        *([enable(unit)] if daemon.enabled is False else []),
+        *reset_failed(unit, unit_states.get(daemon.unit, UnitState())),
+        start(unit),
+        *([NO_STEP] if slowly else []),
+        disruption=Disruption.RESTART if cluster_runs and not slowly else Disruption.NONE,
+        risk=SLEW_RISK if slowly else _JUMP_RISK,
+        settle_seconds=15.0,
+    )
+
+
+def _unmask_repair(
+    context: Context, unit: str, peers: SoundPeers, *, cluster_runs: bool
+) -> Iterator[Repair]:
+    kind = next((kind for kind, units in UNITS.items() if unit in units), "")
+    if kind != "chrony" and cluster_runs and not peers.clock_is_within(_NEVER_STEPPED):
+        return
+    state = states(context.world, unit).get(unit, UnitState())
+    # A masked unit does not show whether it is enabled, and an enabled one must not fail this step.
+    at_boot = enable(unit)._replace(done_query=())
+    started = _start_repair(
+        context, TimeDaemon(kind, unit), unmask(unit, state), at_boot, cluster_runs=cluster_runs
+    )
+    yield started._replace(
+        title=f"unmask and {started.title}",
+        risk=f"{INTENTIONAL}; {started.risk}",
+        needs_terminal=True,
+    )
+
+
+def _without_rejected_line(world: World, error: str) -> WriteFile | None:
+    """Returns the step that comments out the line that chronyd names in an error."""
+    place = _PLACE_OF_ERROR.search(error)
+    data = world.read(place[2]) if place else None
+    if place is None or not isinstance(data, bytes):
+        return None
+    lines, index = data.split(b"\n"), int(place[1]) - 1
+    if not 0 <= index < len(lines):
+        return None
+    lines[index] = b"# hadoctor:TIM001 " + lines[index]
+    return WriteFile(place[2], data, b"\n".join(lines))
 
 
 @repairs("TIM002")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from hadoctor.collect.probe.systemd.unit_failures import LOADER_EXIT_CODE, VERSION_COMMANDS
 from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
@@ -13,8 +14,8 @@ from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.phrase import masked_reason
-from hadoctor.repair.failed_before import unchanged_since_failed_start
+from hadoctor.model.distributions import settings_files
+from hadoctor.phrase import INTENTIONAL, masked_reason
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.cluster_files import chmod_exec
 from hadoctor.repair.planners.conf_change import check_conf_quietly
@@ -24,7 +25,9 @@ from hadoctor.repair.planners.remote_shell import remote
 from hadoctor.repair.planners.restarts import drain_restart, restart_all, restart_each, unmask
 from hadoctor.repair.planners.script import make_rollout, run_local, script
 from hadoctor.repair.planners.shell_writer import ShellWriter
-from hadoctor.repair.planners.systemd import RELOAD, UnitState, reset_failed
+from hadoctor.repair.planners.sound_peers import SoundPeers
+from hadoctor.repair.planners.start_overrides import StartOverride, start_overrides
+from hadoctor.repair.planners.systemd import RELOAD, UnitState, and_reload, reset_failed
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.rollout.actions import (
     CONF,
@@ -37,7 +40,7 @@ from hadoctor.repair.rollout.actions import (
     TextEdit,
     WhileStopped,
 )
-from hadoctor.repair.step import Disruption, Run, Step
+from hadoctor.repair.step import Disruption, Repair, Run, Step
 from hadoctor.thing import daemon
 
 PROGRAMS = {
@@ -67,7 +70,12 @@ _NOT_BY_SYSTEMD = "corosync was not started by systemd, which would start anothe
 
 @repairs("RUN001", *_BLOCKING_CODES, *_ISOLATING_CODES, *_PEER_CODES)
 def start_daemons(
-    context: Context, stack: Stack, services: Services, cluster: ClusterContext, log: Log | Unknown
+    context: Context,
+    stack: Stack,
+    services: Services,
+    cluster: ClusterContext,
+    log: Log | Unknown,
+    peers: SoundPeers,
 ) -> Repairs:
     """Starts stopped daemons; never stops or restarts one. A node that starts alone and believes that it
     has quorum fences the others: if that is possible, a human gets a procedure instead."""
@@ -78,12 +86,16 @@ def start_daemons(
     units = [unit for name in names if (unit := services.get(name)) is not None]
     cures = tuple(hit for hit in down if any(daemon(name) in hit.finding.about for name in names))
     why = _objection(context, stack, services, units) if services.systemd else _NO_UNIT
+    overrides = [item for unit in units for item in start_overrides(context.world, unit, peers)]
+    why = why or next((override.why for override in overrides), "")
     if len(units) < len(names) or why:
         actions = tuple(_start_actions(cluster, names, units)) if why not in ("", _NO_UNIT) else ()
         commands = (*_before_start(names, units, why), *ShellWriter(cluster).commands(actions))
         procedure = _start_procedure(context, names, commands, cures, why or _NO_UNIT)
         startable = services.systemd and len(units) == len(names)
-        safe = startable and _is_safe_with_peers(context, stack, services, units)
+        if startable and _can_start_without(overrides, context, stack, services, units):
+            yield _start_without(overrides, _start_repair(context, units, cures))
+        safe = startable and not overrides and _is_safe_with_peers(context, stack, services, units)
         yield _with_rollout(procedure, names, actions, cluster) if safe else procedure
         return
     if stack.corosync is None and cluster.peers and _is_conf_outdated(log):
@@ -94,13 +106,18 @@ def start_daemons(
             cures=cures,
         )
         return
+    yield _start_repair(context, units, cures)
+
+
+def _start_repair(context: Context, units: list[Service], cures: tuple[Reported, ...]) -> Repair:
+    names = [unit.name for unit in units]
     steps: list[Step] = []
     for unit in units:
         state = UnitState(unit.unit_file_state, unit.active_state, unit.result)
         steps += reset_failed(unit.name, state)
     steps += [Run(("systemctl", "start", name), limit=60.0) for name in names]
     only_qdevice = names == ["corosync-qdevice"]
-    yield context.repair(
+    return context.repair(
         f"start {' and '.join(names)}",
         *steps,
         cures=cures,
@@ -108,6 +125,36 @@ def start_daemons(
         risk="the vote of the quorum device counts from then on" if only_qdevice else _JOIN_RISK,
         # Seconds for the findings to disappear. The first DC election alone may take twenty.
         settle_seconds=90.0,
+    )
+
+
+def _can_start_without(
+    overrides: list[StartOverride],
+    context: Context,
+    stack: Stack,
+    services: Services,
+    units: list[Service],
+) -> bool:
+    """Returns whether hadoctor may remove some of these settings, and nothing else prevents the start."""
+    removed = {override.removal.path for override in overrides if override.removal}
+
+    def packaged(unit: Service) -> Service:
+        if not removed.isdisjoint(unit.drop_ins):
+            unit = unit._replace(has_bad_setting=False, blockers=(), failed_requirements=())
+        # corosync has then complained about a file that it will no longer read.
+        return unit if removed.isdisjoint(settings_files(unit.name)) else unit._replace(retest=None)
+
+    return bool(removed) and not _objection(context, stack, services, [*map(packaged, units)])
+
+
+def _start_without(overrides: list[StartOverride], start: Repair) -> Repair:
+    removals = list(dict.fromkeys(override.removal for override in overrides if override.removal))
+    paths = " and ".join(removal.path for removal in removals)
+    return start._replace(
+        title=f"{start.title} without the settings in {paths}",
+        steps=(*and_reload(RELOAD, *removals), *start.steps),
+        risk=f"{INTENTIONAL}; {start.risk}",
+        needs_terminal=True,
     )
 
 
@@ -187,26 +234,31 @@ def _objection(context: Context, stack: Stack, services: Services, units: list[S
     corosync, sbd = services.get("corosync"), services.get("sbd")
     if stack.corosync is not None and corosync is not None and corosync.active_state != "active":
         return _NOT_BY_SYSTEMD
+    if why := _missing_library(context.world, units):
+        return why
     if stack.sbd is not None or (sbd is not None and sbd.enabled):
         return _STARTS_SBD
-    return _blocker(context, stack) or _repeated_failure(context.world, units)
+    return _blocker(context, stack) or _repeated_failure(units)
 
 
-def _repeated_failure(world: World, units: list[Service]) -> str:
+def _missing_library(world: World, units: list[Service]) -> str:
+    """Returns why the program of a unit cannot be loaded now, whether or not its start was tried."""
+    for command in filter(None, (VERSION_COMMANDS.get(unit.name) for unit in units)):
+        result = world.run(*command)
+        if not isinstance(result, Unknown) and result.code == LOADER_EXIT_CODE:
+            return result.err.strip().partition("\n")[0] or f"{command[0]} cannot be loaded"
+    return ""
+
+
+def _repeated_failure(units: list[Service]) -> str:
     started = {f"{unit.name}.service" for unit in units}
     for unit in units:
         if unit.is_blocked(started):  # its start would hang or fail
             return f"{unit.name} {unit.blocker_phrase}"
+        if unit.lasting_failure:
+            return f"{unit.name} would fail again: {unit.lasting_failure}"
         if unit.exited_fatally:
             return "Pacemaker stays down on purpose after a fatal error"
-        # A failed unit without drop-ins is tried again: its cause, such as a busy port, may be gone.
-        drop_ins = [path for path in unit.drop_ins if path.startswith(("/etc/", "/run/"))]
-        if (
-            drop_ins
-            and unit.active_state == "failed"
-            and unchanged_since_failed_start(world, unit.name)
-        ):
-            return f"{unit.name} failed to start with {', '.join(drop_ins)}, and no setting has changed since"
     return ""
 
 

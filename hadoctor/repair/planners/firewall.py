@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from functools import cache
+from functools import cache, partial
 from typing import NamedTuple
 
 from hadoctor.collect.probe.world import World
@@ -11,6 +11,7 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.firewall import BootFirewall, Firewall, FirewallUnits
 from hadoctor.facts.node.firewall_context import FirewallContext
+from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import EDITOR
 from hadoctor.model.firewall.accept_rules import (
@@ -31,7 +32,7 @@ from hadoctor.model.firewall.firewalld_zones import (
     zone_of,
 )
 from hadoctor.model.firewall.obstacles import FirewallObstacle, obstacles_after_reboot
-from hadoctor.model.firewall.packets import Packet
+from hadoctor.model.firewall.packets import ConnectionState, Packet
 from hadoctor.model.firewall.passage import Passage
 from hadoctor.model.firewall.ruleset import FirewallRule, RuleSet
 from hadoctor.repair.planners.context import Context, Repairs, repairs
@@ -64,14 +65,62 @@ def open_for_peers(
     yield from _unblock(context, network.rules, blockers, firewall, units, "allow cluster traffic")
 
 
+@repairs("FW001")
+def exempt_from_uncertain_rules(
+    context: Context, firewall: Firewall, network: FirewallContext, units: FirewallUnits | Unknown
+) -> Repairs:
+    """Accepts the cluster's packets before a rule such as a rate limit, if it was seen to drop them."""
+    suspects = [
+        (obstacle, cure)
+        for obstacle, (cure,) in context.with_data(FirewallObstacle)
+        if obstacle.passage is Passage.UNKNOWN and cure.severity is Severity.ERROR
+    ]
+    finder = _RuleFinder(network.rules, context.world, f"{TAG}:FW001", uncertain=True)
+    dropped = [packet for obstacle, _ in suspects for packet in obstacle.packets]
+    if any(rule for packet in dropped for rule in finder.final_rules(packet)):
+        return
+    openings = finder.openings(dropped)
+    steps = [*_opening_steps(openings), *boot_file_steps(openings, context.world, firewall, units)]
+    yield context.repair(
+        "exempt cluster traffic from the rule that drops it",
+        *steps,
+        cures=tuple(cure for _, cure in suspects),
+        may_disconnect=True,
+        risk=_risk(openings, steps),
+        settle_seconds=15.0,
+        needs_terminal=True,
+    )
+
+
+@repairs("FW001")
+def end_panic_mode(context: Context, network: FirewallContext) -> Repairs:
+    if not any(table.name.startswith("firewalld_") for table in network.rules.tables):
+        return
+    panic = context.world.run("firewall-cmd", "--query-panic")
+    if not isinstance(panic, Unknown) and panic.ok:
+        yield context.repair(
+            "end firewalld's panic mode",
+            Run(("firewall-cmd", "--panic-off"), ("firewall-cmd", "--panic-on")),
+            risk="somebody may have cut this host off because of an attack",
+            settle_seconds=15.0,
+            needs_terminal=True,
+        )
+
+
 @repairs("FW007", "FW100")
 def open_for_helpers(
     context: Context, firewall: Firewall, network: FirewallContext, units: FirewallUnits | Unknown
 ) -> Repairs:
     """Opens the ports of pcsd, the quorum device, DLM and NTP."""
     blockers = [obstacle for obstacle, _ in context.with_data(FirewallObstacle)]
-    title = f"allow traffic of {' and '.join(dict.fromkeys(item.service for item in blockers))}"
-    yield from _unblock(context, network.rules, blockers, firewall, units, title)
+    replies = [item for item in blockers if _are_replies(item.packets)]
+    for group in ([item for item in blockers if item not in replies], replies):
+        title = f"allow traffic of {' and '.join(dict.fromkeys(item.service for item in group))}"
+        yield from _unblock(context, network.rules, group, firewall, units, title)
+
+
+def _are_replies(packets: Iterable[Packet]) -> bool:
+    return any(packet.state is ConnectionState.ESTABLISHED for packet in packets)
 
 
 def _unblock(
@@ -113,6 +162,8 @@ def _unblock(
             may_disconnect=True,
             risk=_risk(openings, steps),
             settle_seconds=15.0,
+            # A rule for replies opens all the ports from which a request may have come.
+            needs_terminal=_are_replies(passable),
         )
     for rule, dropped in final.values():
         yield rule_procedure(
@@ -132,8 +183,8 @@ def _risk(openings: list[AcceptRule], steps: list[Step]) -> str:
 class _RuleFinder:
     """Finds the rules with which the firewall's tools can allow packets, given the existing rules."""
 
-    def __init__(self, rules: RuleSet, world: World, tag: str) -> None:
-        self._rules = rules
+    def __init__(self, rules: RuleSet, world: World, tag: str, *, uncertain: bool = False) -> None:
+        self._blocking_chains = partial(blocking_chains, rules, uncertain=uncertain)
         self._tag_prefix = tag
         self._world = world
         # firewall-cmd needs up to a second for each answer.
@@ -142,7 +193,7 @@ class _RuleFinder:
 
     def final_rules(self, packet: Packet) -> Iterator[FinalRule]:
         (flow,) = group_flows([packet])
-        for place, rule in blocking_chains(self._rules, packet):
+        for place, rule in self._blocking_chains(packet):
             why = place.rule_manager.why_impossible
             if not why and not self._opening(place, flow):
                 why = f"no rule that {place.rule_manager.tool} can add would help"
@@ -152,7 +203,7 @@ class _RuleFinder:
     def openings(self, blocked: Iterable[Packet]) -> list[AcceptRule]:
         by_place: dict[BlockingChain, list[Packet]] = {}
         for packet in blocked:
-            for place, _ in blocking_chains(self._rules, packet):
+            for place, _ in self._blocking_chains(packet):
                 by_place.setdefault(place, []).append(packet)
         rules = (
             rule

@@ -5,25 +5,36 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.correct_addresses import is_host_name
 from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.local_node import LocalNodeFinder
+from hadoctor.facts.node.name_resolution import Names
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import either
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.context import Context, Repairs, repairs
-from hadoctor.repair.step import WriteFile
+from hadoctor.repair.planners.sound_peers import SoundPeers
+from hadoctor.repair.step import Run, Step, WriteFile
 
 HOSTNAME = "/etc/hostname"
 
 
 @repairs("SYS006")
 def keep_hostname(
-    context: Context, identity: Identity, corosync: Corosync | Unknown, cluster: ClusterContext
+    context: Context,
+    identity: Identity,
+    corosync: Corosync | Unknown,
+    cluster: ClusterContext,
+    interfaces: Interfaces | Unknown,
+    resolver: Names | Unknown,
 ) -> Repairs:
     """Keeps the current name of the node, because a new name makes a new node."""
     names = [] if isinstance(corosync, Unknown) else [node.label for node in corosync.nodes]
     current, stored = identity.hostname, identity.stored_hostname
     data = context.world.read(HOSTNAME)
-    if current in names and stored and not isinstance(data, Unknown):
+    is_right = _name_by_address(corosync, interfaces, identity, resolver) in ("", current)
+    if current in names and is_right and stored and not isinstance(data, Unknown):
         lines = data.decode("latin-1").splitlines(keepends=True)
         after = "".join(_replace_hostname(lines, stored, current)).encode("latin-1")
         if after != data:
@@ -43,6 +54,78 @@ def keep_hostname(
         if cluster.proxmox
         else f"  systemctl stop pacemaker corosync && hostnamectl set-hostname NAME && {cluster.start}",
     )
+
+
+@repairs("SYS006", "NET013", "NET031")
+def restore_hostname(
+    context: Context,
+    identity: Identity,
+    corosync: Corosync,
+    interfaces: Interfaces,
+    resolver: Names | Unknown,
+    cluster: ClusterContext,
+    peers: SoundPeers,
+) -> Repairs:
+    """Gives the host the name of the node whose addresses it has. Pacemaker takes that name from the
+    nodelist, so it need not stop."""
+    name = _name_by_address(corosync, interfaces, identity, resolver)
+    current, stored = identity.hostname, identity.stored_hostname
+    if not name or cluster.proxmox or _short(current) == _short(name):
+        return
+    # NET031 is only about the host name if that selects another node.
+    is_mistaken = LocalNodeFinder(interfaces, identity, Names(())).by_name(corosync) is not None
+    # The nodelist may as well have the wrong addresses, unless something else speaks against the name.
+    others = (peer.facts.get(Identity) for peer in peers.peers)
+    is_taken = any(isinstance(other, Identity) and other.hostname == current for other in others)
+    if is_mistaken and not is_taken and _short(stored or "") != _short(name):
+        return
+    cures = context.findings if is_mistaken else context.with_code("SYS026", "SYS027", "NET013")
+    wanted = stored if stored and _short(stored) == _short(name) else name
+    steps: list[Step] = [Run(_set_hostname(wanted), _set_hostname(current), undo_is_harmless=True)]
+    data = context.world.read(HOSTNAME)
+    if stored and stored != wanted and not isinstance(data, Unknown):
+        lines = _replace_hostname(data.decode("latin-1").splitlines(keepends=True), stored, wanted)
+        steps.append(WriteFile(HOSTNAME, data, "".join(lines).encode("latin-1")))
+    if cures:
+        yield context.repair(
+            f"set the hostname to {wanted}, as in the nodelist",
+            *steps,
+            cures=cures,
+            risk=f"programs that have started as {current} may keep that name",
+            needs_terminal=True,
+        )
+
+
+def _name_by_address(
+    corosync: Corosync | Unknown,
+    interfaces: Interfaces | Unknown,
+    identity: Identity,
+    resolver: Names | Unknown,
+) -> str:
+    """Returns the name of the only node that has an address of this host; empty if there is none."""
+    if isinstance(corosync, Unknown) or isinstance(interfaces, Unknown):
+        return ""
+    host = LocalNodeFinder(
+        interfaces, identity, Names(()) if isinstance(resolver, Unknown) else resolver
+    )
+    nodes = [
+        node
+        for node in corosync.nodes
+        if any(
+            interfaces.find_address(host.address(entry, corosync.families))
+            for entry in node.addresses.values()
+        )
+    ]
+    entry = (nodes[0].name or nodes[0].addresses.get(0)) if len(nodes) == 1 else None
+    return entry.text if entry and is_host_name(entry) else ""
+
+
+def _short(name: str) -> str:
+    return name.lower().partition(".")[0]
+
+
+def _set_hostname(name: str) -> tuple[str, ...]:
+    return "sysctl", "-w", f"kernel.hostname={name}"
 
 
 def _replace_hostname(lines: list[str], stored: str, current: str) -> Iterator[str]:

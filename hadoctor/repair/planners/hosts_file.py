@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from functools import partial
 
 from hadoctor.command import sh
 from hadoctor.defect import WrongHosts
@@ -11,16 +12,18 @@ from hadoctor.facts.hosts_file import Hosts
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.correct_addresses import CorrectAddresses, is_host_name
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.local_node import LocalNodeFinder
+from hadoctor.facts.node.local_node import LocalNodeFinder, preferred_address
 from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.finding import Reported, Severity
-from hadoctor.model.address import IpLiteral
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.hosts_file import HostsPair, add_hosts_lines, host_name_forms, remove_host_names
 from hadoctor.model.nodelist import NodelistNode
+from hadoctor.phrase import listed
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.context import Context, Repairs, repairs
+from hadoctor.repair.planners.sound_peers import Peer, SoundPeers
 from hadoctor.repair.rollout.actions import CONF
 from hadoctor.repair.step import WriteFile
 from hadoctor.source import Source
@@ -93,6 +96,92 @@ def correct_hosts_file(
             *(sh("$ getent ahosts -- {}", name) for name in needed),
             cures=missing,
         )
+
+
+@repairs("NET004", "NET009", "NET010", "NET011", "NET031", "CLU010")
+def use_addresses_of_peers(
+    context: Context,
+    corosync: Corosync,
+    hosts: Hosts,
+    interfaces: Interfaces,
+    names: Names,
+    cluster: ClusterContext,
+    peers: SoundPeers,
+) -> Repairs:
+    """Gives each name of a node the address that it has on the other nodes, if that node has the address."""
+    state, data = context.world.stat(HOSTS), hosts.source.data
+    if isinstance(state, Unknown) or state.kind != "file" or context.world.read(HOSTS) != data:
+        return
+    wanted: dict[str, IpLiteral] = {}
+    shown_by: set[str] = set()
+    is_incomplete = bool(context.with_code("NET011"))
+    for node in corosync.nodes:
+        owner = interfaces if node.label == cluster.local else _interfaces_of(node, peers)
+        for entry in filter(is_host_name, (*node.addresses.values(), *filter(None, [node.name]))):
+            agreed = peers.agreed(partial(_working_address, entry.text, corosync, owner))
+            own = _resolved(names, entry.text, corosync)
+            if agreed is None:
+                continue
+            address, sources = agreed
+            # If both are addresses of that node, one peer is as likely to be wrong as this node.
+            is_tied = owner is not None and owner.find_address(own) and not sources[1:]
+            is_needed = entry in node.addresses.values() and not hosts.mappings(entry.text)
+            if (own != address and not is_tied) or (own == address and is_needed and is_incomplete):
+                wanted[entry.text] = address
+                shown_by.update(sources)
+    cures = tuple(item for item in context.findings if _is_cured_by(item, wanted))
+    after = _with_addresses(hosts, wanted, f"hadoctor:{cures[0].code}") if cures else data
+    if after != data:
+        yield context.repair(
+            f"resolve {listed(list(wanted))} as on {listed(sorted(shown_by))} ({HOSTS})",
+            WriteFile(HOSTS, data, after),
+            cures=cures,
+            may_disconnect=True,
+            risk="a running corosync keeps the old addresses until it restarts",
+            needs_terminal=True,
+        )
+
+
+def _interfaces_of(node: NodelistNode, peers: SoundPeers) -> Interfaces | None:
+    known = (peer.facts.get(Interfaces) for peer in peers.peers if peer.name == node.label)
+    return next((interfaces for interfaces in known if isinstance(interfaces, Interfaces)), None)
+
+
+def _resolved(names: Names | Unknown, name: str, corosync: Corosync) -> IpLiteral | None:
+    answer = None if isinstance(names, Unknown) else names.of(name)
+    literals = map(parse, answer.addresses if answer else ())
+    usable = tuple(item for item in literals if isinstance(item, IpLiteral) and not item.loopback)
+    return preferred_address(usable, corosync.families)
+
+
+def _working_address(
+    name: str, corosync: Corosync, owner: Interfaces | None, peer: Peer
+) -> IpLiteral | None:
+    """Returns a peer's address for a name, if the node of that name was seen to have it."""
+    address = _resolved(peer.facts.get(Names), name, corosync)
+    return address if owner is not None and owner.find_address(address) else None
+
+
+def _is_cured_by(reported: Reported, wanted: dict[str, IpLiteral]) -> bool:
+    fault = reported.finding.data
+    return isinstance(fault, WrongHosts) and bool(fault.names) and wanted.keys() >= {*fault.names}
+
+
+def _with_addresses(hosts: Hosts, wanted: dict[str, IpLiteral], tag: str) -> bytes:
+    gone = [
+        (line.address.text, name)
+        for name, address in wanted.items()
+        for line in hosts.mappings(name)
+        if line.literal != address
+        and (line.literal.family == address.family or line.literal.loopback)
+    ]
+    added = [
+        (str(address), name)
+        for name, address in wanted.items()
+        if all(line.literal != address for line in hosts.mappings(name))
+    ]
+    text = add_hosts_lines(remove_host_names(hosts.source.text, gone, tag), added, tag)
+    return text.encode("latin-1")
 
 
 def _is_undecidable_conflict(reported: Reported) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from functools import partial
 
 from hadoctor.command import sh
 from hadoctor.defect import StaleUnit, UnitSetting
@@ -16,16 +17,17 @@ from hadoctor.model.distributions import EDITOR
 from hadoctor.model.pacemaker.agent_info import is_passive
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import competing_units, service_units
-from hadoctor.phrase import EVERY_NODE, IF_WANTED, INTENTIONAL, masked_reason
+from hadoctor.phrase import EVERY_NODE, IF_WANTED, INTENTIONAL, listed, masked_reason
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.context import Context, Repairs, repairs
 from hadoctor.repair.planners.restarts import unmask
 from hadoctor.repair.planners.script import script
+from hadoctor.repair.planners.sound_peers import Peer, SoundPeers
 from hadoctor.repair.planners.systemd import RELOAD, also_units, and_reload, disable, enable, states
 from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.rollout.actions import Execute
+from hadoctor.repair.rollout.actions import UNITS, Execute
 from hadoctor.repair.step import Disruption, Run, WriteFile
-from hadoctor.thing import ThingKind, resources
+from hadoctor.thing import ThingKind, daemon, resources
 from hadoctor.thing import unit as unit_thing
 
 _DROP_IN_DIR = "/etc/systemd/system/corosync.service.d"
@@ -60,6 +62,33 @@ def enable_cluster(context: Context, services: Services, cluster: ClusterContext
             )
         elif unit.unit_file_state.startswith("masked"):
             yield _unmask(context, name, cures, cluster)
+
+
+@repairs("CLU020")
+def start_at_boot_like_peers(context: Context, services: Services, peers: SoundPeers) -> Repairs:
+    for reported in context.findings:
+        names = [name for name in UNITS if daemon(name) in reported.finding.about]
+        disabled = tuple(
+            name
+            for name in names
+            if (unit := services.get(name)) and unit.unit_file_state == "disabled"
+        )
+        agreed = peers.agreed(partial(_enabled_among, disabled))
+        if agreed and agreed[0]:
+            yield context.repair(
+                f"start {listed(agreed[0])} at boot, like {listed(agreed[1])}",
+                *map(enable, agreed[0]),
+                cures=(reported,),
+                risk="the node then rejoins the cluster after every reboot",
+                needs_terminal=True,
+            )
+
+
+def _enabled_among(names: tuple[str, ...], peer: Peer) -> tuple[str, ...] | None:
+    services = peer.facts.get(Services)
+    if isinstance(services, Unknown):
+        return None
+    return tuple(name for name in names if (unit := services.get(name)) and unit.enabled)
 
 
 def _unmask(

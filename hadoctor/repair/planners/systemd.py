@@ -69,6 +69,18 @@ def disable(unit: str, *, runtime: bool = False) -> Run:
     )
 
 
+def unmask(unit: str, state: UnitState) -> Run:
+    runtime = state.file_state == "masked-runtime"
+    words = ("--runtime", unit) if runtime else (unit,)
+    return Run(
+        ("systemctl", "unmask", *words),
+        ("systemctl", "mask", *words),
+        link_folders=("/run/systemd/system",) if runtime else LINK_FOLDERS,
+        limit=60.0,
+        undo_is_harmless=True,
+    )
+
+
 def also_units(world: World, *units: str) -> Iterator[str]:
     """Yields the units that systemctl disables together with these, from Also= in their files."""
     shown = show_units(world, units, ("FragmentPath",))

@@ -107,7 +107,10 @@ class Scene:
         self.asked |= {"copies": copies, "findings": [reported.code for reported in findings]}
         return ()
 
-    def _plan_remote_node(self, result, targets, codes, rules, settings, *, selected, upgrade_to):
+    def _plan_remote_node(
+        self, result, targets, codes, rules, settings, *, selected, upgrade_to, peers
+    ):
+        assert result.name not in [peer.name for peer in peers.peers]
         assert (targets, rules.codes, settings) == (DEFAULT_TARGETS, CODES, SETTINGS)
         self.asked |= {"selected": selected, "upgrade_to": upgrade_to}
         return None if result.name in self.lost_at_planning else self._plan(map(finding, codes))
