@@ -7,7 +7,8 @@ The daemons of the nodes run with different keys or ciphers, and reject each oth
 Corosync keeps the key that it has read, even if the file is replaced. So the files can be the same on all nodes while
 each side still forms a cluster of its own. The logs on both ends show that the packets arrive: the network works.
 
-Corosync does not say which key it uses, so of two nodes both are named.
+Corosync does not say which key it uses. A daemon has the old one if its key file is newer than its start or last
+reload. If the times do not tell, both of two nodes are named.
 
 ## When to ignore it
 
@@ -50,6 +51,7 @@ No packet has been rejected for a while:
 * the daemon, started with another key than its peers, which was then replaced by theirs
 """
 
+from hadoctor.facts.node.outdated_key import nodes_with_old_key
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -79,6 +81,19 @@ def running_key_differs(peers: Peers) -> Findings:
         return
     for failure in group_failures(rejecting_pairs(peers)):
         logged = logged_rejections(peers)[failure.ends[0]]
+        paths = failure.paths(separated_pairs(peers))
+        old = nodes_with_old_key({peer.name: peer.facts for peer in failure.ends})
+        if outdated := [peer for peer in failure.ends if peer.name in old]:
+            logged, names = logged_rejections(peers)[outdated[0]], list_names(outdated)
+            yield Finding(
+                f"corosync on {names} still runs with the old key: the key file is newer than the daemon",
+                outdated[0].evidence(logged.origin, logged.line),
+                why="the packets arrive but are rejected; copying a key does not change a running daemon",
+                fix=guided(f"restart the cluster services on {names}"),
+                about=node_things(outdated),
+                data=paths,
+            )
+            continue
         culprit = (
             failure.common_node.name
             if failure.common_node
@@ -93,5 +108,5 @@ def running_key_differs(peers: Peers) -> Findings:
             why="the packets arrive but are rejected; copying a key does not change a running daemon",
             fix=guided(fix),
             about=node_things(failure.suspected_peers),
-            data=failure.paths(separated_pairs(peers)),
+            data=paths,
         )

@@ -114,3 +114,7 @@ class Authkey(NamedTuple):
     """Whether corosync.conf sets its path."""
     etc_in_git: bool = False
     """Whether /etc is a Git working tree (etckeeper)."""
+    written_since_start: float = 0.0
+    """The mtime of the file if it is later than the start of the running corosync; otherwise 0."""
+    changed_since_start: float = 0.0
+    """The same for its ctime."""

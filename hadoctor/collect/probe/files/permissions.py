@@ -6,6 +6,7 @@ from hadoctor.collect.probe.config_files import decode_lines
 from hadoctor.collect.probe.configuration import pacemaker_variable, read_corosync_conf
 from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.files.proxmox import pmxcfs
+from hadoctor.collect.probe.identity.daemons import running_daemons
 from hadoctor.collect.probe.tasks.digests import KeySummary, key_summary
 from hadoctor.collect.probe.world import FileStat, World
 from hadoctor.facts import Missing, Unknown
@@ -157,7 +158,24 @@ def authkey(world: World) -> Authkey | Unknown:
         key.printable,
         entry is not None,
         not isinstance(world.stat("/etc/.git"), Unknown),
+        *times_since_start(world, path),
     )
+
+
+def times_since_start(world: World, path: str) -> tuple[float, float]:
+    """Returns the mtime and the ctime of a file. Each is 0 unless it is known to be later than the start
+    of the running corosync."""
+    world = best_effort(world)
+    stat, daemons = world.stat(path), running_daemons(world)
+    if isinstance(stat, Unknown) or isinstance(daemons, Unknown):
+        return 0.0, 0.0
+    start = next((daemon.started for daemon in daemons if daemon.name == "corosync"), None)
+    if not start or not stat.changed:
+        return 0.0, 0.0
+    # The start of a process is only known to a second.
+    written, changed = (time if time > start + 1 else 0.0 for time in (stat.modified, stat.changed))
+    # An mtime that is later than the ctime was set by a tool, or on a host with another clock.
+    return min(written, changed), changed
 
 
 def _summarize_key(world: World, path: str) -> tuple[FileState, KeySummary] | Unknown:
