@@ -62,6 +62,8 @@ class RolloutRun(NamedTuple):
     """Why it must not be resumed or undone."""
     dependents: Mapping[str, tuple[str, ...]] = {}
     """By node, the other units that were active before the run stopped the cluster there."""
+    unjoined: tuple[str, ...] = ()
+    """The nodes that the run restarts, and that were not members of the cluster before."""
 
     @property
     def is_unfinished(self) -> bool:

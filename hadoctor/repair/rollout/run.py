@@ -21,6 +21,7 @@ from hadoctor.repair.objections import (
     stop_objections,
     unmet_conditions,
     watchdog_objections,
+    why_not_joined,
 )
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.refusal import RefusedError, refuse_any
@@ -92,12 +93,19 @@ def run_rollout(
     try:
         refuse_any(_unfinished_runs(sessions))
         quorate = any(node.quorate for node in monitor.poll().nodes.values())
-        actions = flatten(rollout.actions)
+        actions = [*flatten(rollout.actions)]
+        unjoined = tuple(
+            name
+            for action in actions
+            if isinstance(action, WhileStopped)
+            and any(why_not_joined(monitor.latest, action.nodes))
+            for name in action.nodes
+        )
         names = (action.name for action in actions if isinstance(action, SetProperty))
         properties = {name: get_property(monitor, name) for name in names}
     except RefusedError as error:
         return RunOutcome("", RunState.REFUSED, str(error))
-    run = RolloutRun(identity, title, rollout, properties, quorate=quorate)
+    run = RolloutRun(identity, title, rollout, properties, quorate=quorate, unjoined=unjoined)
     return _advance(TaskRunner(run, sessions, accepted, notify), verify)
 
 
@@ -433,7 +441,15 @@ class TaskRunner:
         action = task.action
         if isinstance(action, WhileStopped):
             self.notify(f"starting {listed(action.units)} on {listed(action.nodes)}")
-            steps.start(self.monitor, action, self.run.dependents, alone=bool(self._isolated))
+            # Going back restores the earlier state, so it cannot demand a join that did not work then.
+            may_stay_alone = self.is_undoing and not {*action.nodes}.isdisjoint(self.run.unjoined)
+            steps.start(
+                self.monitor,
+                action,
+                self.run.dependents,
+                alone=bool(self._isolated),
+                may_stay_alone=may_stay_alone,
+            )
         elif isinstance(action, OnStandby):
             self.notify(f"bringing {action.node} back online")
             steps.end_standby(self.monitor, action.node)

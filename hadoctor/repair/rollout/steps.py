@@ -162,13 +162,15 @@ def start(
     dependents: UnitsByNode,
     *,
     alone: bool = False,
+    may_stay_alone: bool = False,
 ) -> None:
     """Starts the units, and then their `dependents`. Pacemaker only starts on nodes that have joined the
     cluster. `alone` says that they are predicted not to join; then Pacemaker is left to the fallback service,
-    which keeps waiting. The same holds for a share, if the other nodes do not appear."""
+    which keeps waiting. The same holds for a share, if the other nodes do not appear, and with
+    `may_stay_alone` if the nodes do not join soon."""
     sessions, nodes = monitor.sessions, monitor.sessions.reached(action.nodes)
     for unit in action.units:
-        if unit == PACEMAKER and alone:
+        if unit == PACEMAKER and (alone or (may_stay_alone and not _joins_soon(monitor, action))):
             return
         if unit == PACEMAKER and (peers := monitor.rollout.peers):
             (node,) = action.nodes
@@ -192,9 +194,13 @@ def start(
         )
     elif monitor.rollout.peers:
         _meets_peers(monitor, action)
-    elif not alone:
+    elif not (alone or may_stay_alone):
         monitor.wait_until(partial(_unjoined, action))
     sessions.ask_all(nodes, "disarm", START_UNIT)
+
+
+def _joins_soon(monitor: RunMonitor, action: Start | WhileStopped) -> bool:
+    return not wait(lambda: next(iter(_unjoined(action, monitor.poll())), ""), JOIN_TIMEOUT)
 
 
 def _meets_peers(monitor: RunMonitor, action: Start | WhileStopped) -> bool:

@@ -691,6 +691,22 @@ def test_pacemaker_stays_stopped_on_a_node_that_is_alone_after_a_rollback():
     assert not sessions.made("disarm")
 
 
+def test_a_rollback_does_not_wait_again_for_a_join_that_never_worked(predicting, clock):
+    predicting(lambda _: Prediction())
+    sessions, begin = FakeSessions(Cluster("1|23")), clock.now
+    assert_ends(run(sessions, restart("1")), UNDONE, "n1 did not join")
+    assert clock.now - begin < 1.5 * WAIT_TIMEOUT
+    assert sessions.cluster.status.running(COROSYNC) == names("123")
+
+
+def test_a_rollback_starts_pacemaker_if_the_node_joins_after_all(predicting):
+    predicting(lambda _: Prediction())
+    cluster = Cluster("1|23")
+    sessions = FakeSessions(cluster).after("start corosync", lambda: cluster.on("1", side=1))
+    assert_ends(run(sessions.failing("start pacemaker"), restart("1")), UNDONE, "has failed")
+    assert cluster.status.running(PACEMAKER) == names("123")
+
+
 # Runs that stay unfinished.
 
 
