@@ -172,7 +172,9 @@ def _compare_keys(
         if text != value and not _is_link_default(corosync, key, value):
             section, _, name = re.sub(r"\.\d+(?=\.)", "", key).rpartition(".")
             option = entry.option if entry else corosync.schema.option(section, name)
-            changed.append(Difference(key, value, text, entry, option))
+            # Corosync 3 stores an ignored key such as ringnumber, but runs the same with and without it.
+            if not (option and option.why_ignored):
+                changed.append(Difference(key, value, text, entry, option))
     return tuple(changed)
 
 
