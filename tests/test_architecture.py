@@ -16,7 +16,7 @@ PACKAGE = ROOT / "hadoctor"
 # Who may import whom: a package may only import from those before it.
 ORDER = (
     "util host_name command phrase thing condition defect source spelling finding hint target"
-    " syntax edit model facts collect scheduler rule rules engine diagnosis repair generate"
+    " syntax edit model facts collect scheduler rule rules engine diagnosis generate repair"
 ).split()
 UPPER = ["report", "cli"]
 # Inside the model: modules outside packages, and options/, are about corosync and can be used by

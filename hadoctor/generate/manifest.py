@@ -5,9 +5,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from hashlib import sha256
 from typing import NamedTuple
 
-from hadoctor.repair.disk import digest
 from hadoctor.util.formats import GENERATED_FOLDER
 
 MANIFEST_NAME = "SHA256SUMS"
@@ -17,7 +17,7 @@ _MANIFEST_LINE = re.compile(r"([0-9a-f]{64})  (\.gitignore|[A-Za-z0-9][A-Za-z0-9
 
 def manifest(files: Mapping[str, bytes]) -> bytes:
     """Returns the content of SHA256SUMS, in the format that sha256sum can verify."""
-    lines = (f"{digest(files[name])}  {name}\n" for name in sorted(files))
+    lines = (f"{sha256(files[name]).hexdigest()}  {name}\n" for name in sorted(files))
     return (GENERATED_FOLDER.mark_comment + "".join(lines)).encode()
 
 
@@ -52,7 +52,9 @@ def plan_changes(
     def is_generated(name: str) -> bool:
         """Returns whether an existing file is as an earlier run wrote it, or as this run would write it."""
         data = existing[name]
-        return data is not None and (digest(data) == sums.get(name) or data == files.get(name))
+        return data is not None and (
+            sha256(data).hexdigest() == sums.get(name) or data == files.get(name)
+        )
 
     obsolete = [name for name in sums if name in existing and name not in files]
     return FolderChanges(
