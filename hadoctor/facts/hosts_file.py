@@ -48,6 +48,11 @@ class Hosts:
                 places.setdefault(name[0].lower(), []).append((*address.span(), *name.span()))
         return places
 
+    @property
+    def names(self) -> tuple[str, ...]:
+        """Returns all names in lower case, in file order."""
+        return tuple(name.decode("latin-1") for name in self._places)
+
     def mappings(self, name: str) -> tuple[HostsMapping, ...]:
         """Returns the addresses of a name, in file order. `name` has one character per byte, like the
         values of a corosync.conf."""

@@ -11,9 +11,12 @@ from hadoctor.diagnosis.graph import causal_role
 from hadoctor.facts.input_facts import SbdFile
 from hadoctor.facts.interfaces import HostAddress, Interfaces
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.outdated_key import (
+    is_key_newer_than_daemon,
+    nodes_with_old_key,
+    reload_reads_key,
+)
 from hadoctor.facts.node.routing import Route
-from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
@@ -23,12 +26,12 @@ from hadoctor.phrase import listed
 from hadoctor.repair.file_versions import LiveHost, conf_versions, encrypts, key_versions
 from hadoctor.repair.planners.authkey import KEY_MODE
 from hadoctor.repair.planners.cluster_context import ClusterContext
-from hadoctor.repair.planners.context import symptoms_of
 from hadoctor.repair.planners.restarts import drain_restart, restart_all, restart_each
 from hadoctor.repair.planners.sbd_timeouts import align_timeouts
-from hadoctor.repair.planners.script import make_rollout
+from hadoctor.repair.planners.script import rollout_procedure
 from hadoctor.repair.planners.shell_writer import ShellWriter
 from hadoctor.repair.procedure import Procedure
+from hadoctor.repair.proposed_plan import proposed_procedures
 from hadoctor.repair.rollout.actions import (
     Action,
     Execute,
@@ -67,6 +70,16 @@ class _NodeGroups(NamedTuple):
     down: tuple[str, ...]  # the nodes on which corosync does not run
     samples: frozenset[str]
     """The nodes that run the package's sample corosync.conf: each is a cluster of its own, on loopback."""
+    old_key: frozenset[str]
+    """If the partitions reject each other's packets: the nodes that do not run with the key in the files."""
+    newer_key: frozenset[str]
+    """The nodes whose key was written after corosync has read it. It may have been touched only."""
+    reload_reads_key: bool
+    quorate: frozenset[str]
+
+    @property
+    def members_may_have_old_key(self) -> bool:
+        return bool(self.members) and self.newer_key >= self.members.keys()
 
     @property
     def full_stop(self) -> bool:
@@ -86,8 +99,13 @@ def cluster_procedures(
     cluster, except those that a harmless repair removes first. `selected` are the codes to repair."""
     problems = [finding for finding in findings if finding.severity > Severity.INFO]
     causes = [cause for cause in problems if not cause.follows_from and cause.code in selected]
-    planned = [*_plan_netmasks(causes, hosts), *_plan_key_copy(causes, hosts)]
+    planned = [*_plan_netmasks(causes, hosts)]
+    if not any(copy.is_key for copy in transfers):
+        planned += _plan_key_copy(causes, hosts)
+    planned += proposed_procedures(hosts, [hit for hit in findings if hit.code in selected])
     if groups := _group_nodes(transfers, hosts):
+        rejections = [hit for hit in problems if hit.code == "CLU029" and hit.code in selected]
+        planned += _plan_key_reload(groups, transfers, rejections)
         planned += _plan_activation(groups, {copy.node for copy in transfers}, problems, selected)
         planned += _plan_members(groups, {copy.node for copy in transfers if not copy.is_key})
     planned += (*_plan_upgrade(causes, hosts), *_plan_watchdogs(causes, hosts))
@@ -136,16 +154,18 @@ def _group_nodes(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> _N
         return None
     if not transfers and (len(versions[0].nodes) < len(hosts) or _keys_differ(hosts)):
         return None
-    running = [host for host in hosts if not _is_down(host)]
-    clustered = (host for host in running if len(_running_map(host).nodes) > 1)
+    running = [host for host in hosts if not host.is_down]
+    clustered = (host for host in running if len(host.running.nodes) > 1)
     main = max(
-        clustered, key=lambda host: (host.quorate, len(_running_map(host).member_ids)), default=None
+        clustered,
+        key=lambda host: (host.quorate, len(host.running.member_ids), host.name in origins),
+        default=None,
     )
-    joined_ids = _running_map(main).member_ids if main else frozenset()
+    joined_ids = main.running.member_ids if main else frozenset()
     members = [
         host
         for host in running
-        if host is main or (len(joined_ids) > 1 and _running_map(host).member_ids == joined_ids)
+        if host is main or (len(joined_ids) > 1 and host.running.member_ids == joined_ids)
     ]
     # A single node without quorum has nothing to lose, so it counts as `outside` and may be restarted.
     members = members if main and (main.quorate or members[1:]) else []
@@ -156,13 +176,44 @@ def _group_nodes(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> _N
         pacemaker=cluster.pacemaker
         or any(ClusterContext.derived(host.facts).pacemaker for host in running),
     )
+    keyed = {host.name: host.facts for host in running if host.running.encrypts}
     return _NodeGroups(
         cluster,
-        {host.name: _needed_action(host, conf) for host in members},
-        {host.name: _needed_action(host, conf) for host in running if host not in members},
-        tuple(sorted(host.name for host in hosts if _is_down(host))),
-        frozenset(host.name for host in running if _running_map(host).is_package_sample),
+        {host.name: host.required_action(conf) for host in members},
+        {host.name: host.required_action(conf) for host in running if host not in members},
+        tuple(sorted(host.name for host in hosts if host.is_down)),
+        frozenset(host.name for host in running if host.running.is_package_sample),
+        frozenset(nodes_with_old_key(keyed)),
+        frozenset(name for name, facts in keyed.items() if is_key_newer_than_daemon(facts)),
+        reload_reads_key(conf),
+        frozenset(host.name for host in running if host.quorate),
     )
+
+
+def _plan_key_reload(
+    groups: _NodeGroups, transfers: Sequence[Transfer], rejections: list[Reported]
+) -> Iterator[Procedure]:
+    """Makes the members read their key again, if they would otherwise keep out a node that has read it
+    later. Only `rejections` prove that they run with another key, and justify a restart."""
+    members, cluster = tuple(sorted(groups.members)), groups.cluster
+    receivers = {copy.node for copy in transfers if copy.is_key}
+    is_proven = bool(rejections) and not groups.old_key.isdisjoint(members)
+    is_possible = groups.newer_key | receivers >= {*members}
+    if not members or not (
+        is_proven or (is_possible and (receivers or groups.outside or groups.down))
+    ):
+        return
+    title = f"make corosync on {listed(members)} use the new key"
+    cures = rejections if is_proven else []
+    actions: tuple[Action, ...]
+    # A reload would also apply any other edit of corosync.conf.
+    if groups.reload_reads_key and set(groups.members.values()) == {Requires.NOTHING}:
+        actions = Require(Need.MEMBERS, members), Reload(members[0])
+    elif is_proven:
+        actions = Require(Need.OUTSIDE, members), WhileStopped(members, cluster.units)
+    else:
+        return
+    yield rollout_procedure(title, cures, cluster, *actions)._replace(needs_terminal=True)
 
 
 def _plan_activation(
@@ -180,6 +231,11 @@ def _plan_activation(
 
     # A node that a firewall or its own file keeps out is not restarted: it would stop services in vain.
     blocked = {name for finding in problems if separates(finding) for name in finding.on} - copied
+    if groups.old_key and problems_on(("CLU029",), cluster.nodes):
+        # The other nodes already run with the key in the files.
+        blocked |= (
+            {name for name, needs in groups.outside.items() if not needs} - groups.old_key - copied
+        )
     restart = tuple(
         name
         for name, needs in sorted(groups.outside.items())
@@ -195,7 +251,7 @@ def _plan_activation(
     ):
         cures = problems_on((*_OUTDATED_CODES, *_DOWN_CODES), cluster.nodes)
         if not blocked:
-            yield _procedure(
+            yield rollout_procedure(
                 "restart the cluster on all nodes", cures, cluster, *restart_all(cluster)
             )
         return
@@ -213,11 +269,17 @@ def _plan_activation(
         if groups.samples.issuperset(nodes):
             title += ", where corosync still runs with the package's sample file"
         cures = problems_on((*_OUTDATED_CODES, *_DOWN_CODES), nodes)
-        yield _procedure(title, cures, cluster, *outside, WhileStopped(nodes, cluster.units))
+        procedure = rollout_procedure(
+            title, cures, cluster, *outside, WhileStopped(nodes, cluster.units)
+        )
+        # The members must read their key first, or the node may not join, and stay without Pacemaker.
+        is_doubtful = groups.members_may_have_old_key and groups.reload_reads_key
+        ends_quorum = any(name in groups.quorate and not groups.outside[name] for name in restart)
+        yield procedure._replace(needs_terminal=is_doubtful or ends_quorum)
     if start and not (restart and together) and cluster.peers:
         place = "all nodes" if start == cluster.nodes else listed(start)
         begin = Require(Need.DOWN, start), Start(start, cluster.units)
-        yield _procedure(
+        yield rollout_procedure(
             f"start the cluster on {place}", problems_on(_DOWN_CODES, start), cluster, *begin
         )
 
@@ -232,15 +294,15 @@ def _plan_members(groups: _NodeGroups, copied: set[str]) -> Iterator[Procedure]:
     restart = tuple(sorted(name for name, need in needs.items() if need > Requires.RELOAD))
     check = Require(Need.MEMBERS, cluster.nodes)
     if restart and not cluster.can_spare_a_node:
-        yield _procedure(
+        yield rollout_procedure(
             "restart the cluster on all nodes", [], cluster, check, *restart_all(cluster)
         )
         return
     if restart:
         title = f"restart the cluster on {listed(restart)}"
-        yield _procedure(title, [], cluster, check, *restart_each(cluster, restart))
+        yield rollout_procedure(title, [], cluster, check, *restart_each(cluster, restart))
     if Requires.RELOAD in needs.values():
-        yield _procedure(
+        yield rollout_procedure(
             "reload corosync.conf on all nodes", [], cluster, check, Reload(cluster.nodes[0])
         )
 
@@ -249,22 +311,6 @@ def separates(finding: Reported) -> bool:
     """Returns whether a fault of a host or its files keeps corosync from starting or joining."""
     lasting = finding.severity is Severity.ERROR and not finding.code.startswith(("RUN", "CLU"))
     return lasting and bool(finding.finding.blocks or causal_role(finding).causes & _SEPARATES)
-
-
-def _needed_action(host: LiveHost, conf: Corosync) -> Requires | None:
-    drift = host.drift(conf)
-    needs = (setting.required_action for setting in drift or ())
-    return None if drift is None else max(needs, default=Requires.NOTHING)
-
-
-def _is_down(host: LiveHost) -> bool:
-    stack = host.facts.get(Stack)
-    return isinstance(stack, Stack) and stack.corosync is None
-
-
-def _running_map(host: LiveHost) -> RunningMap:
-    running = host.facts.get(RunningMap)
-    return running if isinstance(running, RunningMap) else RunningMap({})
 
 
 def _keys_differ(hosts: Sequence[LiveHost]) -> bool:
@@ -282,7 +328,9 @@ def _plan_upgrade(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterator
         if len(hosts) == len(cluster.nodes) and cluster.can_spare_a_node:
             restarts = (drain_restart(cluster, node) for node in cluster.nodes)
             title = "restart the cluster on one node after the other"
-            yield _procedure(title, cures, cluster, Require(Need.MEMBERS, cluster.nodes), *restarts)
+            yield rollout_procedure(
+                title, cures, cluster, Require(Need.MEMBERS, cluster.nodes), *restarts
+            )
 
 
 def _plan_watchdogs(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterator[Procedure]:
@@ -294,7 +342,7 @@ def _plan_watchdogs(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterat
     files = {node: file.sbd for node, file in settings.items() if isinstance(file, SbdFile)}
     if isinstance(pacemaker, Pacemaker) and files.keys() == {*cluster.nodes}:
         title = "give all nodes the longest SBD_WATCHDOG_TIMEOUT"
-        yield _procedure(title, cures, cluster, *align_timeouts(cluster, pacemaker, files))
+        yield rollout_procedure(title, cures, cluster, *align_timeouts(cluster, pacemaker, files))
 
 
 def _plan_key_copy(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterator[Procedure]:
@@ -311,7 +359,7 @@ def _plan_key_copy(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterato
             Require(Need.OUTSIDE, cluster.peers),
             WhileStopped(cluster.peers, cluster.units, (copy,)),
         )
-        yield _procedure(
+        yield rollout_procedure(
             f"give {cluster.peers[0]} the key of {cluster.local}", cures, cluster, *actions
         )
 
@@ -345,7 +393,7 @@ def _netmask_procedure(
     def command(verb: str, bits: int) -> tuple[str, ...]:
         return "ip", "address", verb, f"{local.literal}/{bits}", "dev", local.interface
 
-    return _procedure(
+    return rollout_procedure(
         f"give {local.literal} on {cluster.local} the netmask /{length} until the next reboot",
         [finding],
         cluster,
@@ -361,10 +409,3 @@ def _netmask_procedure(
 def _local_address(host: LiveHost, address: str) -> HostAddress | None:
     interfaces = host.facts.get(Interfaces)
     return interfaces.find_address(parse(address)) if isinstance(interfaces, Interfaces) else None
-
-
-def _procedure(
-    title: str, cures: list[Reported], cluster: ClusterContext, *actions: Action
-) -> Procedure:
-    run = make_rollout(cluster, *actions)
-    return Procedure(title, symptoms_of(tuple(cures)), "", (), rollouts=(run,) if run else ())

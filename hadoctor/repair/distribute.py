@@ -18,6 +18,7 @@ from hadoctor.repair.file_versions import (
     conf_versions,
     key_versions,
 )
+from hadoctor.repair.preferred_version import preferred_conf, preferred_key
 from hadoctor.repair.transfer import Excluded, Transfer, conf_transfer, key_transfer, may_be_masked
 
 MIN_PYTHON = (3, 10)
@@ -31,10 +32,13 @@ class _SharedFile(NamedTuple):
     """The rule that reports a difference. If the user ignores that rule, the file is not copied."""
     versions: Callable[[Sequence[LiveHost]], tuple[FileVersion, ...]]
     transfer: Callable[[LiveHost, LiveHost], Transfer | Excluded]
+    prefer: Callable[[Sequence[FileVersion], Sequence[LiveHost]], ChosenVersion | None]
 
 
-_KEY_FILE = _SharedFile("authkey", Authkey, "CLU002", key_versions, key_transfer)
-_CONF_FILE = _SharedFile("corosync.conf", CorosyncFile, "CLU001", conf_versions, conf_transfer)
+_KEY_FILE = _SharedFile("authkey", Authkey, "CLU002", key_versions, key_transfer, preferred_key)
+_CONF_FILE = _SharedFile(
+    "corosync.conf", CorosyncFile, "CLU001", conf_versions, conf_transfer, preferred_conf
+)
 
 
 class ManualTransfer(NamedTuple):
@@ -65,14 +69,17 @@ class Proposal(NamedTuple):
         )
 
 
-def proposals(hosts: Sequence[LiveHost], *, everywhere: bool = False) -> tuple[Proposal, ...]:
+def proposals(
+    hosts: Sequence[LiveHost], *, everywhere: bool = False, can_ask: bool = False
+) -> tuple[Proposal, ...]:
     """Returns a proposal for each file that differs; the key first, as corosync needs it for its test.
 
     With `everywhere` (--fix-cluster), nodes with an old Python or corosync 2 also get files, and the hosts'
-    addresses decide a tie."""
+    addresses decide a tie. With `can_ask`, a person will confirm the plan, so a version that is only
+    probably right is proposed too."""
     inline = any(host.conf and host.conf.entry("totem.key") for host in hosts)
     plans = (
-        _proposal(file, hosts, everywhere)
+        _proposal(file, hosts, everywhere, can_ask=can_ask)
         for file in ((_CONF_FILE,) if inline else (_KEY_FILE, _CONF_FILE))
     )
     return tuple(plan for plan in plans if plan is not None)
@@ -89,8 +96,12 @@ def why_unverified(transfer: Transfer, hosts: Sequence[LiveHost]) -> str:
     return "" if same else f"the file still differs between {' and '.join(ends)}"
 
 
-def _proposal(file: _SharedFile, hosts: Sequence[LiveHost], everywhere: bool) -> Proposal | None:
+def _proposal(
+    file: _SharedFile, hosts: Sequence[LiveHost], everywhere: bool, *, can_ask: bool
+) -> Proposal | None:
     versions = file.versions(hosts)
+    if can_ask and file is _KEY_FILE and any(not version.defect for version in versions):
+        versions = key_versions(hosts, with_weak=True)
     missing = tuple(host.name for host in hosts if host.lacks(file.fact))
     if len(versions) + bool(missing) < 2:
         return None
@@ -108,13 +119,20 @@ def _proposal(file: _SharedFile, hosts: Sequence[LiveHost], everywhere: bool) ->
             by_addresses := choose_version(checked, unknown_count, proven=True), ChosenVersion
         ):
             versions, choice = checked, by_addresses
+    if isinstance(choice, NoChoice) and can_ask and not unknown_count:
+        choice = file.prefer(versions, hosts) or choice
     proposal = Proposal(file.name, file.code, versions, missing, choice)
     known = {host.name: host for host in hosts if host.name in compared}
     if isinstance(choice, NoChoice):
         groups = (_transfers(file, version, known) for version in versions if not version.defect)
         fitting = (tuple(copy for copy in group if isinstance(copy, Transfer)) for group in groups)
         return proposal._replace(alternatives=tuple(filter(None, fitting)))
-    copies = list(_transfers(file, choice.version, known))
+    copies = [
+        Excluded(copy.node, copy.why_confirm)
+        if isinstance(copy, Transfer) and copy.needs_terminal and not can_ask
+        else copy
+        for copy in _transfers(file, choice.version, known)
+    ]
     obstacles = {
         copy: _why_manual(copy, known[copy.node], everywhere)
         for copy in copies

@@ -13,13 +13,16 @@ from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node import config_drift
 from hadoctor.facts.node.config_drift import Difference
-from hadoctor.facts.node.files import Authkey, FileState
+from hadoctor.facts.node.files import AUTHKEY, Authkey, FileState
+from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.udp_sockets import Sockets
 from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.finding import Reported, Severity
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.clusters import Cluster
 from hadoctor.model.corosync import Corosync, CorosyncFile
+from hadoctor.model.reload import Requires
 from hadoctor.model.setting_differences import SHARED_SECTIONS, differences
 from hadoctor.repair.rollout.actions import CONF
 from hadoctor.source import Source
@@ -115,6 +118,51 @@ class LiveHost(NamedTuple):
         state = self.facts.get(QuorumState)
         return isinstance(state, QuorumState) and state.quorate
 
+    @property
+    def key_path(self) -> str:
+        return self.key.path if self.key else AUTHKEY
+
+    @property
+    def has_no_usable_key(self) -> bool:
+        return self.key.size < KEY_MIN if self.key else self.lacks(Authkey)
+
+    @property
+    def is_down(self) -> bool:
+        """Returns whether corosync is certainly not running."""
+        stack = self.facts.get(Stack)
+        return isinstance(stack, Stack) and stack.corosync is None
+
+    @property
+    def runs_pacemaker(self) -> bool:
+        stack = self.facts.get(Stack)
+        return isinstance(stack, Stack) and stack.pacemaker is not None
+
+    @property
+    def running(self) -> RunningMap:
+        """Returns the settings of the running corosync; they are empty if it does not answer."""
+        running = self.facts.get(RunningMap)
+        return running if isinstance(running, RunningMap) else RunningMap({})
+
+    @property
+    def foreign_bindnetaddrs(self) -> list[int]:
+        """Returns the links whose bindnetaddr is in no network of the host."""
+        conf, interfaces = self.conf, self.facts.get(Interfaces)
+        if not isinstance(conf, Corosync) or not isinstance(interfaces, Interfaces):
+            return []
+        return [
+            link
+            for link, keys in conf.interfaces.items()
+            if "bindnetaddr" in keys
+            and isinstance(bind := parse(keys["bindnetaddr"].text), IpLiteral)
+            if not (bind.unspecified or interfaces.in_network_of(bind))
+        ]
+
+    def required_action(self, conf: CorosyncFile | None) -> Requires | None:
+        """Returns the reload or restart that makes corosync run with a file; None if that is unknown."""
+        drift = self.drift(conf)
+        needs = (setting.required_action for setting in drift or ())
+        return None if drift is None else max(needs, default=Requires.NOTHING)
+
     def lacks(self, kind: type) -> bool:
         """Returns whether a file certainly does not exist."""
         fact: object = self.facts.get(kind)
@@ -130,6 +178,13 @@ class LiveHost(NamedTuple):
     def runs_with(self, conf: CorosyncFile) -> bool:
         diffs = self.drift(conf)
         return diffs is not None and not any(diff.key.startswith(SHARED_SECTIONS) for diff in diffs)
+
+
+def are_one_cluster(hosts: Sequence[LiveHost]) -> bool:
+    """Returns whether corosync runs on all of these hosts, and they are the members of one partition."""
+    views = {host.running.member_ids for host in hosts}
+    is_alone = any(host.running.is_package_sample for host in hosts)
+    return len(views) == 1 and len(views.pop()) >= len(hosts) and not is_alone
 
 
 def conf_versions(hosts: Sequence[LiveHost]) -> tuple[FileVersion, ...]:
@@ -172,32 +227,49 @@ def check_addresses(version: FileVersion, hosts: Sequence[LiveHost]) -> FileVers
     return version
 
 
-def key_versions(hosts: Sequence[LiveHost]) -> tuple[FileVersion, ...]:
-    """Returns the versions of the authkey. Skips keys that have no digest and cannot be compared."""
+def key_versions(hosts: Sequence[LiveHost], *, with_weak: bool = False) -> tuple[FileVersion, ...]:
+    """Returns the versions of the authkey. A key that is easy to guess has no digest and cannot be compared.
+    It is skipped, or counts as defective `with_weak`."""
     groups: dict[tuple[int, str | None], list[LiveHost]] = {}
     for host in hosts:
-        if (key := host.key) is not None and (key.digest or key.size < KEY_MIN):
+        if (key := host.key) is not None and (key.digest or key.size < KEY_MIN or with_weak):
             groups.setdefault((key.size, key.digest), []).append(host)
     return tuple(
         FileVersion(
             tuple(host.name for host in group),
             tuple(host.name for host in group if host.quorate and encrypts(host.conf)),
-            defect=f"corosync rejects a key of {size} bytes" if size < KEY_MIN else "",
+            defect=_key_defect(size, digest),
         )
-        for (size, _), group in groups.items()
+        for (size, digest), group in groups.items()
     )
+
+
+def _key_defect(size: int, digest: str | None) -> str:
+    if size < KEY_MIN:
+        return f"corosync rejects a key of {size} bytes"
+    return "" if digest else "it is not random"
 
 
 def encrypts(conf: CorosyncFile | None) -> bool:
     return isinstance(conf, Corosync) and conf.crypto.is_enabled
 
 
-@lru_cache(maxsize=32)
 def why_rejected(text: bytes, release: Target) -> str:
-    """Returns why corosync rejects a file on any host, if it does. Ignores settings and suppressions."""
+    """Returns why corosync rejects a file on any host, if it does."""
+    return next((str(hit) for hit in check_conf(text, release) if hit.finding.blocks), "")
+
+
+def count_problems(conf: CorosyncFile | None) -> int:
+    """Returns the number of errors and warnings that a file has on any host."""
+    findings = check_conf(conf.source.data, conf.target) if conf else ()
+    return sum(reported.severity > Severity.INFO for reported in findings)
+
+
+@lru_cache(maxsize=32)
+def check_conf(text: bytes, release: Target) -> tuple[Reported, ...]:
+    """Checks a file, regardless of settings and suppressions."""
     file = corosync_subject(Source(CONF, text), release)._replace(suppression_comments=())
-    report = run([file], select_rules(), DEFAULT_TARGETS._replace(corosync=release))
-    return next((str(reported) for reported in report.findings if reported.finding.blocks), "")
+    return run([file], select_rules(), DEFAULT_TARGETS._replace(corosync=release)).findings
 
 
 def _defect(conf: CorosyncFile) -> str:

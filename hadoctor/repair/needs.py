@@ -14,6 +14,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.repair.jobs import Job, RepairPlan
+from hadoctor.repair.lost_peers import lost_peers
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.step import CuredSymptom, Repair, Run
 from hadoctor.rule import When
@@ -40,6 +41,9 @@ def need_for_other_nodes(plan: RepairPlan, report: Report) -> Need | None:
         for cause in report.causes
         if (cause.finding.code, cause.finding.finding.about) not in cured
     ]
+    # An ignored bindnetaddr is only an info finding, but the peers may show the right one.
+    if any(reported.code == "NET006" for reported in report.findings):
+        return Need.REPAIR
     procedures = (procedure for node in plan.by_hand.values() for procedure in node.procedures)
     if any(procedure.rollouts or procedure.repair for procedure in procedures):
         return Need.REPAIR
@@ -58,6 +62,8 @@ def _may_concern_other_nodes(cause: Cause) -> bool:
 def other_nodes(facts: Facts) -> tuple[str, ...]:
     """Returns the names of the other nodes, from the first source that knows any: corosync, its file, or
     Pacemaker."""
+    if peers := lost_peers(facts):
+        return peers
     cluster, conf, state = (
         ClusterContext.derived(facts),
         facts.get(Corosync),

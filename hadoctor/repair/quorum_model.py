@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator
 
 from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.corosync import running_map
+from hadoctor.collect.probe.files.permissions import times_since_start
 from hadoctor.collect.probe.network.udp import sockets
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.config_drift import running_configuration
@@ -303,6 +304,10 @@ class QuorumModel:
             self.nodes[end] = self.nodes[end]._replace(links=links)
 
     def _runs_with(self, name: str, conf: Corosync) -> bool:
+        """Returns whether a restart would leave a daemon with the same key and the same links."""
+        key = conf.text("totem.keyfile") or AUTHKEY
+        if conf.crypto.is_enabled and any(times_since_start(self._access.world(name), key)):
+            return False
         old = self._running_conf(name, conf)
         return old is None or all(
             edit.required_action < Requires.ROLLING_RESTART for edit in find_changes(old, conf)

@@ -77,7 +77,10 @@ def conf_transfer(source: LiveHost, target: LiveHost) -> Transfer | Excluded:
     concern = "" if old is None or why_rejected(old, target.release) else _MAYBE_ON_PURPOSE
     if source.quorate and not source.runs_with(correct):
         concern = f"corosync on {source.name} does not run with this version"
-    return Transfer(target.name, order, concern, old, new)
+    # Only a bindnetaddr that the node cannot use is left at this point.
+    if lost := _lost_settings(correct, target):
+        concern = f"it would lose its own setting {lost[0]}"
+    return Transfer(target.name, order, concern, old, new, needs_terminal=bool(lost))
 
 
 def key_transfer(source: LiveHost, target: LiveHost) -> Transfer | Excluded:
@@ -138,9 +141,14 @@ def _conf_objection(correct: CorosyncFile, target: LiveHost) -> str:
         return f"its corosync {target.release.name} would reject the file: {why}"
     if correct.entry("totem.nodeid"):
         return "totem.nodeid must be different on each node"
-    new, old = _per_node_settings(correct), _per_node_settings(target.conf) if target.conf else {}
-    lost = [key for key, value in old.items() if new.get(key) != value]
+    useless = {f"totem.interface.{link}.bindnetaddr" for link in target.foreign_bindnetaddrs}
+    lost = [key for key in _lost_settings(correct, target) if key not in useless]
     return f"it would lose its own setting {lost[0]}" if lost else ""
+
+
+def _lost_settings(correct: CorosyncFile, target: LiveHost) -> list[str]:
+    new, old = _per_node_settings(correct), _per_node_settings(target.conf) if target.conf else {}
+    return [key for key, value in old.items() if new.get(key) != value]
 
 
 def _per_node_settings(conf: CorosyncFile) -> dict[str, str]:

@@ -20,6 +20,8 @@ MAX_NODES = 64
 MAX_ADDRESSES = 8
 """Limits on the nodes and on the addresses of each, so that a hostile nodelist cannot make hadoctor open
 thousands of connections."""
+SAMPLE_NODE = {"name": "node1", "ring0_addr": "127.0.0.1"}
+"""The only node in the corosync.conf of Debian's package. It stands for whichever host has that file."""
 _PAIR = re.compile(r"\s*(name|ring\d_addr|cluster_name)\s*:\s*([^\s#}]+)")
 
 
@@ -75,6 +77,8 @@ def read_nodelist(world: World) -> list[NodelistEntry]:
 
     There are at most `MAX_NODES` + 1 entries, so that the caller can tell that there are too many."""
     written = [keys for keys in _node_options(world) if keys][: MAX_NODES + 1]
+    if written == [SAMPLE_NODE]:
+        return []
     by_name: dict[str, NodelistEntry] = {}
     for entry in world.each(partial(_resolve_entry, world), written):
         # If two nodes have the same name, the second one is listed under its first address.

@@ -346,4 +346,5 @@ def running_nodes(
         return []
     user = route.destination.removesuffix(route.host)
     peers = (node.name for node in running.nodes[:MAX_NODES] if node != running.local_node)
-    return [route.destination or first.name, *(user + peer for peer in peers if is_host(peer))]
+    destinations = [user + peer for peer in peers if is_host(peer)]
+    return [route.destination or first.name, *destinations] if destinations else []

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hadoctor.facts.node.files import AUTHKEY
+from hadoctor.facts.node.outdated_key import reload_reads_key
 from hadoctor.facts.node.processes import Stack
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
@@ -48,11 +49,8 @@ def replace_weak_key(context: Context, corosync: Corosync, cluster: ClusterConte
     """Creates a new key for all nodes. This can wait until all are online."""
     if not cluster.all_are_members:
         return
-    # Tested: corosync 3.1.7 reads the key again at a reload, without losing a member.
-    reload = corosync.transport == "knet" and corosync.target.since("3.1")
-    applied = activate(
-        cluster, Requires.RELOAD if reload else Requires.FULL_STOP, new_key(corosync, cluster)
-    )
+    needs = Requires.RELOAD if reload_reads_key(corosync) else Requires.FULL_STOP
+    applied = activate(cluster, needs, new_key(corosync, cluster))
     yield context.procedure(
         "create a new key for all nodes",
         "all nodes need it at the same time",

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from functools import partial
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.corosync import corosync_subject
@@ -46,6 +47,8 @@ class ConfChange(NamedTuple):
     corosync: Target
     preparations: tuple[Action, ...] = ()
     """The actions that the nodes need before they can use the new file."""
+    fallback: tuple[Action, ...] = ()
+    """The preparations that create a key instead, if the nodes turn out not to have the same one."""
 
     def as_install(self, cluster: ClusterContext) -> Install:
         content = TextEdit(self.before, self.after)
@@ -74,8 +77,22 @@ def change_online(cluster: ClusterContext, change: ConfChange) -> Iterator[Proce
         if change.required_action >= Requires.ROLLING_RESTART:
             yield "For the change to take effect, restart corosync on all nodes."
         return
+    yield _online_script(cluster, change)
+    yield from fallback_parts(change, partial(_online_script, cluster))
+
+
+def _online_script(cluster: ClusterContext, change: ConfChange) -> Script:
     applied = activate(cluster, change.required_action, change.as_install(cluster))
-    yield script(cluster, Require(Need.MEMBERS, cluster.nodes), *change.preparations, *applied)
+    return script(cluster, Require(Need.MEMBERS, cluster.nodes), *change.preparations, *applied)
+
+
+def fallback_parts(
+    change: ConfChange, script_of: Callable[[ConfChange], Script]
+) -> Iterator[ProcedurePart]:
+    """Yields the rollout with a new key, for nodes that do not share one. A human only gets a hint."""
+    if change.fallback:
+        yield "This stops if another node lacks the key of this one. Then copy the key there first."
+        yield Script((), script_of(change._replace(preparations=change.fallback)).rollout)
 
 
 def change_offline(cluster: ClusterContext, change: ConfChange) -> Script:

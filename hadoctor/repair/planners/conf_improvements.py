@@ -48,7 +48,7 @@ def prepare_upgrade(
     if not cures or not _can_edit(context, conf, stack, cluster):
         return
     edits = [edit for cure in cures if cure.finding.fix for edit in cure.finding.fix.edits]
-    new = with_next_version(context, data, apply(data, edits))
+    new = with_next_version(context.targets, data, apply(data, edits))
     # Today's release accepts each fix, but they were not tried together.
     check = make_checker(cluster.conf_path, select_rules((), ()), context.targets)
     fixed = ConfFix(data, new, check(data), check(new))

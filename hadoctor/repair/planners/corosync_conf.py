@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 
+from hadoctor.collect.probe.tasks.digests import key_summary
 from hadoctor.command import Command, sh
 from hadoctor.defect import RefusedReload
 from hadoctor.edit import apply, set_value
@@ -27,7 +29,7 @@ from hadoctor.model.outline import outline
 from hadoctor.model.reload import Requires
 from hadoctor.phrase import SAME_FILE
 from hadoctor.repair.disk import digest
-from hadoctor.repair.planners.authkey import new_key
+from hadoctor.repair.planners.authkey import key_path, new_key
 from hadoctor.repair.planners.cluster_context import ClusterContext, local_name
 from hadoctor.repair.planners.conf_change import (
     NEW_CONF,
@@ -37,6 +39,7 @@ from hadoctor.repair.planners.conf_change import (
     check_conf_quietly,
     conf_test_line,
     copy_to_all,
+    fallback_parts,
     parse_conf,
     peer_copy,
     reads_conf,
@@ -55,10 +58,11 @@ from hadoctor.repair.planners.remote_shell import fetch, on_each, scp_host
 from hadoctor.repair.planners.restarts import start_with
 from hadoctor.repair.planners.script import script
 from hadoctor.repair.procedure import Procedure, ProcedurePart, Script
-from hadoctor.repair.rollout.actions import CONF, Need, Require, Start
+from hadoctor.repair.rollout.actions import CONF, Expect, Need, Require, Start
 from hadoctor.repair.step import Disruption, Run
 from hadoctor.source import Span
 from hadoctor.syntax.corosync_tree import Section
+from hadoctor.target import Targets
 
 HARMLESS_OPTIONS = frozenset(option.path for option in (*timers.OPTIONS, *logging.OPTIONS))
 """Options that may differ between the nodes for a while. With different keys, nodes, links or
@@ -284,14 +288,16 @@ def apply_fixes(
     wanted = {(reported.code, reported.severity) for reported in findings}
     before = check(data)
     result = fix(data, check, kinds, lambda item, _, after: (item.code, item.severity) in wanted)
-    return ConfFix(data, with_next_version(context, data, result.data), before, result.report)
+    return ConfFix(
+        data, with_next_version(context.targets, data, result.data), before, result.report
+    )
 
 
-def with_next_version(context: Context, data: bytes, after: bytes) -> bytes:
+def with_next_version(targets: Targets, data: bytes, after: bytes) -> bytes:
     """Returns the changed text `after`, with a higher config_version than `data` if that has one."""
-    model = parse_conf(data, context.targets)
+    model = parse_conf(data, targets)
     version = model.entry("totem.config_version") if model else None
-    new = parse_conf(after, context.targets)
+    new = parse_conf(after, targets)
     entry = new.entry("totem.config_version") if new else None
     if version and version.number is not None and entry and after != data:
         after = apply(after, [set_value(entry.pair, str(version.number + 1))])
@@ -332,8 +338,14 @@ def _change(
     context: Context, fixed: ConfFix, needs: Requires, cluster: ClusterContext
 ) -> ConfChange:
     before, new = (parse_conf(text, context.targets) for text in (fixed.old, fixed.new))
-    key = (new_key(new, cluster),) if before and new and _needs_key(before, new) else ()
-    return ConfChange(fixed.old, fixed.new, needs, context.targets.corosync, key)
+    change = ConfChange(fixed.old, fixed.new, needs, context.targets.corosync)
+    if not (before and new and _needs_key(before, new)):
+        return change
+    key = context.world.on_node(key_summary, key_path(new))
+    if isinstance(key, Unknown) or not key.digest or key.printable or cluster.proxmox:
+        return change._replace(preparations=(new_key(new, cluster),))
+    same_key = Expect(cluster.nodes, ("sha256sum", key_path(new)), key.digest)
+    return change._replace(preparations=(same_key,), fallback=(new_key(new, cluster),))
 
 
 def _certificate_lines(
@@ -371,12 +383,14 @@ def _start_parts(
     if cluster.peers:
         yield from copy_and_start(context, cluster)
     if fixed.cures(cures):
-        change = change_offline(cluster, _change(context, fixed, Requires.FULL_STOP, cluster))
+        needed = _change(context, fixed, Requires.FULL_STOP, cluster)
+        change = change_offline(cluster, needed)
         if all(
             hit.finding.fix and hit.finding.fix.applicability in _AUTOMATIC_FIXES for hit in cures
         ):
             yield "If it runs on no node, change the file on all nodes:"
             yield change
+            yield from fallback_parts(needed, partial(change_offline, cluster))
             yield from _start_here(context, fixed, cluster)
         else:
             yield "If it runs on no node, this change is probably right. Check it, then change all nodes:"

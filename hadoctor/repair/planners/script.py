@@ -10,11 +10,13 @@ from collections.abc import Iterator, Sequence
 
 from hadoctor.command import Command, is_plain, sh
 from hadoctor.engine.diff import masked_diff
+from hadoctor.finding import Reported
 from hadoctor.repair.planners.cluster_context import ClusterContext
+from hadoctor.repair.planners.context import symptoms_of
 from hadoctor.repair.planners.remote_shell import fail_fast
 from hadoctor.repair.planners.restarts import drain_restart, with_standby
 from hadoctor.repair.planners.shell_writer import SET_PATH, STOPS_IF, ShellWriter, new_path
-from hadoctor.repair.procedure import Script
+from hadoctor.repair.procedure import Procedure, Script
 from hadoctor.repair.rollout.actions import (
     CONF,
     Action,
@@ -69,6 +71,14 @@ def make_rollout(cluster: ClusterContext, *actions: Action) -> Rollout | None:
     if cluster.proxmox or unusual or not cluster.nodes or not named <= {*cluster.nodes}:
         return None
     return Rollout(cluster.nodes, actions, max(_disruption(cluster, step) for step in actions))
+
+
+def rollout_procedure(
+    title: str, cures: Sequence[Reported], cluster: ClusterContext, *actions: Action
+) -> Procedure:
+    """Returns a procedure that only hadoctor carries out: it has no lines for a human."""
+    run = make_rollout(cluster, *actions)
+    return Procedure(title, symptoms_of(tuple(cures)), "", (), rollouts=(run,) if run else ())
 
 
 def diff_lines(path: str, edit: TextEdit) -> list[str]:

@@ -42,6 +42,8 @@ _QUERIES = (
     rf"sbd -d {_DISK} dump",
     rf"ip (-[46] route show|-oneline address show to) {_ADDRESS}",
     r"systemctl show --property=MainPID pacemaker",
+    rf"sha256sum {_KEY_PATH.pattern}",
+    r"iptables --version",
 )
 _COMMANDS = (
     r"corosync-quorumtool -e \d{1,5}",
@@ -50,6 +52,7 @@ _COMMANDS = (
     rf"ip address (del|replace) {_ADDRESS}/\d{{1,3}} {_INTERFACE}",
     rf"ip route (del|replace) (blackhole {_ADDRESS}|{_ADDRESS} {_INTERFACE})",
     rf"ip neigh (del|replace) {_ADDRESS} {_INTERFACE}( lladdr {_ADDRESS} nud permanent)?",
+    rf"ip6?tables -[ID] INPUT -s {_ADDRESS} -p udp --dport \d{{1,5}} -j DROP",
     r"systemctl kill --signal=CONT pacemaker",
     r"systemctl (daemon-reload|(mask|unmask|enable) (corosync|corosync-qdevice|pacemaker))",
     r"mkdir -p /etc/systemd/system/sbd\.service\.d",
