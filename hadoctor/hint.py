@@ -27,6 +27,8 @@ class Hint(NamedTuple):
     """Further lines, such as those of a diff."""
     time: float | None = None
     """The time of a change, in seconds since the epoch."""
+    is_related: bool = True
+    """Whether it is about the same thing as the finding. Only a verbose report shows other hints."""
 
 
 class FactDifference(NamedTuple):

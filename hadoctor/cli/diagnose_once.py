@@ -14,12 +14,11 @@ from hadoctor.cli.options import Options
 from hadoctor.cli.output import print_gaps, write_outputs, write_report
 from hadoctor.cli.progress import showing_progress
 from hadoctor.cli.report_options import parse_outputs
-from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.diagnosis.run import Diagnosis, KnownRemedy
 from hadoctor.finding import Severity
 
 if TYPE_CHECKING:
     from hadoctor.engine import Report
-    from hadoctor.repair.node_plan import Plan
 
 
 def run_diagnose(
@@ -35,19 +34,16 @@ def run_diagnose(
     else:
         saved = read_saved_facts(compare)
         diagnosis = with_comparisons(collector.poll(progress=True, thorough=True), compare, saved)
-    for_people = "human" in (options.format, *(destination.format for destination in destinations))
-    plan = (
-        possible_repairs(diagnosis)
-        if for_people and not bundles and diagnosis.snapshots.is_local_only
-        else None
-    )
-    write_report(diagnosis, options, sys.stdout, plan)
+    formats = {options.format, *(destination.format for destination in destinations)}
+    if not bundles and (formats & {"human", "html"} or options.open):
+        diagnosis = diagnosis._replace(remedies=possible_remedies(diagnosis, collector))
+    write_report(diagnosis, options, sys.stdout)
     report = diagnosis.report
     if report.coverage and options.format != "human":
         for line in report.coverage.caveats:
             say(line)
     print_gaps(report, options)
-    write_outputs(diagnosis, options, destinations, plan)
+    write_outputs(diagnosis, options, destinations)
     # The exit code of a plugin is the state in its line.
     if bundles and options.format != "nagios":
         report = _without_expected_gaps(report)
@@ -66,24 +62,18 @@ def _without_expected_gaps(report: Report) -> Report:
     return report._replace(unseen=tuple(unseen))
 
 
-def possible_repairs(diagnosis: Diagnosis) -> Plan | None:
-    """Returns what --fix could do on this node. Returns None if there are only warnings about deliberate
+def possible_remedies(diagnosis: Diagnosis, collector: Collector) -> tuple[KnownRemedy, ...]:
+    """Returns what --fix could do. There is nothing if there are only warnings about deliberate
     choices, as planning takes time."""
     from hadoctor.diagnosis.urgency import may_be_deliberate
 
     report = diagnosis.report
     problems = [reported for reported in report.findings if reported.severity > Severity.INFO]
     if all(map(may_be_deliberate, problems)) and report.count(Severity.ERROR) == 0:
-        return None
-    from hadoctor.collect.probe.machine import Machine
-    from hadoctor.repair.failed_before import defer_failed_here
-    from hadoctor.repair.journal import Journal
-    from hadoctor.repair.node_plan import plan_node
-    from hadoctor.repair.urgency import sort_by_urgency
+        return ()
+    if not (diagnosis.snapshots.is_local_only or diagnosis.snapshots.ssh_results):
+        return ()
+    from hadoctor.repair.offer import known_remedies, offered_repairs
 
-    (node,) = diagnosis.snapshots.members
     with showing_progress("looking for repairs"):
-        planned = defer_failed_here(
-            plan_node(report, node.facts, Machine(), node.targets), Journal()
-        )
-    return sort_by_urgency(planned, report)
+        return known_remedies(offered_repairs(diagnosis, collector.rules, collector.settings))

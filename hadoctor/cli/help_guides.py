@@ -74,9 +74,9 @@ GUIDES = {
     ),
     "diagnose": Guide(
         {
-            COMMON: "--all --on --verbose --fix --fix-cluster --dry-run",
+            COMMON: "--all --on --verbose --fix --dry-run",
             "Where to look": "--probe --compare --watch --wait --interval",
-            "Repairs": "--yes --allow --stop-cluster",
+            "Repairs in scripts": "--yes --allow --fix-cluster --stop-cluster",
             "What to check": "--select --ignore --target --platform --profile",
             "Report": "--format --output --open --color --fail-on",
             **_SETTINGS_GROUP,
@@ -88,8 +88,8 @@ GUIDES = {
             "Diagnose status output or log lines that you paste": "hadoctor diagnose -",
             "Diagnose a support bundle": "hadoctor diagnose report.tar.bz2",
             "List what has changed since a good day": "hadoctor diagnose --compare good.json",
-            "Repair this node, after confirmation": "hadoctor diagnose --fix",
-            "Preview the repairs for all nodes": "hadoctor diagnose --fix-cluster --dry-run",
+            "Repair the cluster, after confirmation": "hadoctor diagnose --fix",
+            "Only show the plan": "hadoctor diagnose --fix --dry-run",
         },
     ),
     "plan": Guide(
@@ -123,7 +123,11 @@ GUIDES = {
         },
     ),
     "why": Guide(
-        {COMMON: "--not-on --all --on", "Report": "--format --color", "Releases": "--target"},
+        {
+            COMMON: "--not-on --all --on",
+            "Report": "--verbose --format --color",
+            "Releases": "--target",
+        },
         {
             "Explain the state of the resource web": "hadoctor why web",
             "Why does it not run on node2?": "hadoctor why web --not-on node2",
@@ -132,7 +136,7 @@ GUIDES = {
         },
     ),
     "undo": Guide(
-        {"Options": "--list --yes", "Repairs made with --fix-cluster": "--all --on --stop-cluster"},
+        {"Options": "--list --yes", "Repairs made over ssh": "--all --on --stop-cluster"},
         {
             "List the repairs of this node": "hadoctor undo --list",
             "Undo the latest one": "hadoctor undo",

@@ -17,7 +17,6 @@ from hadoctor.engine import Report
 if TYPE_CHECKING:
     from hadoctor.cli.options import Options
     from hadoctor.diagnosis.run import Diagnosis
-    from hadoctor.repair.node_plan import Plan
     from hadoctor.report.json_lines import JsonLinesWriter
 
 LISTS_OF_FINDINGS = ("brief", "sarif", "github", "gitlab", "junit")
@@ -46,13 +45,11 @@ def write_report(
     result: Report | Diagnosis,
     options: Options,
     stream: TextIO,
-    plan: Plan | None = None,
     *,
     repairing: bool = False,
 ) -> None:
-    """Writes a report or a diagnosis in the chosen format. `plan` has the repairs that a diagnosis in the
-    human format can offer. `repairing` says that --fix is already running, so the report does not suggest
-    it."""
+    """Writes a report or a diagnosis in the chosen format. `repairing` says that --fix is already running, so
+    the report suggests no command."""
     from hadoctor.report import renderer
 
     report, diagnosis = _report_and_diagnosis(result)
@@ -69,7 +66,6 @@ def write_report(
             stream,
             color=color,
             verbose=options.verbose,
-            plan=plan,
             repairing=repairing,
         )
         if report.comparisons:
@@ -129,7 +125,6 @@ def write_outputs(
     result: Report | Diagnosis,
     options: Options,
     destinations: list[Destination],
-    plan: Plan | None = None,
 ) -> None:
     """Writes the files of --output, and opens the page for --open. An existing file stays if the new one
     cannot be written."""
@@ -145,7 +140,7 @@ def write_outputs(
         read_paths += (entry.path for entry in report.uncounted.inputs)
 
     def render(format_name: str, stream: TextIO) -> None:
-        write_report(result, options._replace(format=format_name, color="never"), stream, plan)
+        write_report(result, options._replace(format=format_name, color="never"), stream)
 
     save_outputs(destinations, render, read_paths, options.paths)
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Any
 
-from hadoctor.cli.diagnose_once import possible_repairs
 from hadoctor.cli.dialogue import print_json
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.command import sh
@@ -32,9 +31,7 @@ def print_conclusion(
     diagnosis = planner.diagnosis
     if outcome.results:
         dialogue.say("")
-        # After a failure no repairs are offered, as the failed one would be among them.
-        offers = planner.scope is Scope.NODE and dialogue.human and not outcome.failed
-        dialogue.show_diagnosis(diagnosis, possible_repairs(diagnosis) if offers else None)
+        dialogue.show_diagnosis(diagnosis)
     problems = any(finding.severity > Severity.INFO for finding in diagnosis.report.findings)
     with planner.access() as access:
         if planner.scope is Scope.NODE:

@@ -111,9 +111,9 @@ class RepairDialogue(Dialogue):
                 self.say(f"- {job.title}: {why}")
                 self._say_undo(run)
 
-    def show_diagnosis(self, diagnosis: Diagnosis, offer: Plan | None = None) -> None:
+    def show_diagnosis(self, diagnosis: Diagnosis) -> None:
         if self.human:
-            write_report(diagnosis, self.report_options, sys.stdout, offer, repairing=True)
+            write_report(diagnosis, self.report_options, sys.stdout, repairing=True)
             if not self._scope.is_local:
                 self.say("")
 

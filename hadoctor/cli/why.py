@@ -23,14 +23,20 @@ from hadoctor.cli.options import (
 )
 from hadoctor.cli.output import use_color
 from hadoctor.cli.progress import showing_progress
+from hadoctor.command import sh
+from hadoctor.diagnosis.next_command import NextCommand
 from hadoctor.diagnosis.recent_incidents import latest_incident
+from hadoctor.diagnosis.related_incidents import is_still_relevant
+from hadoctor.diagnosis.services import overview_of_status
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.host_name import comparable_name
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.phrase import did_you_mean, listed
 from hadoctor.report import why as report
+from hadoctor.report.services import services_line
 from hadoctor.report.terminal import write_terminal
+from hadoctor.report.text import Lines
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.scheduler.situation import has_status
 from hadoctor.scheduler.why.answer import WhyAnswer
@@ -75,6 +81,9 @@ def why(
     all_: AllNodes = False,
     on: On = None,
     format_: Annotated[str, format_option(FORMATS)] = DEFAULT_OPTIONS.format,
+    verbose: Annotated[
+        bool, typer.Option("-v", "--verbose", help="Also show the time line of the last incident.")
+    ] = False,
     target: Target = None,
     color: Color = DEFAULT_OPTIONS.color,
 ) -> None:
@@ -84,7 +93,7 @@ def why(
     if color not in COLOR_CHOICES:
         fail(f"--color takes {', '.join(COLOR_CHOICES)}, not {color!r}", Exit.USAGE)
     nodes = on or ([] if all_ else None)
-    run_why(WhyArguments(name, not_on, inputs or (), nodes, target or ()), format_, color)
+    run_why(WhyArguments(name, not_on, inputs or (), nodes, target or ()), format_, color, verbose)
 
 
 SCHEDULER_TIMEOUT = 60.0
@@ -108,9 +117,9 @@ class WhyArguments(NamedTuple):
     target: Sequence[str]
 
 
-def run_why(query: WhyArguments, format_: str, color: str) -> NoReturn:
-    """Answers the question and exits. The answer is printed before the logs are read, which can take a
-    while."""
+def run_why(query: WhyArguments, format_: str, color: str, verbose: bool = False) -> NoReturn:
+    """Answers the question and exits. The services and the cause are printed before the logs are read, which
+    can take a while."""
     if "-" in query.inputs:
         _buffer_stdin()
     cluster = read_cluster(query.inputs, query.on, query.target)
@@ -125,7 +134,8 @@ def run_why(query: WhyArguments, format_: str, color: str) -> NoReturn:
     if explanation and isinstance(cluster, ClusterInput):
         explanation = _with_dead_services(explanation, cluster)
     if explanation and format_ == "human":
-        write_terminal(report.lines(explanation), sys.stdout, color=use_color(color))
+        lines = (*_services_lines(cluster), *report.cause_lines(explanation))
+        write_terminal(lines, sys.stdout, color=use_color(color))
         sys.stdout.flush()
     history = (
         None if isinstance(cluster, ClusterInput) and cluster.only_file else _read_history(query)
@@ -140,16 +150,46 @@ def run_why(query: WhyArguments, format_: str, color: str) -> NoReturn:
         say(answer.why)
     if format_ == "json":
         report.write_json(query.name, explanation, past, sys.stdout)
-    elif past:
-        write_terminal(
-            report.past_lines(past, in_full=not explanation), sys.stdout, color=use_color(color)
-        )
+    else:
+        ending = _ending_lines(explanation, past, cluster, query, verbose)
+        write_terminal(ending, sys.stdout, color=use_color(color))
     if explanation is None and not query.inputs:
         sys.exit(Exit.INPUT)
     if past and not (explanation or past.incident or past.history.complete):
         fail(f"cannot explain {query.name!r}: {_DAMAGED_LOGS}", Exit.INPUT)
     healthy = explanation.well if explanation else not (past and past.incident)
     sys.exit(Exit.CLEAN if healthy else Exit.FINDINGS)
+
+
+def _services_lines(cluster: ClusterInput | Unknown) -> Lines:
+    """Yields the services and an empty line, unless the input has no status."""
+    if isinstance(cluster, ClusterInput) and (state := cluster.state()):
+        dead = [(node, service.resource) for node, service in cluster.dead_services]
+        yield from (services_line(overview_of_status(state, cluster.facts, dead)), [])
+
+
+def _ending_lines(
+    answer: WhyAnswer | None,
+    past: report.PastIncident | None,
+    cluster: ClusterInput | Unknown,
+    query: WhyArguments,
+    verbose: bool,
+) -> Lines:
+    """Yields what follows the cause: the incident behind it, and what to do."""
+    if past and (verbose or not answer):
+        yield from report.past_lines(past, in_full=not answer)
+    elif past and past.incident and answer:
+        failed = () if answer.well else _resource_names(answer.name, cluster)
+        if is_still_relevant(past.incident, answer.name, failed):
+            yield from report.incident_lines(past)
+    if answer:
+        nodes = () if query.on is None else ("--on", ",".join(query.on)) if query.on else ("--all",)
+        command = (
+            sh("hadoctor diagnose -- {}", query.inputs)
+            if query.inputs
+            else sh("hadoctor diagnose {}", nodes)
+        )
+        yield from report.remedy_lines(answer, NextCommand(command.strip()))
 
 
 def _with_dead_services(answer: WhyAnswer, cluster: ClusterInput) -> WhyAnswer:
@@ -295,15 +335,19 @@ def _read_history(query: WhyArguments) -> History | None:
         return None
 
 
+def _resource_names(name: str, cluster: ClusterInput | Unknown) -> set[str]:
+    """Returns the name of a resource with those of its members."""
+    resource = cluster.pacemaker.resources.get(name) if isinstance(cluster, ClusterInput) else None
+    return (
+        {member.id for member in resource.walk()} if resource else {without_instance_number(name)}
+    )
+
+
 def _latest_incident(
     history: History, name: str, cluster: ClusterInput | Unknown
 ) -> report.PastIncident:
     """Returns the latest incident that concerns a resource or node."""
-    resource = cluster.pacemaker.resources.get(name) if isinstance(cluster, ClusterInput) else None
-    names = (
-        {member.id for member in resource.walk()} if resource else {without_instance_number(name)}
-    )
-    incident = latest_incident(history, [name], names)
+    incident = latest_incident(history, [name], _resource_names(name, cluster))
     return report.PastIncident(
         history, incident, bool(incident or _resolve_name(name, history.nodes))
     )

@@ -6,12 +6,14 @@ which has the steps of `hadoctor check`.
 * `input_files` reads the files to diagnose. `bundles` and `bundle_facts` make snapshots from support
   bundles, and `pasted_parts` and `pasted_nodes` from pasted text. `wanted_output` says what to paste next.
 * `cluster_members` says which nodes belong to one cluster.
-* `graph` says which condition leads to which, and `urgency` ranks findings.
+* `graph` says which condition leads to which, `urgency` ranks findings, and `harm` puts outages first.
+* `services` gives the first part of a report, and `next_command` the last.
 * `root_causes/` arranges the findings as root causes with their consequences.
 * `advice` rewrites the next step of a finding with what is known about the whole cluster, and
   `ssh_failures` names the cause that also keeps ssh from a node.
 * `history/` reconstructs past incidents from the logs. `recent_incidents` finds those of a diagnosis, and
-  `incident_causes` joins them with the causes. `current_transition` says what the cluster is doing now.
+  `incident_causes` joins them with the causes. `related_incidents` says which of the others matter, and
+  `current_transition` what the cluster is doing now.
 * `hints/` adds recent changes to the causes, and `comparison/` differences from healthy nodes or saved
   facts. `correlation` says which changes can lead to which failures, for these two and for `history/`.
 * `health` gives the verdict that every format prints, and `coverage` says what it does not cover.

@@ -290,7 +290,7 @@ class _IncidentLinker:
                     message=f"{root.finding.message}; {self._sentence(incident)}"
                 )
             if advice and finding.fix and not finding.fix.edits:
-                return finding._replace(fix=guided(f"{advice}. Afterwards: {finding.fix.title}"))
+                return finding._replace(fix=guided(f"{finding.fix.title}; afterwards, {advice}"))
             return finding
         names = sorted(self.roster.nodes_about(root))
         if not frozenset() < self._canonical_names(names) <= went_down:
@@ -299,13 +299,15 @@ class _IncidentLinker:
         if isinstance(finding.data, Alive) and not orderly:
             return finding._replace(guess="", by_exclusion=False)
         start = sh("systemctl start pacemaker")
-        step = f"{advice}; then" if advice else "to bring it back,"
+        later = f"; afterwards, {advice}" if advice else ""
         return finding._replace(
             guess="",
             by_exclusion=False,
             why=f"{listed(names)} {'have' if names[1:] else 'has'} not rejoined since",
             notes=tuple(self._notes(incident)),
-            fix=guided(f"{step} boot {listed(names)} if needed, and run there: {start}"),
+            fix=guided(
+                f"to bring it back, boot {listed(names)} if needed, and run there: {start}{later}"
+            ),
         )
 
     def _has_failed_since(self, reported: Reported, incident: Incident) -> bool:
@@ -439,9 +441,9 @@ class _IncidentLinker:
         if any(incident.fenced for incident in self.history.incidents) or not any(
             # The history may lack a fencing that the facts show: a fenced node does not log its own fencing,
             # and an older fencing is not in the logs that were read.
-            rank < FENCING_SIGN_COUNT
+            sign.rank < FENCING_SIGN_COUNT
             for member in self.snapshots.members
-            for rank, _, _ in incident_signs(member)
+            for sign in incident_signs(member)
         ):
             return (
                 self._sentence(main_incident(self.history._replace(incidents=undescribed)))

@@ -9,6 +9,7 @@ import os
 import time
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.collect.snapshots import Member, Snapshots
 from hadoctor.facts.logs.events import LOOKBACK_SECONDS
@@ -122,19 +123,26 @@ FENCING_SIGN_COUNT = 2
 """How many entries at the start of INCIDENT_SIGNS say that a node was fenced."""
 
 
+class IncidentSign(NamedTuple):
+    rank: int
+    """The position of its kind in INCIDENT_SIGNS."""
+    age: float
+    text: str
+    node: str
+    """The node that was fenced, or should have been; otherwise empty."""
+    resource: str
+    """The resource that failed; otherwise empty."""
+
+
 def describe_recent_incident(members: Sequence[Member]) -> str:
     """Returns a line with the most severe sign of an incident and its age, or an empty string. It names no
     cause."""
     worst = min((sign for member in members for sign in incident_signs(member)), default=None)
-    if worst is None:
-        return ""
-    _, age, description = worst
-    return f"{description} {ago(age)}"
+    return f"{worst.text} {ago(worst.age)}" if worst else ""
 
 
-def incident_signs(member: Member) -> Iterator[tuple[int, float, str]]:
-    """Yields the rank, the age in seconds and the description of each recent sign of an incident on a
-    node."""
+def incident_signs(member: Member) -> Iterator[IncidentSign]:
+    """Yields each recent sign of an incident on a node."""
     log, fencing = member.facts.get(Log), member.facts.get(FenceHistory)
     if not isinstance(log, Log):
         return
@@ -151,4 +159,8 @@ def incident_signs(member: Member) -> Iterator[tuple[int, float, str]]:
     for kind, event_time, values in events:
         if event_time > log.now - LOOKBACK_SECONDS:
             words = INCIDENT_SIGNS[kind].format_map(defaultdict(str, values, node=member.name))
-            yield list(INCIDENT_SIGNS).index(kind), log.now - event_time, words
+            target = member.name if kind == "sbd" else values.get("target", "")
+            rank = list(INCIDENT_SIGNS).index(kind)
+            yield IncidentSign(
+                rank, log.now - event_time, words, target, values.get("resource", "")
+            )

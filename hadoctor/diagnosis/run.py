@@ -13,12 +13,15 @@ from hadoctor.diagnosis.advice import with_advice, with_likely_cause, with_quoru
 from hadoctor.diagnosis.comparison.healthy_nodes import with_differences
 from hadoctor.diagnosis.coverage import coverage_of
 from hadoctor.diagnosis.graph import causal_role, compares_nodes
+from hadoctor.diagnosis.harm import outages_first
 from hadoctor.diagnosis.hints.changes import with_changes
 from hadoctor.diagnosis.incident_causes import with_incidents
 from hadoctor.diagnosis.planned_states import planned_states
 from hadoctor.diagnosis.recent_incidents import find_history
+from hadoctor.diagnosis.related_incidents import with_related_incident
 from hadoctor.diagnosis.root_causes.grouping import group_by_cause
 from hadoctor.diagnosis.root_causes.located import finding_key
+from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.ssh_failures import with_ssh_hints
 from hadoctor.diagnosis.urgency import is_current_problem, layer_of_code
 from hadoctor.engine import Report, Skipped
@@ -32,13 +35,27 @@ from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.peers import cib_version
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.finding import Reported, Severity
-from hadoctor.thing import ThingKind
+from hadoctor.thing import Thing, ThingKind
 
 if TYPE_CHECKING:
     from hadoctor.facts.logs.incidents import History
 
 
 OUTDATED_CIB = "this copy of the CIB is outdated, and will be replaced when the node joins"
+
+
+class KnownRemedy(NamedTuple):
+    """A repair, or a procedure for a human, that was planned for some findings."""
+
+    title: str
+    cures: frozenset[tuple[str, tuple[Thing, ...]]]
+    """The code of each finding, and what it is about."""
+    is_automatic: bool
+    command: str = ""
+    """The command of a procedure that consists of nothing else."""
+
+    def cures_any(self, findings: Sequence[Reported]) -> bool:
+        return any((reported.code, reported.finding.about) in self.cures for reported in findings)
 
 
 class Diagnosis(NamedTuple):
@@ -49,11 +66,8 @@ class Diagnosis(NamedTuple):
     snapshots: Snapshots
     history: History | None = None
     """The incidents in bundles or pasted logs, if there are any."""
-
-    @property
-    def recent(self) -> str:
-        """Returns a line about an incident of live nodes that no finding describes."""
-        return self.report.account.recent
+    remedies: tuple[KnownRemedy, ...] = ()
+    """What `diagnose --fix` could do about the findings; empty unless that was looked for."""
 
     @property
     def facts(self) -> Facts:
@@ -78,7 +92,7 @@ def diagnose(
     )
     options = rules, members[0].targets, settings
     report = run(
-        inputs, *options, per_node=True, routes=routes, why_arguments=_source_arguments(snapshots)
+        inputs, *options, per_node=True, routes=routes, why_arguments=source_arguments(snapshots)
     )
     report = report._replace(findings=_without_repeated_failures(report.findings))
     report = explain_report(without_outdated_cibs(report, members), snapshots, history)
@@ -127,7 +141,7 @@ def _without_repeated_failures(findings: Sequence[Reported]) -> tuple[Reported, 
     )
 
 
-def _source_arguments(snapshots: Snapshots) -> tuple[str, ...]:
+def source_arguments(snapshots: Snapshots) -> tuple[str, ...]:
     """Returns the command line arguments with which another hadoctor command examines the same cluster."""
     if snapshots.ssh_results:
         return (
@@ -152,6 +166,9 @@ def explain_report(report: Report, snapshots: Snapshots, history: History | None
         for cause in causes
         for part in with_quorum_wait_first(cause)
     ]
+    if causes[1:]:
+        causes = outages_first(causes, service_overview(snapshots))
+    account = with_related_incident(account, causes, snapshots)
     findings = (*(reported for cause in causes for reported in cause.findings), *infos)
     coverage = coverage_of(snapshots, causes)
     return report._replace(

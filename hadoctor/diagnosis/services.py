@@ -113,7 +113,7 @@ def overview_of_status(
     if "resources" in state.missing_parts or (state.is_pasted and not state.resources):
         return ServiceOverview(why_unknown="the text does not list the resources")
     if not state.dc and "dc" not in state.missing_parts:
-        return ServiceOverview(why_unknown="Pacemaker has no designated controller (DC)")
+        return ServiceOverview(why_unknown="Pacemaker has no designated controller")
     if not state.resources:
         return ServiceOverview(why_none="no resources are configured")
     pacemaker, reasons = facts.get(Pacemaker), facts.get(Reasons)

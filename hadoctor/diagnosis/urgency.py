@@ -10,7 +10,7 @@ from collections.abc import Iterable, Sequence
 from hadoctor.engine import Cause
 from hadoctor.engine.registry import rule_of
 from hadoctor.facts.node.action_failures import FailedOn
-from hadoctor.finding import Reported
+from hadoctor.finding import Reported, Severity
 from hadoctor.rule import FAMILIES, LAYERS, When
 
 WHEN_BY_URGENCY = (When.NOW, When.NOW_WITHOUT_OUTAGE, When.SETUP, When.PAST)
@@ -54,6 +54,13 @@ def report_section(findings: Sequence[Reported]) -> When:
     """Returns the section of the report for a cause. `findings` is the root finding followed by its
     consequences."""
     return When.NOW if is_current_problem(findings) else when_of(findings[0])
+
+
+def shown_severity(reported: Reported, cause: Sequence[Reported]) -> Severity:
+    """Returns the severity by which a finding rates its layer. `cause` are all findings of its cause. An
+    error that breaks nothing at present counts as a warning, so that a working layer does not look broken."""
+    is_advice = report_section(cause) in (When.SETUP, When.PAST)
+    return min(reported.severity, Severity.WARNING) if is_advice else reported.severity
 
 
 def count_urgent(causes: Sequence[Sequence[Reported]]) -> int:

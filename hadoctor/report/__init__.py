@@ -1,9 +1,9 @@
 """Writes reports as text. Each renderer writes a Report to a stream.
 
 * Each choice of `--format` has a module of its name, such as `human`, `json_lines` or `sarif`.
-* `diagnosis` shows a diagnosis as a `board`, a `cluster_board` or for `pasted` text, with its `causes`,
-  `hints` and `next_step`. `screen` chooses the `detail` that fits. `layer_status` rates each layer, and
-  `grid` draws the table of nodes.
+* `diagnosis` shows a diagnosis as a `board`, a `cluster_board` or for `pasted` text, with its `services`,
+  `causes`, `hints` and `next_step`, in some `detail`. `layer_status` rates each layer, and `grid` draws the
+  table of nodes.
 * `bundles`, `comparison`, `planned_work`, `uncounted`, `upgrade` and `verdict` add the sections of these
   names, and `summary` ends the report.
 * `repairs`, `rollout`, `distribution`, `jobs` and `job_result` show repairs.

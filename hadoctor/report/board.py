@@ -1,30 +1,31 @@
 """The board: the terminal report of `hadoctor diagnose` for one node.
 
-It rates the layers (corosync, quorum, fencing and so on), then shows the current problems with the likeliest
-cause first, then the less urgent findings. Without -v, it has as much detail as fits on one screen."""
+It rates the layers (corosync, quorum, fencing and so on). Then it shows the services, the current problems
+with the likeliest cause first, the less urgent findings, and the next command."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.diagnosis.health import HealthVerdict, judge_health
+from hadoctor.diagnosis.health import HealthVerdict, Operation, judge_health, judge_operation
 from hadoctor.diagnosis.urgency import (
     count_urgent,
     layer_of,
-    report_section,
+    shown_severity,
 )
 from hadoctor.engine.registry import rule_of
 from hadoctor.facts.node.gaps import ClusterPart
 from hadoctor.finding import Reported, Severity
+from hadoctor.phrase import listed
 from hadoctor.report.causes import (
     FoldedCause,
-    cause_in_one_line,
     cause_lines,
+    causes_by_section,
     fold_causes,
     full_cause_lines,
-    select_causes,
-    with_remedy,
+    merge_repeats,
+    short_cause_lines,
 )
 from hadoctor.report.detail import Detail
 from hadoctor.report.entry import finding_lines
@@ -40,14 +41,17 @@ from hadoctor.report.layer_status import (
     why_broken,
     why_unverified,
 )
-from hadoctor.report.screen import fit_screen, last_cause_lines
+from hadoctor.report.next_step import next_line, with_remedy
+from hadoctor.report.services import WORKS, services_line
 from hadoctor.report.short_entry import short_lines
 from hadoctor.report.text import HANG, Lines, Piece, plural, printable, shortened
 from hadoctor.rule import LAYERS, When
 
 if TYPE_CHECKING:
+    from hadoctor.diagnosis.next_command import NextCommand
+    from hadoctor.diagnosis.run import KnownRemedy
+    from hadoctor.diagnosis.services import ServiceOverview
     from hadoctor.engine import Report
-    from hadoctor.repair.node_plan import Plan
 
 SECTION_TITLES = {
     When.NOW_WITHOUT_OUTAGE: "in the current state:",
@@ -55,6 +59,9 @@ SECTION_TITLES = {
     When.PAST: "in the logs:",
 }
 """The section titles for findings that do not disrupt the cluster now."""
+MAX_ADVICE = 8
+"""The number of warnings about the configuration or the past that are listed if there is no current
+problem."""
 COLUMNS = 110
 """The width of the table of layers if the output has no limit."""
 
@@ -68,10 +75,10 @@ class BoardInfo(NamedTuple):
     """A summary of the cluster's state, for the last line of a healthy node."""
     unused_layers: tuple[str, ...] = ()
     """The layers that the node does not have: a cluster can do without Pacemaker."""
-    plan: Plan | None = None
+    remedies: tuple[KnownRemedy, ...] = ()
     """What `diagnose --fix` could do about the findings."""
-    next_step: str = ""
-    """A phrase with the command that plans repairs, if there is no `plan`."""
+    services: ServiceOverview | None = None
+    next_command: NextCommand | None = None
     is_local_only: bool = False
     """Whether only this node was diagnosed."""
     noted_findings: tuple[Reported, ...] = ()
@@ -81,52 +88,54 @@ class BoardInfo(NamedTuple):
 def document(report: Report, board_info: BoardInfo, verbose: bool, columns: int = COLUMNS) -> Lines:
     """Yields the lines of the whole report. `columns` is its width, or 0 for no limit."""
     board_info = board_info._replace(noted_findings=tuple(_notable_infos(report, board_info)))
-    causes = [with_remedy(board_info.plan, cause) for cause in fold_causes(report.causes)]
-    verdict = judge_health(report)
-    layers = list(
-        (_layer_table if verbose else _layer_summary)(report, causes, board_info, columns)
-    )
+    causes = fold_causes(report.causes)
+    yield from headline_lines(report)
+    yield [HANG, ("path", printable(board_info.title))]
+    yield from (_layer_table if verbose else _layer_summary)(report, causes, board_info, columns)
+    yield from body_lines(report, judge_health(report), board_info, verbose, columns)
 
-    def render(detail: Detail) -> Lines:
-        yield [HANG, ("path", printable(board_info.title))]
-        yield from layers
-        yield []
-        yield from body_lines(report, causes, verdict, board_info, detail, columns)
 
-    return fit_screen(report, causes, render, columns, verbose=verbose)
+def headline_lines(report: Report) -> Lines:
+    """Yields the line that says what the cluster is doing now, if it does anything."""
+    if report.account.headline:
+        yield [HANG, ("warning", printable(report.account.headline))]
 
 
 def body_lines(
     report: Report,
-    causes: Sequence[FoldedCause],
     verdict: HealthVerdict,
     board_info: BoardInfo,
-    detail: Detail,
+    verbose: bool,
     columns: int,
     background: Iterable[list[Piece]] = (),
+    gaps: Iterable[list[Piece]] = (),
 ) -> Lines:
-    """Yields the lines below the status of the layers. `background` follows the findings."""
-    yield from _problem_lines(causes, detail, columns)
-    if detail.short:
+    """Yields the lines below the status of the layers. `background` follows the findings, and `gaps` the
+    verdict."""
+    if board_info.services:
+        yield services_line(board_info.services)
+    yield []
+    causes = [
+        with_remedy(board_info.remedies, cause, verbose=verbose)
+        for cause in fold_causes(report.causes)
+    ]
+    yield from _problem_lines(causes, verbose, columns)
+    if count_urgent([cause.findings for cause in causes]):
         board_info = board_info._replace(noted_findings=())
-    if board_info.noted_findings and not detail.verbose:
+    if board_info.noted_findings and not verbose:
         yield [("plain", "for information:")]
         yield from (
             line for info in board_info.noted_findings for line in short_lines(ShownFinding(info))
         )
         yield []
     yield from background
-    if report.account.recent:
+    if report.account.recent and (verbose or report.account.is_recent_related):
         yield [HANG, ("warning", printable(report.account.recent))]
-    yield from remaining_lines(report, detail.verbose, columns)
-    if detail.cause_last:
-        yield from last_cause_lines(report, causes, columns)
-    offer = board_info.next_step
-    if board_info.plan is not None and causes:
-        from hadoctor.report.repairs import describe_repairs
-
-        offer = describe_repairs(board_info.plan, causes[0].findings)
-    yield from _closing_lines(report, verdict, board_info, causes, offer, detail.verbose)
+    yield from remaining_lines(report, verbose, columns)
+    yield from _closing_lines(report, verdict, board_info, causes, verbose)
+    yield from gaps
+    if board_info.next_command:
+        yield next_line(board_info.next_command)
 
 
 def remaining_lines(report: Report, verbose: bool, columns: int) -> Lines:
@@ -157,7 +166,7 @@ def _layer_summary(
     signs, gaps = {}, []
     for name in LAYERS:
         if findings := _findings_of_layer(causes, name):
-            signs[name] = BOARD_SIGNS[max(reported.severity for reported in findings)]
+            signs[name] = _sign_of(findings, causes)
         elif name in board_info.unused_layers:
             continue
         elif why_broken(report, name):
@@ -212,12 +221,24 @@ def _layer_table(
         room = columns - LAYER_WIDTH - 6 - len(first.code) - len(more)
         message = shortened(printable(first.finding.message), room)
         yield [
-            _indented_sign(BOARD_SIGNS[worst]),
+            _indented_sign(_sign_of(findings, causes)),
             ("plain", f" {name:<{LAYER_WIDTH}} "),
             ("code", first.code),
             ("plain", f" {message}"),
             ("dim", more),
         ]
+
+
+def _sign_of(findings: Sequence[Reported], causes: Sequence[FoldedCause]) -> Piece:
+    """Returns the sign for the findings of a layer."""
+    return BOARD_SIGNS[
+        max(
+            shown_severity(reported, cause.findings)
+            for cause in causes
+            for reported in cause.findings
+            if reported in findings
+        )
+    ]
 
 
 def _findings_of_layer(causes: Sequence[FoldedCause], name: str) -> list[Reported]:
@@ -266,31 +287,35 @@ def _indented_sign(sign: tuple[str, str]) -> Piece:
     return sign[0], f"  {sign[1]}"
 
 
-def _problem_lines(causes: Sequence[FoldedCause], detail: Detail, columns: int) -> Lines:
-    """Yields the current problems, then the other findings by section, then those that are only counted.
+def _problem_lines(causes: Sequence[FoldedCause], verbose: bool, columns: int) -> Lines:
+    """Yields the current problems, then the other findings by section, then the advice that is only counted.
 
-    Without -v, a finding in a section is shown in full only if it is an error and there is no current
-    problem."""
-    causes, unlisted = select_causes(causes, detail)
-    count = count_urgent([cause.findings for cause in causes])
-    yield from full_cause_lines(causes[:count], columns, detail)
-    for when, title in SECTION_TITLES.items():
-        section = [
-            cause
-            for cause in causes[max(count, detail.cause_last) :]
-            if report_section(cause.findings) is when
-        ]
-        lines: list[list[Piece]] = [[("plain", title)]] if section else []
+    Without -v, only the first cause is shown in full, and only if it is a current problem or an error."""
+    detail = Detail.VERBOSE if verbose else Detail.SHORT
+    causes = causes if verbose else merge_repeats(causes)
+    sections = causes_by_section(causes)
+    current = sections.pop(When.NOW)
+    yield from full_cause_lines(current, columns, detail)
+    advice = [
+        cause
+        for when in (When.SETUP, When.PAST)
+        for cause in sections[when]
+        if all(reported.severity < Severity.ERROR for reported in cause.findings)
+    ]
+    counted = [] if verbose else advice[0 if current else MAX_ADVICE :]
+    for when, section in sections.items():
+        lines: list[list[Piece]] = []
         for cause in section:
-            reported = cause.shown.reported
-            if detail.short and cause is not causes[0]:
-                lines.append(cause_in_one_line(cause, columns))
-            elif detail.verbose or (not count and reported.severity is Severity.ERROR):
+            if verbose or (cause is causes[0] and cause.shown.reported.severity is Severity.ERROR):
                 lines += [*cause_lines(cause, detail, columns), []]
-            else:
-                lines += cause_lines(cause, detail, columns, with_evidence=False)
-        yield from (*lines, []) if lines and lines[-1] else lines
-    yield from unlisted
+            elif cause not in counted:
+                lines += short_cause_lines(cause, with_fix=not current)
+        if lines:
+            yield [("plain", SECTION_TITLES[when])]
+            yield from (*lines, []) if lines[-1] else lines
+    if counted:
+        codes = listed(dict.fromkeys(cause.shown.reported.code for cause in counted), 4)
+        yield [HANG, ("warning", f"-v shows {plural(len(counted), 'more warning')}: {codes}")]
 
 
 def _closing_lines(
@@ -298,15 +323,17 @@ def _closing_lines(
     verdict: HealthVerdict,
     board_info: BoardInfo,
     causes: Sequence[FoldedCause],
-    repair_offer: str,
     verbose: bool,
 ) -> Lines:
-    """Yields the closing lines. The verdict comes last, so that it stays on the screen.
-
-    `repair_offer` is the phrase from `describe_repairs`."""
+    """Yields what else can be shown, what was not checked, and the verdict."""
     infos = report.count(Severity.INFO) - len(board_info.noted_findings)
     more = [f"hadoctor rule {causes[0].shown.reported.code}"] if verdict.has_findings else []
+    if board_info.next_command and board_info.next_command.command in more:
+        more = []
     hidden = ["details"] if verdict.has_findings else []
+    account = report.account
+    if (account.recent or account.history) and not account.is_recent_related:
+        hidden.append("past incidents")
     hidden += [plural(infos, "info finding")] if infos else []
     hidden += [plural(len(report.skipped), "skipped check")] if report.skipped else []
     if hidden and not verbose:
@@ -331,6 +358,8 @@ def _closing_lines(
         )
     ]
     if verdict.has_findings:
-        yield from (*unseen, verdict_line(verdict, next_step=repair_offer))
+        services = board_info.services
+        works = services and judge_operation(report, services) is Operation.WORKS
+        yield from (*unseen, verdict_line(verdict, ending=WORKS if works else ""))
     else:
         yield from (verdict_line(verdict, describe_verdict(verdict, board_info.state)), *unseen)

@@ -6,7 +6,6 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from hadoctor.phrase import listed
-from hadoctor.report.detail import Detail
 from hadoctor.report.history.words import to_datetime
 from hadoctor.report.text import HANG, Lines, printable
 
@@ -26,20 +25,18 @@ def describe_collection_time(diagnosis: Diagnosis) -> str:
     )
 
 
-def bundle_lines(diagnosis: Diagnosis, detail: Detail) -> Lines:
+def bundle_lines(diagnosis: Diagnosis, *, verbose: bool) -> Lines:
     """Yields the incident in the logs of the bundles, and where the facts come from."""
     if diagnosis.history:
         from hadoctor.report.history.excerpt import excerpt_lines
 
-        yield from excerpt_lines(
-            diagnosis.history, diagnosis, verbose=detail.verbose, brief=not detail.verbose
-        )
+        yield from excerpt_lines(diagnosis.history, diagnosis, verbose=verbose, brief=not verbose)
     zone = used_origins(diagnosis)[0].zone
     bundles: dict[str, list[BundleOrigin]] = {}
     for origin in diagnosis.snapshots.bundle_origins:
         label = "from" if origin.used else "not used:"
         tool = f"cleaned {origin.tool}" if origin.is_obfuscated else origin.tool
-        if not (origin.used and detail.short):
+        if verbose or not (origin.used and diagnosis.report.causes):
             bundles.setdefault(f"{label} {origin.path}: {tool}", []).append(origin)
     for bundle, origins in bundles.items():
         names, when = (

@@ -2,37 +2,44 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.defect import KeptFromRunning
 from hadoctor.diagnosis.graph import causal_role
-from hadoctor.diagnosis.urgency import count_urgent, is_current_problem, layer_of
+from hadoctor.diagnosis.urgency import (
+    WHEN_BY_URGENCY,
+    count_urgent,
+    is_current_problem,
+    layer_of,
+    report_section,
+)
 from hadoctor.engine.registry import is_selected, rule_of
 from hadoctor.finding import Reported
-from hadoctor.hint import Hint
-from hadoctor.phrase import listed
+from hadoctor.hint import Hint, HintKind
 from hadoctor.report.detail import Detail
-from hadoctor.report.entry import full_entry_lines
+from hadoctor.report.entry import full_entry_lines, labelled
 from hadoctor.report.fold import ShownFinding, covers, fold
 from hadoctor.report.hints import hint_lines
-from hadoctor.report.next_step import with_next_step
 from hadoctor.report.short_entry import (
     group_by_defect,
     scheduler_reason,
     severity_and_code,
     short_lines,
-    single_line,
     with_best_evidence,
     with_reason_once,
 )
-from hadoctor.report.text import HANG, Lines, Piece, plural
+from hadoctor.report.text import HANG, Lines, Piece, printable
+from hadoctor.rule import When
 from hadoctor.thing import ThingKind
 
 if TYPE_CHECKING:
     from hadoctor.engine import Cause
-    from hadoctor.repair.node_plan import Plan
+
+MAX_EVIDENCE = 2
+"""The number of pieces of evidence for the first cause of a short report."""
+MAX_CONSEQUENCES = 2
+"""The number of its consequences."""
 
 
 class FoldedCause(NamedTuple):
@@ -86,41 +93,25 @@ def _with_consequences(shown_finding: ShownFinding, by_finding: dict[int, Cause]
     )
 
 
-def with_remedy(plan: Plan | None, cause: FoldedCause) -> FoldedCause:
-    """Returns the cause with a next step; see `with_next_step`."""
-    shown_finding = cause.shown
-    return cause._replace(
-        shown=shown_finding._replace(reported=with_next_step(plan, shown_finding.reported))
-    )
-
-
-def select_causes(
-    causes: Sequence[FoldedCause], detail: Detail
-) -> tuple[Sequence[FoldedCause], list[list[Piece]]]:
-    """Returns the causes to list, and the line that counts the others, if there are any. A cause that is
-    repeated for each peer or direction is listed once."""
-    if detail.causes is None:
-        return causes, []
+def merge_repeats(causes: Sequence[FoldedCause]) -> list[FoldedCause]:
+    """Returns the causes with one that is repeated for each peer or direction listed once."""
     merged = []
     for group in _same_defects(causes):
         first, *others = (causes[number] for number in group)
         follows = tuple(reported for cause in (first, *others) for reported in cause.consequences)
         similar = tuple(cause.shown.reported for cause in others)
         merged.append(first._replace(consequences=follows, similar=similar))
-    limit = detail.causes
-    if detail.less_urgent_causes is not None and (
-        count := count_urgent([entry.findings for entry in merged])
-    ):
-        limit = min(limit, count + detail.less_urgent_causes)
-    unlisted = sorted(
-        (entry.shown.reported for entry in merged[limit:]), key=lambda reported: -reported.severity
-    )
-    if not unlisted:
-        return merged, []
-    counts = Counter(reported.severity.word for reported in unlisted)
-    numbers = listed(plural(number, f"more {word}") for word, number in counts.items())
-    codes = listed(dict.fromkeys(reported.code for reported in unlisted), 4)
-    return merged[:limit], [[HANG, (unlisted[0].severity.word, f"-v shows {numbers}: {codes}")]]
+    return merged
+
+
+def causes_by_section(causes: Sequence[FoldedCause]) -> dict[When, list[FoldedCause]]:
+    """Returns the causes under the sections of a report, in the order in which these are shown. A defect
+    that ranks before a current problem stays before it."""
+    count = count_urgent([cause.findings for cause in causes])
+    sections: dict[When, list[FoldedCause]] = {when: [] for when in WHEN_BY_URGENCY}
+    for number, cause in enumerate(causes):
+        sections[When.NOW if number < count else report_section(cause.findings)].append(cause)
+    return sections
 
 
 def _same_defects(causes: Sequence[FoldedCause]) -> list[list[int]]:
@@ -160,86 +151,68 @@ def _restates(reported: Reported, cause: FoldedCause) -> bool:
     )
 
 
-def cause_in_one_line(cause: FoldedCause, columns: int) -> list[Piece]:
-    reported, more = cause.shown.reported, _count_more(len(cause.consequences) + len(cause.similar))
-    return single_line(severity_and_code(reported), reported.finding.message, more, columns)
-
-
 def full_cause_lines(causes: Sequence[FoldedCause], columns: int, detail: Detail) -> Lines:
     """Yields each cause with its evidence, hints and consequences. In a short report, all but the first
-    have only their message, their fix and one consequence."""
+    have only their message, their fix and their origin."""
     for number, cause in enumerate(causes):
-        if detail.cause_last and not number:
-            continue
         # The first cause gets a title, and all others share one.
         if number < 2:
             first = "probable cause" if cause.consequences or cause.has_incident else "found"
-            others = "found besides the cause below" if detail.cause_last else "also found"
-            yield [("plain", f"{others if number else first}:")]
-        if not number or not detail.short:
-            yield from (*cause_lines(cause, detail, columns), [])
-            continue
-        if detail.one_line_causes:
-            # The message of a current problem is never cut.
-            yield cause_in_one_line(cause, 0)
+            yield [("plain", f"{'also found' if number else first}:")]
+        if number and detail is Detail.SHORT:
+            yield from short_cause_lines(cause)
         else:
-            yield from short_lines(cause.shown)
-            yield from _related_line("likewise", cause.similar, columns)
-            yield from _related_line(
-                "consequence", sorted(cause.consequences, key=_impact_key), columns
-            )
-        if number == len(causes) - 1:
+            yield from cause_lines(cause, detail, columns)
+        if not number or number == len(causes) - 1 or detail is not Detail.SHORT:
             yield []
 
 
-def cause_lines(
-    cause: FoldedCause, detail: Detail, columns: int, *, with_evidence: bool = True
-) -> Lines:
-    reported = cause.shown.reported
-    if with_evidence:
-        best = with_best_evidence(with_reason_once(reported), detail.evidence)
-        yield from full_entry_lines([cause.shown._replace(reported=best)], columns)
-    else:
-        yield from short_lines(cause.shown)
-    yield from _related_line("likewise", cause.similar, 0)
+def cause_lines(cause: FoldedCause, detail: Detail, columns: int) -> Lines:
+    reported = with_reason_once(cause.shown.reported)
+    if detail is Detail.SHORT:
+        reported = with_best_evidence(reported, MAX_EVIDENCE)
+    yield from full_entry_lines([cause.shown._replace(reported=reported)], columns)
+    yield from _similar_lines(cause)
     yield from hint_lines(reported, cause.hints, detail)
-    yield from _consequences(cause, detail, columns)
+    yield from _consequences(cause, detail)
 
 
-def _related_line(label: str, findings: Sequence[Reported], columns: int) -> Lines:
-    """Yields a line with the first of the findings and the number of the others, if there are any."""
-    for first in findings[:1]:
-        start = [("gutter", "  = "), ("plain", f"{label}: ")]
-        yield single_line(start, first.finding.message, _count_more(len(findings) - 1), columns)
+def short_cause_lines(cause: FoldedCause, *, with_fix: bool = True) -> Lines:
+    yield from short_lines(cause.shown, with_fix=with_fix)
+    yield from _similar_lines(cause)
+    origins = [hint for hint in cause.hints if hint.kind is HintKind.ORIGIN]
+    yield from hint_lines(cause.shown.reported, origins, Detail.SHORT)
+
+
+def _similar_lines(cause: FoldedCause) -> Lines:
+    for first in cause.similar[:1]:
+        line = labelled("likewise", first.finding.message)
+        yield [*line, ("dim", _count_more(len(cause.similar) - 1))]
 
 
 def _count_more(number: int) -> str:
     return f" (+{number} more)" if number else ""
 
 
-def _consequences(cause: FoldedCause, detail: Detail, columns: int) -> Lines:
-    """Yields the consequences of a cause. If there is a limit, one that is repeated for each peer or
-    direction is listed once, and those that users notice most are chosen."""
-    findings = cause.consequences
-    groups = [[number] for number in range(len(findings))]
-    if detail.consequences is not None:
-        ranked = sorted(group_by_defect(findings), key=lambda same: _impact_key(findings[same[0]]))
-        groups = sorted(ranked[: detail.consequences])
+def _consequences(cause: FoldedCause, detail: Detail) -> Lines:
+    """Yields the consequences of a cause. A short report has those that users notice most, and lists one
+    that is repeated for each peer or direction once."""
+    findings = shown = cause.consequences
+    if detail is Detail.SHORT:
+        firsts = (group[0] for group in group_by_defect(findings))
+        ranked = sorted(firsts, key=lambda number: _impact_key(findings[number]))
+        shown = tuple(findings[number] for number in sorted(ranked[:MAX_CONSEQUENCES]))
     if findings:
-        omitted = len(findings) - sum(map(len, groups))
-        yield [("plain", "  consequences"), ("dim", _count_more(omitted)), ("plain", ":")]
-    for first, *others in groups:
-        reported = _without_reason_of(cause, findings[first])
-        # A message that is cut to one line has no room for the reason.
-        reported = reported if detail.short else with_reason_once(reported)
-        yield single_line(
-            [("plain", " " * 6), *severity_and_code(reported)],
-            reported.finding.message,
-            f" (+{len(others)} alike)" if others else "",
-            columns if detail.short else 0,
-        )
-        if not detail.minimal_hints:
-            yield from scheduler_reason(reported, " " * 7)
+        more = _count_more(len(findings) - len(shown))
+        yield [("plain", "  consequences"), ("dim", more), ("plain", ":")]
+    for consequence in shown:
+        reported = with_reason_once(_without_reason_of(cause, consequence))
+        yield [("plain", " " * 6), *message_line(reported)]
+        yield from scheduler_reason(reported, " " * 7)
+
+
+def message_line(reported: Reported) -> list[Piece]:
+    return [*severity_and_code(reported), HANG, ("plain", printable(reported.finding.message))]
 
 
 def _without_reason_of(cause: FoldedCause, consequence: Reported) -> Reported:

@@ -6,16 +6,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from hadoctor.command import sh
 from hadoctor.diagnosis.health import judge_health
-from hadoctor.diagnosis.urgency import is_current_problem, layer_of
+from hadoctor.diagnosis.services import service_overview
+from hadoctor.diagnosis.urgency import layer_of, shown_severity
 from hadoctor.finding import Severity
-from hadoctor.report.board import COLUMNS, BoardInfo, body_lines
+from hadoctor.report.board import COLUMNS, BoardInfo, body_lines, headline_lines
 from hadoctor.report.bundles import bundle_lines, describe_collection_time
-from hadoctor.report.causes import fold_causes, with_remedy
 from hadoctor.report.cluster_state import describe_state, unused_layers
-from hadoctor.report.detail import Detail
-from hadoctor.report.fold import fold
 from hadoctor.report.gaps import unchecked_sentences
 from hadoctor.report.grid import grid
 from hadoctor.report.layer_status import (
@@ -28,19 +25,17 @@ from hadoctor.report.layer_status import (
     why_unverified,
 )
 from hadoctor.report.node_messages import describe_nodes, finding_with_nodes, with_nodes
-from hadoctor.report.screen import fit_screen
 from hadoctor.report.summary import describe_targets
 from hadoctor.report.text import HANG, Lines, Piece, plural, printable, width
 from hadoctor.rule import LAYERS
 
 if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Member
+    from hadoctor.diagnosis.next_command import NextCommand
     from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.engine import Report
 
 
-MAX_SUMMARY_CAUSES = 8
-"""The maximum number of causes that `short_diagnosis_lines` lists."""
 UNREACHABLE = ("error", "?")
 LEGEND = {
     BOARD_SIGNS[Severity.ERROR]: "error",
@@ -56,9 +51,9 @@ def document(
     columns: int,
     *,
     verbose: bool = False,
-    repairing: bool = False,
+    step: NextCommand | None = None,
 ) -> Lines:
-    """Yields the lines of the report. `repairing` says whether the user has asked for repairs already."""
+    """Yields the lines of the report, which ends with the command `step`."""
     report, snapshots = diagnosis.report, diagnosis.snapshots
     members, unreachable = snapshots.members, snapshots.unreachable
     names = [*(member.name for member in members), *(peer.name for peer in unreachable)]
@@ -79,61 +74,20 @@ def document(
         inputs=tuple(item for item in report.inputs if item.path not in names),
         unseen=(),
     )
-    causes = [with_remedy(None, cause) for cause in fold_causes(shown.causes)]
     board_info = BoardInfo(
         f"{count}: {describe_targets(report)} ({when})",
         describe_state(diagnosis.facts),
-        next_step="" if repairing else _repair_command(diagnosis),
+        remedies=diagnosis.remedies,
+        services=service_overview(snapshots),
+        next_command=step,
     )
-    verdict = judge_health(report)
-
-    def render(detail: Detail) -> Lines:
-        yield [HANG, ("path", board_info.title)]
-        yield from layers
-        yield []
-        background = bundle_lines(diagnosis, detail) if snapshots.bundle_origins else ()
-        # Many nodes can have many gaps, which would push the cause off the screen.
-        before, after = (gaps, []) if detail.cause_last else ([], gaps)
-        yield from body_lines(
-            shown, causes, verdict, board_info, detail, columns, (*background, *before)
-        )
-        yield from after
-
-    return fit_screen(report, causes, render, columns, verbose=verbose)
-
-
-def _repair_command(diagnosis: Diagnosis) -> str:
-    """Returns a phrase with the command that plans repairs, if live nodes have a current problem."""
-    snapshots = diagnosis.snapshots
-    if not snapshots.ssh_results or not any(
-        is_current_problem(cause.findings) for cause in diagnosis.report.causes
-    ):
-        return ""
-    nodes = (
-        ["--all"]
-        if snapshots.local_member_name
-        else ["--on", snapshots.ssh_results[0].route.destination]
+    yield from headline_lines(report)
+    yield [HANG, ("path", board_info.title)]
+    yield from layers
+    background = bundle_lines(diagnosis, verbose=verbose) if snapshots.bundle_origins else ()
+    yield from body_lines(
+        shown, judge_health(report), board_info, verbose, columns, background, gaps
     )
-    return printable(sh("look for repairs: hadoctor diagnose {} --fix-cluster --dry-run", nodes))
-
-
-def short_diagnosis_lines(diagnosis: Diagnosis) -> Lines:
-    """Yields a line for each of the first causes, as an introduction to a repair plan."""
-    snapshots = diagnosis.snapshots
-    names = [member.name for member in snapshots.members]
-    names += (peer.name for peer in snapshots.unreachable)
-    causes = fold(
-        with_nodes(cause, names, repeats=False).finding for cause in diagnosis.report.causes
-    )
-    yield [HANG, ("path", f"{plural(len(names), 'node')}: {describe_targets(diagnosis.report)}")]
-    for cause in causes[:MAX_SUMMARY_CAUSES]:
-        word, text = cause.reported.severity.word, printable(cause.reported.finding.message)
-        yield [HANG, (word, word), ("code", f" {cause.reported.code} "), ("plain", text)]
-    yield from _unreachable_lines(diagnosis)
-    unlisted = len(causes) - MAX_SUMMARY_CAUSES
-    more = f"{unlisted} more problems, and " if unlisted > 0 else ""
-    yield [("dim", f"-v shows {more}the whole diagnosis")]
-    yield []
 
 
 def _signs_by_layer(diagnosis: Diagnosis) -> dict[str, list[Piece]]:
@@ -244,7 +198,7 @@ def _worst_sign(report: Report, node_name: str, layer_name: str) -> Piece | None
     """Returns the sign for the worst cause on a node in a layer, or None if there is no cause. A cause is as
     bad as its consequences in that layer."""
     severities = (
-        reported.severity
+        shown_severity(reported, cause.findings)
         for cause in report.causes
         if node_name in cause.finding.on and layer_of(cause.finding) == layer_name
         for reported in cause.findings

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, TextIO
 
+from hadoctor.diagnosis.next_command import next_command
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.report import board
-from hadoctor.report.causes import cause_in_one_line, fold_causes, select_causes
+from hadoctor.report.causes import fold_causes, merge_repeats, message_line
 from hadoctor.report.cluster_state import describe_state, unused_layers
-from hadoctor.report.detail import Detail
 from hadoctor.report.node_messages import with_nodes
 from hadoctor.report.pasted import pasted_document
 from hadoctor.report.services import services_line
@@ -19,7 +19,6 @@ from hadoctor.report.text import Lines
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
-    from hadoctor.repair.node_plan import Plan
 
 
 def render_diagnosis(
@@ -28,16 +27,16 @@ def render_diagnosis(
     *,
     color: bool = False,
     verbose: bool = False,
-    plan: Plan | None = None,
     repairing: bool = False,
 ) -> None:
-    """Writes the diagnosis. `plan` is what --fix could do, and `repairing` says whether the diagnosis is
-    shown as part of a repair."""
+    """Writes the diagnosis. `repairing` says whether it is shown as part of a repair, and so needs no next
+    command."""
     report, snapshots, columns = (
         diagnosis.report,
         diagnosis.snapshots,
         columns_of(stream) or page_width(),
     )
+    step = None if repairing else next_command(diagnosis)
     if snapshots.pasted:
         lines = pasted_document(diagnosis, snapshots.pasted, columns, verbose=verbose)
     elif snapshots.is_local_only:
@@ -47,14 +46,16 @@ def render_diagnosis(
             head,
             describe_state(diagnosis.facts),
             unused_layers(diagnosis.facts),
-            plan,
+            diagnosis.remedies,
+            service_overview(snapshots),
+            step,
             is_local_only=True,
         )
         lines = board.document(report, board_info, verbose, columns)
     else:
         from hadoctor.report.cluster_board import document
 
-        lines = document(diagnosis, columns, verbose=verbose, repairing=repairing)
+        lines = document(diagnosis, columns, verbose=verbose, step=step)
     write_terminal(lines, stream, color=color, pipe_width=page_width())
 
 
@@ -67,8 +68,8 @@ def short_report_lines(diagnosis: Diagnosis) -> Lines:
     if not snapshots.is_local_only:
         names = [node.name for node in (*snapshots.members, *snapshots.unreachable)]
         causes = tuple(with_nodes(cause, names, repeats=False) for cause in causes)
-    merged = select_causes(fold_causes(causes), Detail(causes=len(causes)))[0]
+    merged = merge_repeats(fold_causes(causes))
     current = [cause for cause in merged if is_current_problem(cause.findings)]
     for number, cause in enumerate(current or merged[:1]):
         label = "also: " if number else "cause: " if current else "found: "
-        yield [("plain", label), *cause_in_one_line(cause, 0)]
+        yield [("plain", label), *message_line(cause.shown.reported)]

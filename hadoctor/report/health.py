@@ -13,11 +13,11 @@ MAX_NAMES = 3
 
 
 def verdict_line(
-    verdict: HealthVerdict, statement: Piece | None = None, next_step: str = ""
+    verdict: HealthVerdict, statement: Piece | None = None, ending: str = ""
 ) -> list[Piece]:
     """Returns the line with the verdict and what was not examined. `statement` defaults to
-    `describe_verdict`. `next_step` comes last, as it ends with a command."""
-    clauses = filter(None, (describe_unexamined(verdict), next_step))
+    `describe_verdict`. `ending` is a further clause that follows it."""
+    clauses = filter(None, (ending, describe_unexamined(verdict)))
     rest = "".join(f"; {clause}" for clause in clauses)
     return [HANG, statement or describe_verdict(verdict), ("plain", rest)]
 

@@ -62,13 +62,15 @@ def style_detail(line: str) -> Piece:
 
 
 def hint_lines(reported: Reported, hints: Sequence[Hint], detail: Detail) -> Lines:
-    """Yields the lines for the hints of a cause. If the finding is only a symptom and there is room, each
-    kind of hint gets a title and more lines. Otherwise a hint follows a label such as `= changed:`."""
+    """Yields the lines for the hints of a cause. If the finding is only a symptom, each kind of hint gets a
+    title and more lines. Otherwise a hint follows a label such as `= changed:`."""
+    verbose = detail is Detail.VERBOSE
+    hints = [hint for hint in hints if hint.is_related or verbose]
     for kind in dict.fromkeys(hint.kind for hint in hints):
-        prominent = is_unexplained(reported) and kind is not HintKind.ORIGIN and not detail.short
-        shows_many = prominent or (kind is HintKind.ORIGIN and not detail.minimal_hints)
+        prominent = is_unexplained(reported) and kind is not HintKind.ORIGIN
+        shows_many = prominent or kind is HintKind.ORIGIN
         max_hints, max_lines = (
-            (None, None) if detail.verbose else PROMINENT_LIMITS if shows_many else COMPACT_LIMITS
+            (None, None) if verbose else PROMINENT_LIMITS if shows_many else COMPACT_LIMITS
         )
         redacted = [redact_hint(hint) for hint in hints if hint.kind is kind]
         label: list[Piece] = [("gutter", "  = "), ("plain", f"{HINT_LABELS[kind]}: ")]
@@ -78,10 +80,8 @@ def hint_lines(reported: Reported, hints: Sequence[Hint], detail: Detail) -> Lin
         for number, hint in enumerate(visible := redacted[:max_hints], 1):
             omitted = len(redacted) - number if number == len(visible) else 0
             more = f" (+{omitted} more with -v)" if omitted else ""
-            if detail.minimal_hints and hint.details:
-                more = " (more with -v)"
             yield [*label, HANG, ("plain", format_hint(hint)), ("dim", more)]
-            yield from _detail_lines(() if detail.minimal_hints else hint.details, max_lines)
+            yield from _detail_lines(hint.details, max_lines)
 
 
 def _detail_lines(details: Sequence[str], limit: int | None) -> Iterator[list[Piece]]:

@@ -96,7 +96,8 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
         from hadoctor.report.causes import full_cause_lines
         from hadoctor.report.detail import Detail
 
-        yield from full_cause_lines(causes, options.columns, Detail(verbose=options.verbose))
+        detail = Detail.VERBOSE if options.verbose else Detail.FULL
+        yield from full_cause_lines(causes, options.columns, detail)
         if shown:
             yield [("plain", "other findings:")]
     fixable = fixable_files(report)

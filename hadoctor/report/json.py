@@ -377,7 +377,7 @@ def finding_objects(
 def hint_object(hint: Hint) -> dict[str, Any]:
     from hadoctor.report.hints import redact_hint
 
-    kind, text, node, details, time = redact_hint(hint)
+    kind, text, node, details, time, _ = redact_hint(hint)
     return {
         "kind": kind.value,
         "text": text,

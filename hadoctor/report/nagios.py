@@ -75,7 +75,7 @@ def _status_text(report: Report, status: PluginState) -> str:
     if not counts:
         summary = describe_verdict(verdict)[1] if verdict.faults else "no errors or warnings"
         limits = verdict.limits if report.coverage else ()
-        parts = summary, planned, report.account.headline, report.account.recent, *limits
+        parts = summary, planned, report.account.headline, *limits
         text = "; ".join(filter(None, (*parts, uncounted_total(report))))
         return _with_ending(text, unexamined)
     worst = max(

@@ -1,38 +1,52 @@
-"""Chooses the next step for a finding that has no fix of its own."""
+"""Shows what to do next: the advice below a cause, and the command with which a report ends."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Reported, guided
+from hadoctor.report.text import Piece, printable
 
 if TYPE_CHECKING:
-    from hadoctor.repair.node_plan import Plan
-    from hadoctor.repair.procedure import Procedure
-    from hadoctor.repair.step import Repair
+    from hadoctor.diagnosis.next_command import NextCommand
+    from hadoctor.diagnosis.run import KnownRemedy
+    from hadoctor.report.causes import FoldedCause
 
 
 FIX_COMMAND = "hadoctor diagnose --fix"
 
 
-def with_next_step(plan: Plan | None, reported: Reported) -> Reported:
+def next_line(step: NextCommand) -> list[Piece]:
+    """Returns the last line of a report. It is never wrapped, so that it can be copied."""
+    label = f"next, on {printable(step.node)}: " if step.node else "next: "
+    return [("plain", label), ("fixed", printable(step.command))]
+
+
+def with_remedy(
+    remedies: Sequence[KnownRemedy], cause: FoldedCause, *, verbose: bool
+) -> FoldedCause:
+    """Returns the cause with a next step; see `with_next_step`."""
+    reported = with_next_step(remedies, cause.shown.reported, verbose=verbose)
+    return cause._replace(shown=cause.shown._replace(reported=reported))
+
+
+def with_next_step(
+    remedies: Sequence[KnownRemedy], reported: Reported, *, verbose: bool = False
+) -> Reported:
     """Returns the finding with the most specific advice available: its own fix, a repair or procedure, the
-    advice of its rule, or the rule's page."""
+    advice of its rule, or the rule's page. Unless `verbose`, a repair replaces the advice to do the same by
+    hand."""
     fix, rule = reported.finding.fix, rule_of(reported.code)
-    # A fix whose title is the rule's general advice is not specific to this finding.
-    if fix is not None and (rule is None or fix.title != rule.advice):
+    remedy = next((remedy for remedy in remedies if remedy.cures_any([reported])), None)
+    if remedy and remedy.is_automatic and not (verbose or (fix and fix.edits)):
+        title = remedy.title
+    elif fix is not None and (rule is None or fix.title != rule.advice):
+        # A fix whose title is the rule's general advice is not specific to this finding.
         return reported
-    offered: list[Repair | Procedure] = [*plan.repairs, *plan.procedures] if plan else []
-    planned = (
-        f"{remedy.title}: {FIX_COMMAND}" for remedy in offered if cures_any(remedy, (reported,))
-    )
-    general = fix.title if fix else f"see the corrected example: hadoctor rule {reported.code}"
-    step = guided(next(planned, general))
-    return reported._replace(finding=reported.finding._replace(fix=step))
-
-
-def cures_any(remedy: Repair | Procedure, findings: Iterable[Reported]) -> bool:
-    keys = {symptom.key for symptom in remedy.cures}
-    return any((reported.code, reported.finding.about) in keys for reported in findings)
+    elif remedy:
+        title = f"{remedy.title}: {FIX_COMMAND}"
+    else:
+        title = fix.title if fix else f"see the corrected example: hadoctor rule {reported.code}"
+    return reported._replace(finding=reported.finding._replace(fix=guided(title)))

@@ -8,17 +8,17 @@ from typing import TYPE_CHECKING
 
 from hadoctor.defect import KeptFromRunning
 from hadoctor.diagnosis.health import ONLY_AN_EXCERPT, HealthStatus, judge_health
+from hadoctor.diagnosis.services import service_overview
 from hadoctor.finding import Reported, Severity
 from hadoctor.phrase import listed
-from hadoctor.report.board import remaining_lines
-from hadoctor.report.causes import FoldedCause, fold_causes, full_cause_lines, select_causes
+from hadoctor.report.board import headline_lines, remaining_lines
+from hadoctor.report.causes import FoldedCause, fold_causes, full_cause_lines, merge_repeats
 from hadoctor.report.detail import Detail
 from hadoctor.report.entry import full_entry_lines
 from hadoctor.report.fold import fold
 from hadoctor.report.health import describe_verdict
 from hadoctor.report.node_messages import with_nodes
-from hadoctor.report.screen import fit_screen, last_cause_lines
-from hadoctor.report.short_entry import short_lines
+from hadoctor.report.services import services_line
 from hadoctor.report.text import HANG, Lines, Piece, printable
 
 if TYPE_CHECKING:
@@ -52,52 +52,27 @@ def requests_for_output(pasted: Pasted) -> Iterator[str]:
 def pasted_document(diagnosis: Diagnosis, pasted: Pasted, columns: int, *, verbose: bool) -> Lines:
     report, names = diagnosis.report, [member.name for member in diagnosis.snapshots.members]
     causes = fold_causes([with_nodes(cause, names, repeats=True) for cause in report.causes])
-
-    def render(detail: Detail) -> Lines:
-        yield [HANG, ("path", printable(describe_recognised(pasted)))]
-        yield []
-        yield from _pasted_causes(causes, detail, columns)
-        yield from _pasted_conclusion(diagnosis, causes, detail, columns)
-        if pasted.wanted_outputs:
-            where = printable(pasted.wanted_outputs[0].node) or "the same node"
-            yield [HANG, ("plain", f"to find the cause, run this on {where} and add the output:")]
-            yield from ([("plain", f"  {request.command}")] for request in pasted.wanted_outputs)
-
-    ending: Lines = iter(())
-    if diagnosis.history and not causes:
-        from hadoctor.report.history.excerpt import repeat_incident
-
-        ending = repeat_incident(diagnosis.history)
-    return fit_screen(report, causes, render, columns, verbose=verbose, ending=ending)
-
-
-def _pasted_causes(causes: Sequence[FoldedCause], detail: Detail, columns: int) -> Lines:
-    causes, unlisted = select_causes(causes, detail)
-    # Even if there is room, further warnings without consequences get no evidence.
-    full = [
-        cause
-        for number, cause in enumerate(causes)
-        if detail.verbose
-        or detail.short
-        or not number
-        or cause.shown.reported.severity is Severity.ERROR
-        or cause.consequences
-        or cause.similar
-    ]
-    yield from full_cause_lines(full, columns, detail)
-    if others := [cause for cause in causes if cause not in full]:
-        if len(full) == 1:
-            yield [("plain", "also found:")]
-        yield from (line for cause in others for line in short_lines(cause.shown))
-        yield []
-    yield from unlisted
+    yield from headline_lines(report)
+    yield [HANG, ("path", printable(describe_recognised(pasted)))]
+    if (overview := service_overview(diagnosis.snapshots)).services:
+        yield services_line(overview)
+    yield []
+    if verbose:
+        yield from full_cause_lines(causes, columns, Detail.VERBOSE)
+    else:
+        yield from full_cause_lines(merge_repeats(causes), columns, Detail.SHORT)
+    yield from _pasted_conclusion(diagnosis, causes, verbose, columns)
+    if pasted.wanted_outputs:
+        where = printable(pasted.wanted_outputs[0].node) or "the same node"
+        yield [HANG, ("plain", f"to find the cause, run this on {where} and add the output:")]
+        yield from ([("plain", f"  {request.command}")] for request in pasted.wanted_outputs)
 
 
 def _pasted_conclusion(
-    diagnosis: Diagnosis, causes: Sequence[FoldedCause], detail: Detail, columns: int
+    diagnosis: Diagnosis, causes: Sequence[FoldedCause], verbose: bool, columns: int
 ) -> Lines:
     """Yields the lines below the causes: the incident in the logs, and the verdict."""
-    report, verbose = diagnosis.report, detail.verbose
+    report = diagnosis.report
     stopped = _stopped_resources(diagnosis)
     if stopped and not verbose:
         yield from full_entry_lines(list(fold(stopped)), columns)
@@ -105,12 +80,10 @@ def _pasted_conclusion(
     if diagnosis.history:
         from hadoctor.report.history.excerpt import excerpt_lines
 
-        # Without a finding, the incident is the whole answer.
-        brief = detail.short and bool(causes)
+        # People paste a log to learn what happened, but a status to learn what is wrong now.
+        brief = bool(causes and service_overview(diagnosis.snapshots).services) and not verbose
         yield from excerpt_lines(diagnosis.history, diagnosis, verbose=verbose, brief=brief)
     yield from remaining_lines(report, verbose, columns)
-    if detail.cause_last:
-        yield from last_cause_lines(report, causes, columns)
     if causes:
         details = "" if verbose else ", -v (details)"
         yield [("dim", f"more: hadoctor rule {causes[0].shown.reported.code}{details}")]

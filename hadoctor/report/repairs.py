@@ -7,7 +7,6 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
 from hadoctor.command import sh
-from hadoctor.finding import Reported
 from hadoctor.phrase import PREDICTION_HEADING
 from hadoctor.repair.procedure import Procedure, Urgency
 from hadoctor.repair.reversibility import planned_reversibility
@@ -24,31 +23,12 @@ from hadoctor.repair.step import (
     Step,
     WriteFile,
 )
-from hadoctor.report.next_step import FIX_COMMAND, cures_any
+from hadoctor.report.next_step import FIX_COMMAND
 from hadoctor.report.text import HANG, Lines, Piece, difference, plural, printable
 from hadoctor.util.secrets import mask_named_secrets
 
 if TYPE_CHECKING:
     from hadoctor.repair.node_plan import Plan
-
-
-def describe_repairs(plan: Plan, first: Iterable[Reported]) -> str:
-    """Returns a phrase that says what `diagnose --fix` offers, or an empty string. `first` is the likeliest
-    cause with its consequences."""
-    cause = tuple(first)
-    repairs = plural(len(plan.repairs), "repair") if plan.repairs else ""
-    if any(cures_any(repair, cause) for repair in plan.repairs):
-        return f"{FIX_COMMAND} has {repairs} for this"
-    codes = ", ".join(
-        dict.fromkeys(repair.cures[0].code for repair in plan.repairs if repair.cures)
-    )
-    has_steps = any(procedure.urgency is not Urgency.LATER for procedure in plan.procedures)
-    parts = (
-        "shows what to do" if has_steps else "",
-        f"has {repairs} for {codes}" if repairs else "",
-    )
-    phrase = " and ".join(part for part in parts if part)
-    return f"{FIX_COMMAND} {phrase}" if phrase else ""
 
 
 def plan_document(plan: Plan, *, is_local: bool = False, with_all_steps: bool = True) -> Lines:

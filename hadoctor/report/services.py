@@ -13,6 +13,7 @@ from hadoctor.report.text import HANG, Piece, plural, printable
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
 
+WORKS = "the cluster works"
 MAX_NAMES = 6
 """The maximum number of services or nodes in a list."""
 MAX_PLACES = 4
@@ -24,8 +25,8 @@ PHRASES = {
     ServiceState.DUPLICATED: ("runs on {} at once", "run on {} at once"),
     ServiceState.UNPROMOTED: ("runs on {}, but is not promoted", "run on {}, but are not promoted"),
     ServiceState.NOT_IN_PARTITION: (
-        "is not served by this partition, which has no quorum and cannot see the other nodes",
-        "are not served by this partition, which has no quorum and cannot see the other nodes",
+        "may run on other nodes, but not in this partition without quorum",
+        "may run on other nodes, but not in this partition without quorum",
     ),
     ServiceState.CHANGING: ("is starting or stopping on {}", "are starting or stopping on {}"),
     ServiceState.RUNNING: ("runs on {}", "run on {}"),
@@ -77,7 +78,7 @@ def operation_line(diagnosis: Diagnosis) -> list[Piece]:
         return [HANG, ("error", f"the cluster does not work: {services}")]
     ending = f"; {services}" if overview.services else ""
     if operation is Operation.WORKS:
-        return [HANG, ("good", "the cluster works" + ending.replace(";", ":", 1))]
+        return [HANG, ("good", WORKS + ending.replace(";", ":", 1))]
     if operation is Operation.IMPAIRED:
         return [HANG, ("warning", f"the cluster still has a problem{ending}")]
     verdict = judge_health(report)

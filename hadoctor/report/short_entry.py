@@ -1,5 +1,4 @@
-"""Formats a finding in a line or two, or with less evidence, for a diagnosis that has to fit on one
-screen."""
+"""Formats a finding in a line or two, or with only its best evidence."""
 
 from __future__ import annotations
 
@@ -8,9 +7,8 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.defect import KeptFromRunning
-from hadoctor.report.entry import cited_outputs, has_lines, labelled
-from hadoctor.report.frame import FrameMark, frame
-from hadoctor.report.text import HANG, Piece, printable, shortened, width
+from hadoctor.report.entry import has_lines, labelled
+from hadoctor.report.text import HANG, Piece, printable
 from hadoctor.source import Evidence
 from hadoctor.thing import ThingKind
 
@@ -42,13 +40,11 @@ def group_by_defect(findings: Sequence[Reported]) -> list[list[int]]:
     return list(groups.values())
 
 
-def with_best_evidence(reported: Reported, limit: int | None) -> Reported:
-    """Returns the finding with at most `limit` pieces of evidence; None means all.
+def with_best_evidence(reported: Reported, limit: int) -> Reported:
+    """Returns the finding with at most `limit` pieces of evidence.
 
     Rules give their best evidence first, but a second piece from the same command or file adds less than
     one from another. Lines of a live CIB are left out: nobody has typed that XML, and no editor opens it."""
-    if limit is None:
-        return reported
     finding = reported.finding
     at = finding.at
     if is_in_live_cib(at) or _only_names_an_element(finding):
@@ -86,7 +82,7 @@ def is_in_live_cib(at: Span) -> bool:
     return has_lines(at) and at.source.name.endswith(LIVE_CIB)
 
 
-def short_lines(shown: ShownFinding) -> Iterator[list[Piece]]:
+def short_lines(shown: ShownFinding, *, with_fix: bool = True) -> Iterator[list[Piece]]:
     """Yields the message and the fix of a finding, without its evidence."""
     reported = with_reason_once(shown.reported)
     finding = reported.finding
@@ -97,21 +93,13 @@ def short_lines(shown: ShownFinding) -> Iterator[list[Piece]]:
         ("dim", _file_and_line(finding.at)),
     ]
     yield from scheduler_reason(reported, " ")
-    if finding.fix:
+    if finding.fix and with_fix:
         yield labelled("fix", finding.fix.title)
 
 
 def severity_and_code(reported: Reported) -> list[Piece]:
     word = reported.severity.word
     return [(word, word), ("plain", " "), ("code", reported.code), ("plain", " ")]
-
-
-def single_line(start: list[Piece], message: str, end: str, columns: int) -> list[Piece]:
-    """Returns a line whose message is cut so that it fits in `columns`. With 0, it is wrapped instead."""
-    message = printable(message)
-    if columns:
-        message = shortened(message, columns - sum(width(text) for _, text in start) - width(end))
-    return [*start, HANG, ("plain", message), ("dim", end)]
 
 
 def scheduler_reason(reported: Reported, margin: str) -> Iterator[list[Piece]]:
@@ -136,22 +124,3 @@ def _file_and_line(at: Span) -> str:
     """Returns the location of a finding. A command's output or a single line needs none."""
     in_file = at.source.name.startswith("/") and len(at.source.line_starts) > 2
     return f" ({printable(at.source.name)}:{at.line})" if in_file else ""
-
-
-def repeated_lines(reported: Reported, columns: int) -> Iterator[list[Piece]]:
-    """Yields the cause once more, with its best evidence and its fix, for the end of a long report."""
-    best = with_best_evidence(with_reason_once(reported), 1)
-    finding = best.finding
-    yield [
-        (reported.severity.word, "in short: "),
-        HANG,
-        ("code", reported.code),
-        ("plain", f" {printable(finding.message)}"),
-    ]
-    if has_lines(finding.at):
-        yield [("gutter", "  ┆ "), HANG, ("path", printable(finding.at.source.name))]
-        yield from frame([FrameMark(finding.at, "", True)], columns)
-    yield from (labelled("seen", text) for text in cited_outputs(best) if text)
-    yield from scheduler_reason(best, " ")
-    if finding.fix:
-        yield labelled("fix", finding.fix.title)

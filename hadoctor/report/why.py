@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple, TextIO
 
+from hadoctor.report.next_step import next_line
 from hadoctor.report.short_entry import is_in_live_cib
 from hadoctor.report.text import HANG, Piece, printable
 from hadoctor.scheduler.why.answer import ExplainedClaim, Factor, GoalExplanation, Remedy, WhyAnswer
@@ -12,6 +13,7 @@ from hadoctor.source import Span
 from hadoctor.util.formats import WHY
 
 if TYPE_CHECKING:
+    from hadoctor.diagnosis.next_command import NextCommand
     from hadoctor.facts.logs.incidents import History, Incident
 
 Line = list[Piece]
@@ -34,9 +36,8 @@ def _line(indent: int, text: str, style: str = "plain", at: Span | None = None) 
     return [("plain", " " * indent), HANG, (style, printable(text)), *place]
 
 
-def lines(answer: WhyAnswer) -> Iterator[Line]:
-    """Yields the answer for the terminal: the state, each claim with its reasons and remedies, and the
-    notes."""
+def cause_lines(answer: WhyAnswer) -> Iterator[Line]:
+    """Yields the state, each claim with its reasons, and the notes."""
     style = "good" if answer.well else "error"
     repeats_claim = answer.topics and answer.topics[0].claim == answer.text
     if answer.assumed:
@@ -47,15 +48,36 @@ def lines(answer: WhyAnswer) -> Iterator[Line]:
         # An empty line separates the claim from whatever was written before it.
         if number or not repeats_claim:
             yield []
-        yield from _claim_lines(explained_claim, "code" if answer.well else style, answer.scheduler)
+        yield from _claim_lines(explained_claim, "code" if answer.well else style)
     if answer.notes:
         yield []
     yield from (_line(0, note) for note in answer.notes)
 
 
+def remedy_lines(answer: WhyAnswer, otherwise: NextCommand) -> Iterator[Line]:
+    """Yields the last part of the answer: what would change each claim. If something is wrong and there is
+    no remedy, it yields the command `otherwise`."""
+    curable = [topic for topic in answer.topics if topic.explanation.remedies]
+    for claim, explanation in curable:
+        what = f"that {claim}" if answer.topics[1:] else "that"
+        yield from _remedy_lines(explanation, what, answer.scheduler)
+    if not (curable or answer.well):
+        yield from ([], next_line(otherwise))
+
+
+def incident_lines(past: PastIncident) -> Iterator[Line]:
+    """Yields the last incident in one sentence."""
+    from hadoctor.report.history import words
+
+    if past.incident:
+        yield []
+        headline = words.headline(past.incident, past.history)
+        yield _line(0, f"the last incident that concerned it (more with -v): {headline}")
+
+
 def past_lines(past: PastIncident, *, in_full: bool) -> Iterator[Line]:
-    """Yields the last incident that concerned the resource or node. `in_full` says that there is no answer
-    about the present state, so that the incident is shown in full."""
+    """Yields the last incident that concerned the resource or node, with its time line. `in_full` says that
+    there is no answer about the present state, so that the incident is shown in full."""
     from hadoctor.report.history import words
     from hadoctor.report.history.as_text import full_incident, short_incident
 
@@ -79,7 +101,7 @@ def past_lines(past: PastIncident, *, in_full: bool) -> Iterator[Line]:
         yield from short_incident(incident, history)
 
 
-def _claim_lines(explained_claim: ExplainedClaim, style: str, scheduler: str) -> Iterator[Line]:
+def _claim_lines(explained_claim: ExplainedClaim, style: str) -> Iterator[Line]:
     claim, explanation = explained_claim
     reasons = explanation.reasons
     if not reasons:
@@ -93,7 +115,6 @@ def _claim_lines(explained_claim: ExplainedClaim, style: str, scheduler: str) ->
         yield from _reason_lines(
             f"{claim} because ", reasons[0].summary, reasons[0].factors, style, 2
         )
-    yield from _remedy_lines(explanation, scheduler)
     if explanation.limit:
         yield from ([], _line(0, f"the search is incomplete: {explanation.limit}", "warning"))
 
@@ -117,11 +138,13 @@ def _reason_lines(
         yield from (_line(indent + 4, detail) for detail in factor.details)
 
 
-def _remedy_lines(explanation: GoalExplanation, scheduler: str) -> Iterator[Line]:
+def _remedy_lines(explanation: GoalExplanation, what: str, scheduler: str) -> Iterator[Line]:
     for number, remedy in enumerate(explanation.remedies):
         together = ", do all of this" if remedy.steps[1:] else ""
         title = (
-            f"or{together}:" if number else f"to change that{together} (checked with {scheduler}):"
+            f"or{together}:"
+            if number
+            else f"to change {what}{together} (checked with {scheduler}):"
         )
         if not number:
             yield []

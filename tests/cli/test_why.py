@@ -85,11 +85,33 @@ def test_only_logs(cli, line, code, said):
     assert said in done.out + done.err
 
 
-def test_the_answer_ends_with_the_last_incident(cli, tmp_path):
+def test_the_answer_has_the_services_the_cause_and_the_command(cli):
+    said = cli(f"why web {CIB}").out
+    assert said.startswith("services: web is down\n\n'web' is stopped because ")
+    assert said.index("beta is in standby") < said.index("$ crm resource clear web")
+
+
+def test_without_a_remedy_the_answer_ends_with_a_diagnosis(cli, monkeypatch):
+    monkeypatch.setattr(simulate, "PROGRAM_FOLDERS", ())
+    assert cli(f"why web {CIB}").out.endswith(f"\nnext: hadoctor diagnose {CIB}\n")
+    assert "next: " not in cli(f"why fence {CIB}").out
+
+
+def test_an_incident_that_is_over_needs_verbose(cli, tmp_path):
     shutil.copy(FIXTURES / "pulled-away.xml", tmp_path / "cib.xml")
-    present, past = cli(f"why db cib.xml {INCIDENTS}/parameter-change").out.split("last incident")
+    line = f"why db cib.xml {INCIDENTS}/parameter-change"
+    assert "last incident" not in cli(line).out
+    present, past = cli(f"{line} -v").out.split("last incident")
     assert "cli-prefer-backup" in present
     assert "alice ran" in past
+
+
+def test_the_incident_of_an_outage_has_a_time_line_only_with_verbose(cli):
+    line = f"why nginx {FIXTURES.parent}/demo/facts {FIXTURES.parent}/demo/logs"
+    said = cli(line).out
+    assert said.count("worker_conections") == 1
+    assert said.index("last incident") < said.index("to change that")
+    assert ("13:44:24" in said, "13:44:24" in cli(f"{line} -v").out) == (False, True)
 
 
 def test_names_are_completed(monkeypatch):

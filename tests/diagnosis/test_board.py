@@ -31,11 +31,10 @@ def test_only_causes_get_a_cross():
     assert shown.count("missing from the cluster") == 1
     whole = board("firewall-and-stopped", verbose=True)
     assert "  firewall   ✓   ✗   ✓\n  corosync   ~   ~   ✗\n" in whole
-    assert whole.rpartition("\n\n")[2].startswith("in short: RUN017 on n3: corosync is not running")
 
 
 def test_a_healthy_board_is_one_line():
-    _, *layers = board("healthy").partition("\n\n")[0].splitlines()
+    _, *layers, _ = board("healthy").partition("\n\n")[0].splitlines()
     assert layers == ["  – not checked: time  ✓ host names network firewall corosync quorum"]
 
 

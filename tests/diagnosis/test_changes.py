@@ -112,7 +112,7 @@ def test_a_boot_does_not_apply_an_edit_that_corosync_has_already_worked_with():
         "/etc/nftables.conf was edited 20 s before n2 went missing, and it was loaded in between",
         "the host was booted 3 s before n2 went missing",
     ]
-    assert leads(BLOCKED, *every, onsets=onsets)[0].startswith("/usr/sbin/corosync was edited")
+    assert leads(BLOCKED, *every, onsets=onsets)[1].startswith("/usr/sbin/corosync was edited")
 
 
 def test_an_explained_problem_gets_only_close_changes():

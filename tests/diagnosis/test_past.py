@@ -69,8 +69,8 @@ def test_the_latest_sign_on_live_nodes(members, expected):
         ("address-taken", " --all"),
     ],
 )
-def test_one_line_for_an_incident_that_is_over(state, options, monkeypatch, capsys):
-    def run(*events):
+def test_an_incident_that_is_over_needs_verbose(state, options, monkeypatch, capsys):
+    def run(*events, more=()):
         nodes = {
             name: load_facts(json.dumps(one).encode()) for name, one in recorded(state).items()
         }
@@ -83,13 +83,15 @@ def test_one_line_for_an_incident_that_is_over(state, options, monkeypatch, caps
             lambda *_: local_snapshots(nodes["n1"], DEFAULT_TARGETS),
         )
         with pytest.raises(SystemExit) as ended:
-            main(["diagnose", "--no-config", *options.split()])
+            main(["diagnose", "--no-config", *options.split(), *more])
         return ended.value.code, capsys.readouterr().out
 
-    (usual, without), (code, text) = run(), run(FENCED)
+    (usual, without), (code, text) = run(more=["-v"]), run(FENCED, more=["-v"])
     line = f"n2 was fenced 40 min ago: hadoctor history{options}\n"
-    assert (code, text.replace(line, "")) == (usual, without)
-    assert line in text
+    assert (code, line in text, line in without) == (usual, True, False)
+    short = run(FENCED)[1]
+    assert ("was fenced" in short, "past incidents" in short) == (False, True)
+    assert "was fenced" not in run(FENCED, more=["--format=nagios"])[1]
 
 
 @pytest.mark.parametrize(("days", "index"), [(1, 0), (4, 1)])

@@ -1,7 +1,8 @@
-"""In a terminal of 80 columns and 24 lines, the last screen of a diagnosis has the answer."""
+"""In a terminal of 80 columns and 24 lines, a diagnosis has the services, the cause and the next command."""
 
 import io
 import json
+import re
 from functools import cache, partial
 from statistics import median
 
@@ -10,15 +11,18 @@ import pytest
 from hadoctor.cli.collector import Collector
 from hadoctor.cli.options import Options
 from hadoctor.collect.inputs.saved_facts import load_facts
+from hadoctor.diagnosis.harm import is_harmless, is_outage
+from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.engine import Cause
 from hadoctor.engine.registry import select_rules
-from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
-from hadoctor.report.causes import fold_causes, select_causes
-from hadoctor.report.detail import Detail
+from hadoctor.finding import Severity
+from hadoctor.report.causes import fold_causes, merge_repeats
 from hadoctor.report.diagnosis import render_diagnosis
+from hadoctor.report.html import render as render_page
 from hadoctor.source import Evidence
 from hadoctor.thing import address, resources
+from tests.report.html.pages import parsed, words
 
 from .recorded import FOLDER, alone, diagnosed, recorded
 from .test_cause import found
@@ -58,7 +62,10 @@ def of_saved_node(path):
 CLUSTERS = sorted(path.stem for path in FOLDER.glob("*.json") if path.stem != "healthy")
 SOURCES = {
     "cluster": {name: partial(of_cluster, name) for name in CLUSTERS}
-    | {name: partial(of_files, FIXTURES / name) for name in ("cut-off", "demo/facts")},
+    | {
+        name: partial(of_files, FIXTURES / name)
+        for name in ("cut-off", "demo/facts", "demo/before")
+    },
     "node": {name: partial(of_node, name, "n1") for name in CLUSTERS}
     | {path.stem: partial(of_saved_node, path) for path in FIXTURES.glob("cut-off/*.json")},
     "bundle": {
@@ -70,6 +77,7 @@ SOURCES = {
         if not path.read_text().startswith("normal")
     },
 }
+NODES = [(kind, name) for kind in SOURCES if kind != "paste" for name in SOURCES[kind]]
 
 
 @cache
@@ -113,14 +121,50 @@ def answer(finding):
 
 @pytest.mark.real
 @pytest.mark.parametrize(("kind", "name"), [(k, name) for k in SOURCES for name in SOURCES[k]])
-def test_the_last_screen_has_cause_evidence_and_next_step(kind, name):
+def test_a_report_has_cause_and_evidence_and_cuts_no_message(kind, name):
     made = diagnosis(kind, name)
-    cause = made.report.causes[0]
-    for verbose in (False, True) if is_current_problem(cause.findings) else (False,):
-        screen = "\n".join(rows(made, verbose=verbose)[-LINES:])
-        for part in (cause.finding.code, *answer(cause.finding.finding)):
-            assert squeezed(part) in squeezed(screen), screen
-        assert verbose or "hadoctor rule" in screen, screen
+    cause, text = made.report.causes[0], "\n".join(rows(made))
+    for part in (cause.finding.code, *answer(cause.finding.finding)):
+        assert squeezed(part) in squeezed(text), text
+    assert not re.search(r"(?m)^ *(?:error|warning) .* …", text)
+    for other in merge_repeats(fold_causes(made.report.causes)):
+        if other.shown.reported.severity is Severity.ERROR or is_current_problem(other.findings):
+            assert squeezed(other.shown.reported.finding.message) in squeezed(text), text
+
+
+@pytest.mark.real
+@pytest.mark.parametrize(("kind", "name"), NODES)
+def test_the_three_parts_come_in_order(kind, name):
+    made = diagnosis(kind, name)
+    first = made.report.causes[0]
+    for verbose in (False, True):
+        render_diagnosis(made, stream := io.StringIO(), verbose=verbose)
+        text = stream.getvalue()
+        parts = re.findall(r"(?m)^(services|probable cause|found|in the [a-z ]+|next)[:,]", text)
+        assert (parts[0], parts[-1], len(parts) > 2) == ("services", "next", True), text
+        assert re.fullmatch(r"next(, on \S+)?: [a-z].*", text.splitlines()[-1]), text
+        assert not re.search("--fix-cluster|--allow|--dry-run", text.splitlines()[-1])
+    overview = service_overview(made.snapshots)
+    if any(is_outage(cause, overview) for cause in made.report.causes):
+        assert is_outage(first, overview) or not is_harmless(first)
+
+
+@pytest.mark.real
+@pytest.mark.parametrize(("kind", "name"), NODES)
+def test_the_page_agrees_with_the_terminal(kind, name):
+    made = diagnosis(kind, name)
+    text = "\n".join(rows(made))
+    render_page(made.report, stream := io.StringIO(), made)
+    page = parsed(stream.getvalue())
+    header = [words(part) for part in page.find("header")]
+    assert squeezed(header[0].removeprefix("Services")) in squeezed(text)
+    assert squeezed(text).endswith(squeezed(next(line for line in header if line[:4] == "next")))
+    for count in re.findall(
+        r"\d+ (?:error|warning)s?", re.search(r"(?m)^\d+ (?:err|warn).*", text)[0]
+    ):
+        assert count in " ".join(header)
+    code = re.search(r"(?:error|warning) ([A-Z]+\d{3})", text)[1]
+    assert page.find(".//article").get("id") == f"{code}-1"
 
 
 @pytest.mark.real
@@ -133,25 +177,8 @@ def test_the_first_cause_and_its_reason_are_printed_once(kind, name):
         assert mentions(part, shown) <= 1 + alike, "\n".join(shown)
 
 
-def test_a_cause_that_would_scroll_away_moves_to_the_end():
-    made = diagnosed(recorded("firewall-and-stopped"))
-    absent = (
-        Unreachable(f"m{number}", ConnectionFailure.OFF, f"error {number}") for number in range(30)
-    )
-    made = made._replace(snapshots=made.snapshots._replace(unreachable=tuple(absent)))
-    shown, finding = rows(made), made.report.causes[0].finding.finding
-    assert "m29: not checked: error 29" in shown
-    for part in answer(finding):
-        assert squeezed(part) in squeezed("".join(shown[-LINES:]))
-    assert mentions(finding.message, shown) == 1
-    assert "errors" in shown[-1]
-
-
 def listed_causes(*causes):
-    return [
-        cause.shown.reported.code
-        for cause in select_causes(fold_causes(causes), Detail(causes=9))[0]
-    ]
+    return [cause.shown.reported.code for cause in merge_repeats(fold_causes(causes))]
 
 
 @pytest.mark.parametrize(("other", "codes"), [("10.0.0.2", []), ("10.0.0.3", ["NET343"])])
@@ -192,21 +219,20 @@ def test_most_answers_need_no_scrolling(kinds):
 
 
 @pytest.mark.real
-def test_a_running_failover_is_the_first_line_and_on_the_last_screen():
+def test_a_running_failover_is_the_first_line():
     made, headline = diagnosis("cluster", "cut-off"), "n3 was lost; 'vip' is moving to n1"
     account = made.report.account._replace(headline=headline)
     made = made._replace(report=made.report._replace(account=account))
     for verbose in (False, True):
         shown = rows(made, verbose=verbose)
         assert shown[0] == headline
-        assert headline in shown[-LINES:]
 
 
 @pytest.mark.real
-def test_what_is_left_out_is_counted_and_shown_with_verbose():
+def test_the_evidence_that_is_left_out_is_shown_with_verbose():
     made = diagnosis("node", "n1")
     short, whole = ("\n".join(rows(made, verbose=verbose)) for verbose in (False, True))
-    assert "-v shows 1 more error: COR005" in short
+    assert "unknown key 'ring1_adr'" in short
     assert "unknown key 'ring1_adr'" in whole
     assert 0 < short.count("= seen:") <= 4 < whole.count("= seen:")
 

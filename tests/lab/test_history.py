@@ -199,14 +199,16 @@ def test_from_a_bundle(cluster, truths, tool):
 
 @pytest.mark.debian13
 def test_diagnose_points_to_the_fencing(cluster, truths):
-    ran = cluster["n1"].hadoctor("diagnose", "--ignore", ",".join(OF_THE_LAB))
+    options = "--ignore", ",".join(OF_THE_LAB)
+    assert "was fenced" not in cluster["n1"].hadoctor("diagnose", *options).out
+    ran = cluster["n1"].hadoctor("diagnose", "-v", *options)
     assert ran.code == 0, ran
     assert len(re.findall(f"{truths[-1].node} was fenced .*: hadoctor history", ran.out)) == 1, ran
 
 
 @pytest.mark.debian13
-def test_why_ends_with_the_incident(cluster, truths):
-    ran = cluster["n1"].hadoctor("why", truths[-1].node, "--all")
+def test_why_has_the_incident(cluster, truths):
+    ran = cluster["n1"].hadoctor("why", truths[-1].node, "--all", "-v")
     assert truths[-1].says in " ".join(ran.out.partition("the last incident")[2].split()), ran
 
 

@@ -24,9 +24,6 @@ from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import QuorumState
-from hadoctor.repair.node_plan import Plan
-from hadoctor.repair.planners.context import symptoms_of
-from hadoctor.repair.step import Repair
 from hadoctor.report.board import COLUMNS, BoardInfo, document
 from hadoctor.report.cluster_state import describe_state, unused_layers
 from hadoctor.report.json import document as machine
@@ -233,10 +230,3 @@ def test_a_harmless_mistake_is_named_on_the_board() -> None:
         line.startswith("  ✓ corosync   info COR024 ") for line in lines(report, verbose=True)
     )
     assert said[-2].endswith("--all (the nodes were not compared)")
-
-
-def test_the_last_line_offers_the_repair() -> None:
-    report = run(node_subjects(node(), DEFAULT_TARGETS), select_rules(("SEC001",)), DEFAULT_TARGETS)
-    plan = Plan((Repair("encrypt", symptoms_of(report.findings), ()),), ())
-    last = lines(report, N1._replace(plan=plan))[-1]
-    assert last == "1 warning; hadoctor diagnose --fix has 1 repair for this"

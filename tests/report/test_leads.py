@@ -57,12 +57,27 @@ def test_a_defect_has_only_the_best_lead_of_each_kind():
     assert all(text in terminal(made, verbose=True) for text in (*DIFF, REBOOT.text))
 
 
+def test_a_lead_about_something_else_needs_verbose():
+    made = with_leads("RUN029", REBOOT._replace(is_related=False))
+    assert "changed" not in terminal(made)
+    assert REBOOT.text in terminal(made, verbose=True)
+    assert "<details><summary><b>What changed:" in written(html.render, made)
+
+
 def test_json_has_the_leads_at_their_cause():
     made = with_leads("RUN029", EDIT)
     document = json.loads(written(json_format.render_json, made))
     Draft202012Validator(SCHEMA).validate(document)
     first, *others = document["findings"]
-    assert first["leads"] == [EDIT._asdict() | {"kind": "change", "details": list(DIFF)}]
+    assert first["leads"] == [
+        {
+            "kind": "change",
+            "text": EDIT.text,
+            "node": "n2",
+            "details": list(DIFF),
+            "time": EDIT.time,
+        }
+    ]
     assert not any("leads" in one for one in others)
     assert json.loads(written(render_json_lines, made).splitlines()[0])["leads"] == first["leads"]
 

@@ -47,4 +47,4 @@ def _unread_source_hints(snapshots: Snapshots) -> Iterator[Hint]:
             nodes.setdefault(f"changes ({fact.why})", []).append(member.name)
     for text, names in nodes.items():
         where = "" if snapshots.is_local_only else f" on {listed(names, 3)}"
-        yield Hint(HintKind.CHANGE, f"not checked{where}: {text}")
+        yield Hint(HintKind.CHANGE, f"not checked{where}: {text}", is_related=False)

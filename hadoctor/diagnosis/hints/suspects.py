@@ -25,6 +25,7 @@ from hadoctor.diagnosis.correlation import (
 from hadoctor.diagnosis.graph import PEER_SYMPTOMS, causal_role
 from hadoctor.diagnosis.hints.change_groups import group_changes
 from hadoctor.diagnosis.history.merged_events import ROUNDING_ERROR
+from hadoctor.diagnosis.urgency import layer_of
 from hadoctor.engine import Cause
 from hadoctor.facts import Facts
 from hadoctor.facts.invariants import Breach
@@ -41,6 +42,7 @@ from hadoctor.facts.node.processes import COROSYNC_CONF
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.time_sync import ClockOffset
 from hadoctor.facts.node.wording import ago
+from hadoctor.finding import Finding, Reported
 from hadoctor.hint import Hint, HintKind
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -82,6 +84,17 @@ _OPTIONS_BY_CONDITION = {
     Condition.MAINTENANCE: ("maintenance", "maintenance-mode"),
 }
 """The options and node attributes that put the cluster into each condition."""
+_PLACEMENT_OPTIONS = ("target-role", "standby", "score", "node", "role", "rsc")
+_EFFECTS_BY_LAYER = {
+    "time": Effect.CLOCK,
+    "names": Effect.NAMES,
+    "network": Effect.NETWORK,
+    "firewall": Effect.FIREWALL,
+    "corosync": Effect.COROSYNC,
+    "quorum": Effect.COROSYNC | Effect.QUORUM_DEVICE,
+}
+"""The changes that are to the settings of each layer."""
+_UNIT_FOLDER = "/etc/systemd/"
 
 
 class _NodeChanges(NamedTuple):
@@ -147,7 +160,7 @@ class _SuspectChange(NamedTuple):
             onset and change.kind is NodeChangeKind.UNIT and change.name == onset.kind.value
         )
 
-    def to_hint(self, is_only_node: bool) -> Hint:
+    def to_hint(self, is_only_node: bool, is_related: bool) -> Hint:
         """Returns the change as a hint."""
         change, node = self.change, self.node
         if self.onset and not self.is_onset:
@@ -159,7 +172,8 @@ class _SuspectChange(NamedTuple):
         if self.applied_by:
             text += f", and {self.applied_by.text} {'in between' if self.onset else 'since'}"
         where = "" if is_only_node or change.kind is NodeChangeKind.CIB else node.name
-        return Hint(HintKind.CHANGE, text, where, change.details, change.time - node.clock_offset)
+        moment = change.time - node.clock_offset
+        return Hint(HintKind.CHANGE, text, where, change.details, moment, is_related)
 
 
 class SuspectFinder:
@@ -176,7 +190,8 @@ class SuspectFinder:
     def hints_for(self, cause: Cause) -> list[Hint]:
         """Returns hints on the changes that most likely led to `cause`."""
         suspects = sorted(
-            self._suspects(self._describe_problem(cause)), key=lambda suspect: suspect.sort_key
+            self._suspects(self._describe_problem(cause)),
+            key=lambda suspect: (not _is_related(suspect, cause.finding), suspect.sort_key),
         )
         # That a daemon was started is no explanation for its failure to start.
         suspects = [
@@ -193,7 +208,10 @@ class SuspectFinder:
             best.setdefault(suspect.key, suspect)
         new = [key for key in list(best)[:MAX_HINTS] if key not in self._already_hinted]
         self._already_hinted.update(new)
-        return [best[key].to_hint(self._is_only_node) for key in new]
+        return [
+            best[key].to_hint(self._is_only_node, _is_related(best[key], cause.finding))
+            for key in new
+        ]
 
     def _suspects(self, problem: _Problem) -> Iterator[_SuspectChange]:
         """Yields the changes on all nodes that may have caused `problem`."""
@@ -229,10 +247,7 @@ class SuspectFinder:
         root, finding = causal_role(cause.finding), cause.finding.finding
         shows = reduce(or_, (causal_role(reported).shows for reported in cause.findings))
         about = {component for reported in cause.findings for component in reported.finding.about}
-        about |= {
-            thing.file(span.source.name.rpartition(":")[2])
-            for span in (finding.at, *(note.at for note in finding.notes))
-        }
+        about |= _cited_files(finding)
         about |= {
             thing.option(name)
             for condition, names in _OPTIONS_BY_CONDITION.items()
@@ -284,6 +299,33 @@ class SuspectFinder:
                 text = f"{node.name} failed to rejoin" if rejoins else blamed[0].text
                 onset = onset._replace(text=text)
             yield node, onset
+
+
+def _cited_files(finding: Finding) -> set[thing.Thing]:
+    spans = finding.at, *(note.at for note in finding.notes)
+    return {thing.file(span.source.name.rpartition(":")[2]) for span in spans}
+
+
+def _is_related(suspect: _SuspectChange, root: Reported) -> bool:
+    """Returns whether a change is to the very file, unit, resource or settings that a finding is about.
+
+    Packages and boots touch nearly everything, and so single out nothing."""
+    change, finding = suspect.change, root.finding
+    if change.kind in (NodeChangeKind.PACKAGE, NodeChangeKind.BOOT):
+        return False
+    if change.kind is NodeChangeKind.CIB and causal_role(root).shows & Condition.RESOURCE_FAULTY:
+        # A constraint or a target role may move a resource, but does not make it fail.
+        options = {item for item in change.about if item.kind is thing.ThingKind.OPTION}
+        if not options - set(map(thing.option, _PLACEMENT_OPTIONS)):
+            return False
+    if _cited_files(finding).union(finding.about).intersection(change.about):
+        return True
+    names_a_file = any(item.kind is thing.ThingKind.FILE for item in finding.about)
+    only_booted = suspect.applied_by and suspect.applied_by.kind is NodeChangeKind.BOOT
+    if names_a_file or only_booted or change.name.startswith(_UNIT_FOLDER):
+        return False
+    effects = _EFFECTS_BY_LAYER.get(layer_of(root), Effect.NONE)
+    return change.kind is not NodeChangeKind.UNIT and bool(effects_of_change(change) & effects)
 
 
 def dependencies_of_cause(cause: Cause, nodes: Iterable[Facts]) -> Effect:

@@ -5,10 +5,11 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from hadoctor.command import sh
+from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.recent_incidents import bundle_paths, main_incident
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.report.history import words
-from hadoctor.report.history.as_text import full_incident, labelled_lines, short_incident
+from hadoctor.report.history.as_text import full_incident, short_incident
 from hadoctor.report.history.words import TITLE
 from hadoctor.report.text import HANG, printable
 
@@ -19,21 +20,32 @@ if TYPE_CHECKING:
     from hadoctor.report.text import Lines
 
 
-def excerpt_lines(history: History, diagnosis: Diagnosis, *, verbose: bool, brief: bool) -> Lines:
+def excerpt_lines(
+    history: History,
+    diagnosis: Diagnosis,
+    *,
+    verbose: bool,
+    brief: bool,
+) -> Lines:
     """Yields the part of a diagnosis that shows the main incident: with `brief` only its cause, and with
     `verbose` all incidents."""
-    more = _history_command(history, diagnosis.snapshots)
+    causes = diagnosis.report.causes
+    more = "" if causes and not verbose else _history_command(history, diagnosis.snapshots)
     # The incident that the diagnosis has linked to a cause takes precedence.
     main = diagnosis.report.account.incident or main_incident(history)
-    causes = diagnosis.report.causes
     skews = [[HANG, ("warning", printable(words.describe_skew(skew)))] for skew in history.skews]
     if brief:
-        # Even the shortest report has the messages of the first two current problems.
-        shown = (
-            *causes[:1],
-            *(cause for cause in causes[1:2] if is_current_problem(cause.findings)),
+        current = [cause for cause in causes if is_current_problem(cause.findings)]
+        # An incident must not distract from a finding that it does not explain, or that has its own reason.
+        is_wanted = (
+            not causes
+            or diagnosis.snapshots.pasted
+            or any(
+                cause.incident == main and not causal_role(cause.finding).causes for cause in causes
+            )
         )
-        if not any(main.cause in cause.finding.finding.message for cause in shown):
+        shown = (*causes[:1], *current)
+        if is_wanted and not any(main.cause in cause.finding.finding.message for cause in shown):
             yield [HANG, ("plain", f"{TITLE}: {printable(words.headline(main, history))}")]
         yield from skews
     else:
@@ -43,17 +55,10 @@ def excerpt_lines(history: History, diagnosis: Diagnosis, *, verbose: bool, brie
             # If there are findings, they show the evidence and the next step, so the short form is enough.
             show = short_incident if causes and not verbose else full_incident
             yield from (*show(incident, history, verbose=verbose), [])
-    if not more and not verbose and history.incidents[1:]:
+    if not (verbose or bundle_paths(diagnosis.snapshots)) and history.incidents[1:]:
         more = f"-v shows all {words.incident_count(history)}"
     if more:
         yield [HANG, ("dim", printable(more))]
-
-
-def repeat_incident(history: History) -> Lines:
-    """Yields the cause of the main incident and the first thing to do, for the end of a long report."""
-    incident = main_incident(history)
-    yield [("warning", "in short: "), HANG, ("plain", printable(words.headline(incident, history)))]
-    yield from labelled_lines("next", list(words.next_steps(incident))[:1])
 
 
 def _history_command(history: History, snapshots: Snapshots) -> str:

@@ -14,7 +14,9 @@ from collections.abc import Iterator, Sequence
 from typing import TextIO
 
 from hadoctor.diagnosis.health import judge_health
+from hadoctor.diagnosis.next_command import next_command
 from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.diagnosis.services import service_overview
 from hadoctor.engine import Report
 from hadoctor.finding import Severity
 from hadoctor.report.bundles import describe_collection_time, format_date, used_origins
@@ -25,11 +27,13 @@ from hadoctor.report.html.headline import as_sentence, statements
 from hadoctor.report.html.incidents import incident_section
 from hadoctor.report.html.markup import Html, bullets, collapsible, join, page, styled, tag
 from hadoctor.report.html.table import picture
+from hadoctor.report.next_step import next_line
 from hadoctor.report.pasted import (
     describe_pasted_verdict,
     describe_recognised,
     requests_for_output,
 )
+from hadoctor.report.services import describe_services
 from hadoctor.report.summary import baseline_lines, describe_targets
 from hadoctor.report.text import plural
 from hadoctor.report.uncounted import uncounted_lines, uncounted_total
@@ -78,11 +82,15 @@ def document(
         else f"page written {written_at}"
     )
     about = (f"hadoctor {report.version}", describe_targets(report), when)
+    recent = report.account.recent if report.account.is_recent_related else ""
+    step = next_command(diagnosis) if diagnosis else None
     header = tag(
         "header",
+        _services(diagnosis),
         tag("h1", headline, class_=tone),
         *(tag("p", styled([piece])) for piece in others),
-        bullets([*gaps, diagnosis.recent] if diagnosis and diagnosis.recent else gaps, "warning"),
+        bullets([*gaps, recent] if recent else gaps, "warning"),
+        tag("p", styled(next_line(step))) if step else "",
         bullets(filter(None, [uncounted_total(report)])),
         bullets(baseline_lines(report.baseline, verbose=False) if report.baseline else ()),
         tag("p", " · ".join(filter(None, about)), class_="dim"),
@@ -106,6 +114,13 @@ def document(
         main = [drawn, tag("section", cards, appendix, id="findings")]
     name = clusters[0].name if len(clusters) == 1 else "hadoctor"
     return page(f"{name}: {headline}", header, *main)
+
+
+def _services(diagnosis: Diagnosis | None) -> Html:
+    """Returns the line with the services, for the diagnosis of nodes."""
+    if diagnosis is None or diagnosis.snapshots.pasted:
+        return Html()
+    return tag("p", f"Services: {describe_services(service_overview(diagnosis.snapshots))}")
 
 
 def _severity_by_resource(report: Report, cluster: DrawnCluster) -> dict[str, Severity]:

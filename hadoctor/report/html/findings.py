@@ -5,12 +5,11 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from hadoctor.diagnosis.urgency import report_section
 from hadoctor.engine import Cause, Report
 from hadoctor.finding import Reported, Severity
 from hadoctor.hint import Hint
 from hadoctor.report import entry
-from hadoctor.report.causes import FoldedCause, fold_causes
+from hadoctor.report.causes import FoldedCause, causes_by_section, fold_causes
 from hadoctor.report.fold import fold
 from hadoctor.report.frame import frame
 from hadoctor.report.hints import (
@@ -60,9 +59,8 @@ def sections(report: Report, *, live: bool) -> Sections:
         if reported.severity > Severity.INFO and id(reported) not in known
     ]
     infos = fold(reported for reported in report.findings if reported.severity is Severity.INFO)
-    parts: Sections = {title: [] for title in TITLES.values()}
-    for cause in fold_causes((*report.causes, *file_causes)):
-        parts[TITLES[report_section(cause.findings)]].append(cause)
+    by_section = causes_by_section(fold_causes((*report.causes, *file_causes)))
+    parts = {TITLES[when]: causes for when, causes in by_section.items()}
     return parts | {INFO: [FoldedCause(info, ()) for info in infos]}
 
 
@@ -171,7 +169,8 @@ def _hints(cause: FoldedCause) -> Iterator[Html]:
     for kind in dict.fromkeys(hint.kind for hint in cause.hints):
         items = bullets(_hint(redact_hint(hint)) for hint in cause.hints if hint.kind is kind)
         title = tag("summary", tag("b", HINT_TITLES[kind].capitalize()))
-        yield tag("details", title, items, open=is_unexplained(cause.shown.reported))
+        is_related = any(hint.is_related for hint in cause.hints if hint.kind is kind)
+        yield tag("details", title, items, open=is_related and is_unexplained(cause.shown.reported))
 
 
 def _hint(hint: Hint) -> Html:

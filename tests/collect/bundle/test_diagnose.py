@@ -91,9 +91,8 @@ def test_board_and_incident(diagnose):
     assert re.search(
         r"(?s)17:26:\d\d: node2 was fenced.*firewall.*17:26:36  node1  fenced node2", whole
     )
-    assert f"evidence and next steps: hadoctor history {bundle('fenced-crmsh4')}" in text
+    assert text.endswith(f"\nnext: hadoctor history {bundle('fenced-crmsh4')}\n")
     assert "not checked: the firewall, which may be the cause" in text
-    assert re.search(r"(?m)^in short: RUN029 .*node2", whole)
     assert "node2: not checked" in diagnose(bundle("partial-crmsh4"), format_="human")[1]
 
 

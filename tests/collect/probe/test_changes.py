@@ -106,7 +106,7 @@ def test_a_new_mode_and_a_new_name(etc):
         os.utime(etc / name, (1e9, 1e9))
     os.utime(etc, (1e9, 1e9))
     (etc / "a").chmod(0o600)
-    assert changed(etc)["a had its permissions or timestamp changed"][0].startswith(
+    assert changed(etc)["a was overwritten or had its permissions changed"][0].startswith(
         "now -rw-------"
     )
     (etc / "b").rename(etc / "b.off")

@@ -3,7 +3,6 @@
 import pytest
 
 from hadoctor.cli import repair as repair_command
-from hadoctor.cli import repair_conclusion
 
 from .fakes import FakePlanner, run_command
 
@@ -19,7 +18,6 @@ def diagnose(monkeypatch):
 
         monkeypatch.setattr(repair_command, "make_planner", make_planner)
         monkeypatch.setattr(repair_command, "REAL_OPERATIONS", cluster.operations)
-        monkeypatch.setattr(repair_conclusion, "possible_repairs", lambda _: None)
         return run_command(f"diagnose --no-config --color never {options}", typed, **how)
 
     return run

@@ -2,7 +2,8 @@
 
 import pytest
 
-from hadoctor.report.why import lines
+from hadoctor.diagnosis.next_command import NextCommand
+from hadoctor.report.why import cause_lines, remedy_lines
 from tests.scheduler.verdict.available import each_scheduler  # noqa: F401 a fixture
 from tests.scheduler.why.clusters import FENCED, FIXTURES, WEB, ask, cib, commands, facts
 
@@ -44,7 +45,8 @@ WORDS = {
 
 
 def text(answer):
-    return "\n".join("".join(piece for _, piece in line) for line in lines(answer))
+    lines = (*cause_lines(answer), *remedy_lines(answer, NextCommand("hadoctor diagnose")))
+    return "\n".join("".join(piece for _, piece in line) for line in lines)
 
 
 @pytest.mark.parametrize("question", SAVED)

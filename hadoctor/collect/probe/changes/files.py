@@ -227,7 +227,6 @@ def _classify_changes(
         # then move it into place, so a moved file is allowed more time.
         written = time - state.modified < (SAVE_SECONDS if moved else 1)
         current = FileState(path, state.kind, state.mode, state.owner, state.group)
-        access = "had its permissions or timestamp changed"
         permissions = f"now {current.permissions} {current.owner}:{current.group}"
         if copy := _BACKUP_NAME.fullmatch(path):
             if moved and is_absent(world, copy[1]):
@@ -236,7 +235,7 @@ def _classify_changes(
             # On an overlay file system, the first write below a folder changes the folder's ctime. So the
             # ctime only shows a change of permissions if it is later than all changes below.
             if not written and time - below.get(path, 0) > 1:
-                yield _file_change(path, time, access, permissions), True
+                yield _file_change(path, time, "had its permissions changed", permissions), True
         elif state.kind == "link":
             yield _file_change(path, time, f"became a link to {world.real(path)}"), True
         elif written or moved:
@@ -244,7 +243,9 @@ def _classify_changes(
             yield _file_change(path, time, what), not written and path not in saved
         else:
             yield _file_change(path, state.modified, "was edited"), True
-            yield _file_change(path, time, access, permissions), True
+            # A copy that keeps its original's mtime leaves the same times as chmod does.
+            what = "was overwritten or had its permissions changed"
+            yield _file_change(path, time, what, permissions), True
 
 
 def _latest_change_below(entries: Sequence[ChangedFile]) -> dict[str, float]:

@@ -1,0 +1,63 @@
+"""Ranks causes by their harm to clients: what keeps a service down comes before what only costs
+redundancy."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import reduce
+from operator import or_
+
+from hadoctor.condition import Condition
+from hadoctor.diagnosis.correlation import LINK_CONDITIONS
+from hadoctor.diagnosis.graph import causal_role
+from hadoctor.diagnosis.hints.origins import is_deliberate
+from hadoctor.diagnosis.services import ServiceOverview
+from hadoctor.diagnosis.urgency import is_current_problem, may_be_deliberate
+from hadoctor.engine import Cause
+from hadoctor.finding import Severity
+from hadoctor.thing import resources
+
+LOST_REDUNDANCY = (
+    LINK_CONDITIONS
+    | Condition.QDEVICE_LOST
+    | Condition.NO_FENCE_DEVICE
+    | Condition.FENCE_DEVICE_FAILED
+    | Condition.STANDBY
+)
+"""The conditions that clients do not notice, unless something else follows from them."""
+_STOPS_SERVICES = Condition.NO_QUORUM | Condition.NODE_UNCLEAN | Condition.RESOURCE_DOWN
+
+
+def outages_first(causes: Sequence[Cause], overview: ServiceOverview) -> list[Cause]:
+    """Returns the causes with the harmless ones behind all that are about a service that is down. Any other
+    cause keeps its place, as it may be the real reason for the outage."""
+    outages = [number for number, cause in enumerate(causes) if is_outage(cause, overview)]
+    end = outages[-1] + 1 if outages else 0
+    ahead = sorted(
+        causes[:end], key=lambda cause: not is_outage(cause, overview) and is_harmless(cause)
+    )
+    return [*ahead, *causes[end:]]
+
+
+def is_outage(cause: Cause, overview: ServiceOverview) -> bool:
+    """Returns whether a cause is a current problem of a service that is down."""
+    down = {
+        thing for service in overview.outages for thing in resources(service.name, *service.parents)
+    }
+    return is_current_problem(cause.findings) and any(
+        down.intersection(reported.finding.about) for reported in cause.findings
+    )
+
+
+def is_harmless(cause: Cause) -> bool:
+    """Returns whether a cause is planned work, advice, or a loss of redundancy."""
+    roles = [causal_role(reported) for reported in cause.findings]
+    shown = reduce(or_, (role.shows for role in roles))
+    if shown & _STOPS_SERVICES:
+        return False
+    if is_deliberate(cause) or may_be_deliberate(cause.finding):
+        return True
+    conditions = reduce(or_, (role.causes for role in roles), shown)
+    if conditions:
+        return conditions in LOST_REDUNDANCY
+    return cause.finding.severity < Severity.ERROR or not is_current_problem(cause.findings)

@@ -1,0 +1,92 @@
+"""Chooses the one command with which a report ends.
+
+That is a repair if hadoctor has one that can help, else the finding's own command, else a command that shows
+more. A command that is only safe under a condition stays in the advice that states the condition."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from hadoctor.command import sh
+from hadoctor.condition import Condition
+from hadoctor.diagnosis.graph import causal_role
+from hadoctor.diagnosis.recent_incidents import bundle_paths
+from hadoctor.diagnosis.run import Diagnosis, source_arguments
+from hadoctor.diagnosis.services import service_overview
+from hadoctor.diagnosis.urgency import count_urgent
+from hadoctor.engine import Cause
+from hadoctor.facts.invariants import Breach
+from hadoctor.thing import ThingKind
+
+_UNITS = {Condition.COROSYNC_DOWN: "corosync", Condition.PACEMAKER_DOWN: "pacemaker"}
+"""The unit whose log says why each condition has come about."""
+
+
+class NextCommand(NamedTuple):
+    command: str
+    node: str = ""
+    """The node on which to run it, if that is not where hadoctor runs."""
+
+
+def next_command(diagnosis: Diagnosis) -> NextCommand | None:
+    """Returns the command to run next, or None if there is no warning or error. While there is a current
+    problem, a repair for something that can wait does not count. For pasted text, `wanted_output` says what
+    to run."""
+    causes, snapshots = diagnosis.report.causes, diagnosis.snapshots
+    remedies = diagnosis.remedies
+    if not causes or snapshots.pasted:
+        return None
+    pressing = causes[: count_urgent([cause.findings for cause in causes])] or causes
+    for cause in pressing:
+        if any(remedy.is_automatic and remedy.cures_any(cause.findings) for remedy in remedies):
+            return NextCommand(
+                sh("hadoctor diagnose --fix {}", _node_options(cause, diagnosis)).strip()
+            )
+    first = causes[0]
+    root = first.finding
+    elsewhere = "" if snapshots.local_member_name in root.on else next(iter(root.on), "")
+    if procedure := next((remedy for remedy in remedies if remedy.cures_any([root])), None):
+        steps = sh("hadoctor diagnose --fix --select {}", root.code)
+        return NextCommand(procedure.command or steps, elsewhere)
+    return _command_that_shows_more(first, diagnosis, elsewhere)
+
+
+def _node_options(cause: Cause, diagnosis: Diagnosis) -> Sequence[str]:
+    """Returns the options with which a repair finds the cause. A node that shows it needs none."""
+    snapshots, root = diagnosis.snapshots, cause.finding
+    if snapshots.is_local_only or snapshots.local_member_name in root.on:
+        return ()
+    return ("--all",) if snapshots.local_member_name else source_arguments(snapshots)
+
+
+def _command_that_shows_more(cause: Cause, diagnosis: Diagnosis, elsewhere: str) -> NextCommand:
+    snapshots, root = diagnosis.snapshots, cause.finding
+    role, data = causal_role(root), root.finding.data
+    page = NextCommand(sh("hadoctor rule {}", root.code))
+    if snapshots.is_local_only and role.is_peer_symptom:
+        return NextCommand(sh("hadoctor diagnose --all"))
+    unexamined = {*snapshots.absent, *(host.name for host in snapshots.unreachable)}
+    if node := next((name for name in root.on if name in unexamined), ""):
+        return NextCommand(sh("hadoctor diagnose"), node)
+    for condition, unit in _UNITS.items():
+        if role.shows & condition and not (role.causes or cause.incident):
+            return NextCommand(sh("journalctl -u {} -n 50", unit), elsewhere)
+    sources = source_arguments(snapshots)
+    if not (sources or snapshots.is_local_only):
+        sources = ("--all",)
+    named = {
+        thing.name
+        for reported in diagnosis.report.findings
+        for thing in reported.finding.about
+        if thing.kind is ThingKind.RESOURCE
+    }
+    for service in service_overview(snapshots).outages:
+        if named.intersection((service.name, *service.parents)):
+            return NextCommand(sh("hadoctor why {}", [service.name, *sources]))
+    if cause.incident and not cause.incident.is_orderly:
+        if snapshots.live:
+            return NextCommand(sh("hadoctor history {}", sources).strip())
+        if paths := bundle_paths(snapshots):
+            return NextCommand(sh("hadoctor history -- {}", paths))
+    return NextCommand(data.command, elsewhere) if isinstance(data, Breach) else page
