@@ -83,5 +83,6 @@ def make_planner(
         parse_targets(options.target),
         has_selection=bool(options.select),
         with_infos=dialogue.report_options.verbose,
+        can_ask=isinstance(dialogue, TerminalDialogue),
     )
     return RepairPlanner(request, diagnosis, collector, full_collector, dialogue)

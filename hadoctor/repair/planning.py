@@ -25,6 +25,7 @@ from hadoctor.repair.file_versions import LiveHost
 from hadoctor.repair.gate import Gate, local_gate, opens_firewall_links
 from hadoctor.repair.jobs import SELECTED_WITH, Job, RepairPlan, Scope, repair_plan
 from hadoctor.repair.journal import Journal
+from hadoctor.repair.lost_peers import has_sample_file, lost_peers
 from hadoctor.repair.node_plan import Plan, plan_node
 from hadoctor.repair.operator import RepairOperator
 from hadoctor.repair.own_share import absent_nodes, with_own_share
@@ -75,6 +76,8 @@ class PlanRequest(NamedTuple):
     """Whether --select has chosen the rules."""
     with_infos: bool = False
     """Whether info findings are repaired too."""
+    can_ask: bool = False
+    """Whether a person confirms the plan, so that it may contain choices that are only probably right."""
 
 
 class RepairPlanner:
@@ -99,13 +102,22 @@ class RepairPlanner:
         self.installed: list[Transfer] = []
         """The files that this run has copied to nodes so far."""
         self._set_diagnosis(diagnosis)
-        snapshots = self.diagnosis.snapshots
-        # If the first node has no nodelist, its running corosync may still know the other nodes.
-        if self.scope is Scope.CLUSTER and (
-            running := running_nodes(snapshots.ssh_results, snapshots.unreachable)
-        ):
-            self._diagnoser.on = running
+        if self.scope is Scope.CLUSTER and (destinations := self._destinations_without_nodelist()):
+            self._diagnoser.on = destinations
             self.diagnose_again()
+
+    def _destinations_without_nodelist(self) -> list[str]:
+        """Returns where to begin another survey, if the first node has no nodelist. A script only gets
+        the nodes of a running corosync that has lost its file."""
+        snapshots = self.diagnosis.snapshots
+        facts = snapshots.members[0].facts
+        if self._request.can_ask and not snapshots.members[1:] and (peers := lost_peers(facts)):
+            route = snapshots.ssh_results[0].route
+            user = route.destination.removesuffix(route.host)
+            return [route.destination, *(user + peer for peer in peers)]
+        if has_sample_file(facts):
+            return []
+        return running_nodes(snapshots.ssh_results, snapshots.unreachable)
 
     def diagnose_again(self) -> None:
         local = self.scope.is_local
@@ -189,7 +201,9 @@ class RepairPlanner:
 
                 planned = repair_plan((), (), plans, facts, gate, predict)
                 return planned.within(scope)._replace(nodes_with_share=absent)
-            files = proposals(self.hosts(), everywhere=scope is Scope.CLUSTER)
+            files = proposals(
+                self.hosts(), everywhere=scope is Scope.CLUSTER, can_ask=self._request.can_ask
+            )
             files = tuple(proposal for proposal in files if proposal.code in self._selected)
             plans = self._node_plans(files, access)
             copies = [*self.installed, *(copy for file in files for copy in file.transfers)]

@@ -96,7 +96,8 @@ class Scene:
         self.busy_polls -= 1
         return SimpleNamespace(in_transition=self.busy_polls >= 0)
 
-    def _proposals(self, hosts, *, everywhere):
+    def _proposals(self, hosts, *, everywhere, can_ask):
+        assert not can_ask
         assert hosts == live_hosts()
         self.asked["everywhere"] = everywhere
         return self.files

@@ -693,9 +693,9 @@ def test_pacemaker_stays_stopped_on_a_node_that_is_alone_after_a_rollback():
 
 def test_a_rollback_does_not_wait_again_for_a_join_that_never_worked(predicting, clock):
     predicting(lambda _: Prediction())
-    sessions, begin = FakeSessions(Cluster("1|23")), clock.now
+    sessions = FakeSessions(Cluster("1|23"))
     assert_ends(run(sessions, restart("1")), UNDONE, "n1 did not join")
-    assert clock.now - begin < 1.5 * WAIT_TIMEOUT
+    assert clock.elapsed < 1.5 * WAIT_TIMEOUT
     assert sessions.cluster.status.running(COROSYNC) == names("123")
 
 
