@@ -290,7 +290,7 @@ class _IncidentLinker:
                     message=f"{root.finding.message}; {self._sentence(incident)}"
                 )
             if advice and finding.fix and not finding.fix.edits:
-                return finding._replace(fix=guided(f"{finding.fix.title}; afterwards, {advice}"))
+                return finding._replace(fix=guided(f"{finding.fix.title}; then {advice}"))
             return finding
         names = sorted(self.roster.nodes_about(root))
         if not frozenset() < self._canonical_names(names) <= went_down:
@@ -299,7 +299,7 @@ class _IncidentLinker:
         if isinstance(finding.data, Alive) and not orderly:
             return finding._replace(guess="", by_exclusion=False)
         start = sh("systemctl start pacemaker")
-        later = f"; afterwards, {advice}" if advice else ""
+        later = f"; then {advice}" if advice else ""
         return finding._replace(
             guess="",
             by_exclusion=False,

@@ -64,7 +64,9 @@ def _plans_for_cluster(
     from hadoctor.repair.cluster_plan import cluster_procedures
     from hadoctor.repair.distribute import proposals
     from hadoctor.repair.file_versions import LiveHost
+    from hadoctor.repair.planners.sound_peers import peers_of
     from hadoctor.repair.remote_plan import plan_remote_node
+    from hadoctor.repair.sessions import read_only_access
 
     report, snapshots = diagnosis.report, diagnosis.snapshots
     nodes = list(zip(snapshots.members, snapshots.ssh_results, strict=True))
@@ -85,7 +87,12 @@ def _plans_for_cluster(
     codes = {reported.code for reported in report.findings}
     yield Plan(copies, tuple(cluster_procedures(transfers, hosts, report.findings, codes)))
     urgent = report.causes[: count_urgent([cause.findings for cause in report.causes])]
-    for member, result in nodes:
-        own = {cause.finding.code for cause in urgent if member.name in cause.finding.on}
-        if own and (plan := plan_remote_node(result, member.targets, own, rules, settings)):
-            yield plan
+    facts = {member.name: member.facts for member in snapshots.members}
+    with read_only_access(snapshots.ssh_results) as access:
+        for member, result in nodes:
+            if own := {cause.finding.code for cause in urgent if member.name in cause.finding.on}:
+                peers = peers_of(member.name, facts, access.world, report)
+                if plan := plan_remote_node(
+                    result, member.targets, own, rules, settings, peers=peers
+                ):
+                    yield plan

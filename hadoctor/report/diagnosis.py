@@ -66,7 +66,8 @@ def short_report_lines(diagnosis: Diagnosis) -> Lines:
     yield services_line(service_overview(snapshots))
     causes = diagnosis.report.causes
     if not snapshots.is_local_only:
-        names = [node.name for node in (*snapshots.members, *snapshots.unreachable)]
+        names = [member.name for member in snapshots.members]
+        names += (peer.name for peer in snapshots.unreachable)
         causes = tuple(with_nodes(cause, names, repeats=False) for cause in causes)
     merged = merge_repeats(fold_causes(causes))
     current = [cause for cause in merged if is_current_problem(cause.findings)]
