@@ -10,6 +10,7 @@ from hadoctor.command import sh
 from hadoctor.diagnosis.health import Operation, judge_operation
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.phrase import listed
+from hadoctor.repair.gate import opens_firewall_links
 from hadoctor.repair.job_result import JobResult
 from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.planning import RepairPlanner
@@ -51,7 +52,7 @@ def print_ending(
     _print_changes(outcome, dialogue, has_findings=bool(diagnosis.report.causes))
     dialogue.show(iter(choices))
     if not outcome.failed:
-        _print_remainder(remainder, dialogue, is_local=planner.scope.is_local)
+        _print_remainder(remainder, dialogue)
     _print_other_nodes(outcome, dialogue)
     for node_plan in plan.by_node.values():
         for broken in node_plan.broken:
@@ -68,14 +69,18 @@ def _print_changes(
         more = f" (and {len(faults) - 1} more)" if faults[1:] else ""
         dialogue.show(iter([_labelled("was wrong", f"{faults[0]}{more}")]))
     if done:
-        dialogue.show(iter([_labelled("done", "; ".join(result.job.title for result in done))]))
+        titles = (
+            jobs.job_title(result.job) if dialogue.names_nodes else result.job.title
+            for result in done
+        )
+        dialogue.show(iter([_labelled("done", "; ".join(titles))]))
         print_undo(done, dialogue)
     elif outcome.why_no_changes and outcome.shown:
         dialogue.say(f"nothing was changed: {outcome.why_no_changes}")
-    elif outcome.shown and not outcome.results:
+    elif has_findings and not outcome.shown and dialogue.report_options.select:
+        dialogue.say("nothing was changed; if another problem comes first, leave out --select")
+    elif (outcome.shown or has_findings) and not outcome.results:
         dialogue.say("nothing was changed")
-    elif has_findings and not outcome.shown:
-        dialogue.say("nothing was changed: hadoctor has no repair for this that it can apply here")
 
 
 def print_undo(results: Sequence[JobResult], dialogue: TerminalDialogue) -> None:
@@ -85,14 +90,19 @@ def print_undo(results: Sequence[JobResult], dialogue: TerminalDialogue) -> None
     if not reversible:
         return
     numbers = [str(dialogue.number(result.job)) for result in applied if result not in reversible]
-    label = f"undo (not change {listed(numbers)})" if numbers else "undo"
-    identities = [dialogue.identity(result) for result in reversed(reversible)]
+    limits = [f"not change {listed(numbers)}"] if numbers else []
+    if any(opens_firewall_links(result.job.cures) for result in reversible):
+        limits.append("unless it cuts a node off")
+    label = f"undo ({'; '.join(limits)})" if limits else "undo"
+    identities = [
+        dialogue.identities[result.job.node, result.identity] for result in reversible[::-1]
+    ]
     dialogue.say(f"{label}: {dialogue.undo_command(identities)}")
 
 
-def _print_remainder(remainder: Remainder, dialogue: TerminalDialogue, *, is_local: bool) -> None:
+def _print_remainder(remainder: Remainder, dialogue: TerminalDialogue) -> None:
     def place(work: ManualWork) -> str:
-        return "" if is_local else f" on {work.node}"
+        return f" on {work.node}" if dialogue.names_nodes else ""
 
     def command(codes: str) -> str:
         return sh("hadoctor diagnose {}", [*dialogue.node_options, "--fix", "--select", codes])

@@ -23,7 +23,7 @@ from hadoctor.report.text import Piece, indented_line, plural, printable
 
 _NEEDS = {
     Need.REPAIR: "The repair needs the other nodes.",
-    Need.CAUSE: "The cause may lie on another node.",
+    Need.CAUSE: "The other nodes may be involved.",
 }
 
 
@@ -35,6 +35,11 @@ class TerminalDialogue(RepairDialogue):
         self.is_verbose = options.verbose
         self._summary: list[list[Piece]] = []
         """The lines of the short diagnoses so far."""
+        self._first_cause: list[str] = []
+        """The code of the first cause in the latest of them, if it had one."""
+        self.identities: dict[tuple[str, str], str] = {}
+        """For the node and ID of each result, the name by which `hadoctor undo` knows it. That depends on
+        the scope in which the job ran."""
         self._numbers: dict[tuple[str, str], int] = {}
         """The number that each job has in the plans, by its title and node."""
         self._step = ""
@@ -85,6 +90,11 @@ class TerminalDialogue(RepairDialogue):
             case _:
                 super().tell(event)
 
+    @property
+    def names_nodes(self) -> bool:
+        """Returns whether the run works on several nodes, so that each repair is shown with its node."""
+        return not self._scope.is_local
+
     def number(self, job: Job) -> int:
         """Returns the number of a job, which stays the same in later plans."""
         return self._numbers.setdefault((job.title, job.node), len(self._numbers) + 1)
@@ -94,8 +104,13 @@ class TerminalDialogue(RepairDialogue):
         if self.is_verbose:
             self.show_diagnosis(diagnosis)
             return
-        lines = [line for line in short_report_lines(diagnosis) if line not in self._summary]
+        services, *causes = short_report_lines(diagnosis)
+        codes = [cause.finding.code for cause in diagnosis.report.causes[:1]]
+        # The other nodes often only confirm the cause that this node has found.
+        lines = [services, *(() if codes == self._first_cause else causes)]
+        lines = [line for line in lines if line not in self._summary]
         self._summary += lines
+        self._first_cause = codes
         self.show(iter(lines))
 
     def _show_plan(self, made: events.PlanMade) -> None:
@@ -119,11 +134,11 @@ class TerminalDialogue(RepairDialogue):
             if self.is_verbose:
                 self.show(jobs.job_lines(job, self.number(job)))
             else:
-                with_node = not self._scope.is_local
-                self.show(short_plan.job_lines(job, self.number(job), with_node=with_node))
+                self.show(short_plan.job_lines(job, self.number(job), with_node=self.names_nodes))
 
     def _show_result(self, result: JobResult) -> None:
         self._step = ""
+        self.identities[result.job.node, result.identity] = self.identity(result)
         first, *more = result_lines(result, None)
         with progress_paused():
             self.say(f"change {self.number(result.job)}: {first}")

@@ -14,7 +14,7 @@ from hadoctor.repair.job_result import JobResult
 from hadoctor.repair.job_run import JobRun
 from hadoctor.repair.jobs import Job, RepairPlan, Scope
 from hadoctor.repair.journal import EntryState
-from hadoctor.repair.needs import for_scripts, is_advice, repairs_outage
+from hadoctor.repair.needs import codes_of_outage, for_scripts, is_advice, repairs_outage
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.operator import RepairOperator
 from hadoctor.repair.plan_consent import PLAN_CHANGED, PlanConsent
@@ -70,6 +70,7 @@ class RepairLoop:
         self._postponed: tuple[Job, ...] = ()
         self._results: list[JobResult] = []
         self._failed = self._repairs_outage = False
+        self._outage_codes: set[str] = set()
         self._why_no_changes = ""
 
     @property
@@ -208,11 +209,14 @@ class RepairLoop:
         """Returns the plan without the jobs that can wait, if this run repairs or has repaired an outage."""
         report = self._planner.diagnosis.report
         self._repairs_outage |= any(repairs_outage(job, report) for job in plan.jobs)
+        # A setting that has helped to cause the outage is no mere advice, even when the outage is over.
+        self._outage_codes |= codes_of_outage(report)
         offered = {job.key for job in self._shown}
         self._postponed = tuple(
             job
             for job in plan.jobs
             if self._repairs_outage and job.key not in offered and is_advice(job, report)
+            if self._outage_codes.isdisjoint(symptom.code for symptom in job.cures)
         )
         return plan._replace(jobs=tuple(job for job in plan.jobs if job not in self._postponed))
 

@@ -104,6 +104,12 @@ def repairs_outage(job: Job, report: Report) -> bool:
     )
 
 
+def codes_of_outage(report: Report) -> set[str]:
+    """Returns the codes of the findings that are part of a current problem."""
+    current = (cause for cause in report.causes if is_current_problem(cause.findings))
+    return {reported.code for cause in current for reported in cause.findings}
+
+
 def is_advice(job: Job, report: Report) -> bool:
     """Returns whether a job only improves the cluster's configuration, such as with a failure-timeout. The
     repair of a host is never advice: it touches no service, and often prevents the next outage."""

@@ -376,3 +376,21 @@ def test_a_rollout_whose_effects_cannot_be_read_still_has_a_result(diagnose, mon
     (result,) = json.loads(done.stdout)["cluster_repair"]["results"]
     assert "n2 cannot be reached" in result["worse"][0]
     assert done.returncode == Exit.CHANGE_FAILED
+
+
+def test_a_setting_that_has_caused_the_outage_is_still_repaired_after_it(diagnose, monkeypatch):
+    def with_causes(cluster, scope, plain=FakeCluster.diagnosis):
+        diagnosis = plain(cluster, scope)
+        effects = () if cluster.applied else (finding("RUN017"),)
+        cause = Cause(finding("QUO005", Severity.WARNING), effects)
+        return diagnosis._replace(report=diagnosis.report._replace(causes=(cause,)))
+
+    monkeypatch.setattr(FakeCluster, "diagnosis", with_causes)
+    cluster = FakeCluster([repair("b", code="RUN017"), Fault(cib_change("QUO005"), after="b")])
+    diagnose(cluster, "--fix-cluster", "y\ny\n")
+    assert applied(cluster) == ["b", "a"]
+
+
+def test_the_undo_names_a_repair_from_before_the_connection_without_its_node(diagnose):
+    cluster = FakeCluster([A, Fault(repair("b", node="n2"), after="a"), Fault(RESTART, after="a")])
+    assert "hadoctor undo --all n2:id-b id-a\n" in diagnose(cluster, "--fix", "y\n" * 3).stdout
