@@ -9,7 +9,12 @@ from hadoctor.collect.roster import Roster
 from hadoctor.collect.snapshots import Member, Snapshots
 from hadoctor.condition import Condition
 from hadoctor.defect import FailedFencing
-from hadoctor.diagnosis.advice import with_advice, with_likely_cause, with_quorum_wait_first
+from hadoctor.diagnosis.advice import (
+    with_advice,
+    with_fencing_way_out,
+    with_likely_cause,
+    with_quorum_wait_first,
+)
 from hadoctor.diagnosis.comparison.healthy_nodes import with_differences
 from hadoctor.diagnosis.coverage import coverage_of
 from hadoctor.diagnosis.graph import causal_role, compares_nodes
@@ -162,7 +167,7 @@ def explain_report(report: Report, snapshots: Snapshots, history: History | None
     causes, account = with_incidents(causes, history or find_history(snapshots), snapshots, roster)
     causes = with_differences(with_changes(causes, snapshots), snapshots)
     causes = [
-        with_likely_cause(part, snapshots)
+        with_fencing_way_out(with_likely_cause(part, snapshots))
         for cause in causes
         for part in with_quorum_wait_first(cause)
     ]

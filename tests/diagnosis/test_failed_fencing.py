@@ -1,0 +1,85 @@
+"""A lost node that cannot be fenced blocks everything, and `diagnose` and `why` give the way out.
+
+In the saved facts, n1 has lost power, its fence device fails, and a leftover ban keeps 'vip' from n2."""
+
+import json
+import re
+
+import pytest
+
+from hadoctor.engine.registry import select_rules
+from tests.scheduler.why.clusters import ask, commands, facts
+
+from .test_network_faults import on_node, saved
+
+RULES = select_rules("RUN004 RUN006 RUN008 FEN002".split())
+CONFIRM = "stonith_admin --confirm n1"
+
+
+@pytest.fixture
+def node():
+    return saved("fencing-failed")["n2"]
+
+
+def with_pending_fencing(node):
+    for event in node["facts"]["FenceHistory"]["events"]:
+        event["status"] = "pending"
+    return node
+
+
+def without(node, pattern):
+    cib = node["texts"]["cib.xml"]
+    cib["text"] = re.sub(pattern, "", cib["text"], flags=re.S)
+    return node
+
+
+def without_ban(node):
+    return without(node, r"<rsc_location [^>]*/>")
+
+
+def without_devices(node):
+    return without(with_pending_fencing(node), r'<primitive id="fence-.*?</primitive>')
+
+
+def first_finding(node):
+    return on_node({"n2": node}, RULES)[0].finding.finding
+
+
+@pytest.mark.parametrize("change", [dict, without_devices])
+def test_the_cause_gives_the_way_out_after_its_warning(node, change):
+    finding = first_finding(change(node))
+    assert finding.why.startswith("this blocks everything")
+    assert re.search(f"switch n1 off by hand .* destroy shared data.*{CONFIRM}", finding.fix.title)
+
+
+def test_a_fencing_in_progress_needs_no_confirmation(node):
+    finding = first_finding(with_pending_fencing(node))
+    assert "--confirm" not in finding.why + finding.fix.title
+
+
+def answer(node, folder, name):
+    (folder / "n2.json").write_text(json.dumps(node))
+    return ask(folder / "n2.json", name)
+
+
+@pytest.mark.real
+def test_no_remedy_works_without_the_confirmation(node, tmp_path):
+    vip = answer(node, tmp_path, "vip")
+    assert facts(vip)[0] == ["fencing_failed n1"]
+    assert commands(vip) == [CONFIRM, "crm resource clear vip"]
+    remedies = vip.topics[0].explanation.remedies
+    assert {remedy.steps[0].commands for remedy in remedies} == {(CONFIRM,)}
+    assert vip.notes == ()
+
+
+@pytest.mark.real
+def test_nothing_is_about_to_start_or_to_be_fenced(node, tmp_path):
+    vip, lost = (answer(without_ban(node), tmp_path, name) for name in ("vip", "n1"))
+    assert (vip.state, lost.state) == ("unclean", "unclean")
+    assert commands(vip) == [CONFIRM]
+    assert vip.topics[0].explanation.remedies[0].result == "'vip' runs on n2"
+
+
+@pytest.mark.real
+def test_a_resource_is_about_to_start_while_fencing_is_in_progress(node, tmp_path):
+    assert answer(without_ban(with_pending_fencing(node)), tmp_path, "vip").state == "starting"
