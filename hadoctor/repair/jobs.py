@@ -119,12 +119,13 @@ class Job(NamedTuple):
     def reveals(self, finding: Reported) -> bool:
         """Returns whether a new error only became visible through this job. Packets that pass the firewall
         show the faults behind it, a time source shows that the clock is wrong, and a node that joins
-        brings its CIB."""
+        brings its CIB. It also uses the port in the files, which the members may not use yet."""
         if finding.code == "TIM008" and any(item.code in _NO_TIME_SOURCE for item in self.cures):
             return True
         if opens_firewall_links(self.cures):
             return not finding.code.startswith("FW")
-        return bool(self.prediction.joining) and when_of(finding) is When.SETUP
+        is_older = when_of(finding) is When.SETUP or finding.code == "CLU025"
+        return bool(self.prediction.joining) and is_older
 
     def has_same_work(self, other: Job) -> bool:
         """Returns whether both jobs have the same work and effect. Messages may differ in numbers."""

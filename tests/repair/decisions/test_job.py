@@ -133,6 +133,8 @@ def test_an_open_firewall_may_reveal_errors(cured, helps, new_error, expected):
     "joining, new_error, expected",
     {
         "a joining node brings a faulty CIB": (["n2"], "RES001", KEPT),
+        "a joining node shows that the members use an old port": (["n2"], "CLU025", KEPT),
+        "the ports differ although nobody joins": ([], "CLU025", ROLLED_BACK),
         "a joining node breaks the running cluster": (["n2"], "RUN002", ROLLED_BACK),
         "the CIB is faulty although nobody joins": ([], "RES001", ROLLED_BACK),
     },
