@@ -17,6 +17,7 @@ from hadoctor.facts.node.outdated_key import (
     reload_reads_key,
 )
 from hadoctor.facts.node.routing import Route
+from hadoctor.facts.node.services import Services
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
@@ -76,6 +77,8 @@ class _NodeGroups(NamedTuple):
     """The nodes whose key was written after corosync has read it. It may have been touched only."""
     reload_reads_key: bool
     quorate: frozenset[str]
+    unstartable: frozenset[str]
+    """The nodes on which a start of corosync would fail as the last one did, whatever its files say."""
 
     @property
     def members_may_have_old_key(self) -> bool:
@@ -187,6 +190,7 @@ def _group_nodes(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> _N
         frozenset(name for name, facts in keyed.items() if is_key_newer_than_daemon(facts)),
         reload_reads_key(conf),
         frozenset(host.name for host in running if host.quorate),
+        frozenset(host.name for host in hosts if _would_fail_again(host)),
     )
 
 
@@ -231,6 +235,7 @@ def _plan_activation(
 
     # A node that a firewall or its own file keeps out is not restarted: it would stop services in vain.
     blocked = {name for finding in problems if separates(finding) for name in finding.on} - copied
+    blocked |= groups.unstartable
     if groups.old_key and problems_on(("CLU029",), cluster.nodes):
         # The other nodes already run with the key in the files.
         blocked |= (
@@ -260,6 +265,7 @@ def _plan_activation(
     start = tuple(
         name
         for name in groups.down
+        if name not in groups.unstartable
         if name in copied or (together and is_requested(_DOWN_CODES, name))
     )
     if restart:
@@ -311,6 +317,12 @@ def separates(finding: Reported) -> bool:
     """Returns whether a fault of a host or its files keeps corosync from starting or joining."""
     lasting = finding.severity is Severity.ERROR and not finding.code.startswith(("RUN", "CLU"))
     return lasting and bool(finding.finding.blocks or causal_role(finding).causes & _SEPARATES)
+
+
+def _would_fail_again(host: LiveHost) -> bool:
+    services = host.facts.get(Services)
+    unit = services.get("corosync") if isinstance(services, Services) else None
+    return host.is_down and unit is not None and bool(unit.loader_error)
 
 
 def _keys_differ(hosts: Sequence[LiveHost]) -> bool:

@@ -14,6 +14,7 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.outdated_key import nodes_with_old_key
 from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.traffic import Flow
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.repair.cluster_plan import cluster_procedures
@@ -321,3 +322,10 @@ def test_a_new_key_only_if_no_node_has_one():
     steps, _ = proposed(missing, [node(1, key=None), node(2, key=b"short")])
     assert (steps[0].content, steps[1]) == (NewKey("n1"), Reload("n1"))
     assert procedures(missing, [node(1, key=None), node(2)]) == []
+
+
+@pytest.mark.parametrize(("error", "starts"), [("", 1), ("libknet.so.1 is missing", 0)])
+def test_no_start_that_would_fail_as_before(error, starts):
+    unit = Services((Service("corosync", loader_error=error),))
+    hosts = [node(1, runs=None), node(2, runs=None, also=[unit])]
+    assert len(procedures([finding("RUN017", *BOTH)], hosts)) == starts
