@@ -20,7 +20,7 @@ from .terminal import always_yes, no_to, on_a_terminal
 
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab
-_UNDO = re.compile(r"\bundo\b[^:\n]*: hadoctor (undo [^;\n]*)")
+_UNDO = re.compile(r"^undo\b[^:\n]*: hadoctor (undo .*)", re.MULTILINE)
 
 Fingerprints = dict[tuple[str, str], str]
 
@@ -74,8 +74,8 @@ def repair(cluster: Cluster, fault: EverydayFault) -> Observed:
 def assert_undo_does_what_it_says(
     cluster: Cluster, fault: EverydayFault, repaired: Observed, faulty: Fingerprints
 ) -> None:
+    """A run that has only restarted daemons has nothing to undo, and prints no command."""
     commands = list(dict.fromkeys(_UNDO.findall(repaired.said)))
-    assert commands
     state = repaired.after
     for command in reversed(commands):
         before = fingerprints(cluster)

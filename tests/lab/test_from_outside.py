@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pexpect
 import pytest
 
 from tests.disks import disks, sbd, show
@@ -25,9 +24,9 @@ from .from_outside import (
     repair,
 )
 from .lab import Lab
-from .node import CHECKOUT
 from .polling import until
 from .repairs import SBD_DISK
+from .terminal import on_a_terminal
 from .test_sbd import SETTINGS
 
 __all__ = ["lab"]
@@ -121,19 +120,18 @@ def test_a_stop_of_all_nodes_has_its_own_confirmation(lab: Lab) -> None:
             # Each login changes the list of units.
             assert set(changes(was, node.fingerprint())) <= {"list-units"}
 
-        program, *words = [*desk.enter(), "env", f"PYTHONPATH={CHECKOUT}", desk.python, "-Bm"]
-        words += ["hadoctor", *DIAGNOSE, "--fix-cluster", "--color", "never", *to_knet]
-        with pexpect.spawn(program, words, encoding="utf-8", timeout=300) as terminal:
-            terminal.expect_exact("[y/N]")
-            print(terminal.before)
-            second = desk.hadoctor(*DIAGNOSE, "--fix-cluster", "--yes", timeout=180)
-            assert (second.code, "another repair" in second.err) == (3, True), second
-            terminal.sendline("y")
-            terminal.expect_exact("type its name (lab)")
-            terminal.sendline("lab")
-            terminal.expect(pexpect.EOF)
-            print(terminal.before)
-            assert "done and verified" in terminal.before
+        def agree(question: str) -> bool:
+            if question.endswith("[y/N]"):
+                second = desk.hadoctor(*DIAGNOSE, "--fix-cluster", "--yes", timeout=180)
+                assert (second.code, "another repair" in second.err) == (3, True), second
+            return True
+
+        session = on_a_terminal(desk, *DIAGNOSE, "--fix-cluster", *to_knet, policy=agree)
+        print(session)
+        plan, stop = (question.text for question in session.questions)
+        assert plan.endswith("[y/N]")
+        assert stop.endswith("type its name (lab):")
+        assert "done and verified" in session.text
         cluster.wait_sound(60)
         assert "transport knet" in cluster["n2"].sh("corosync-cfgtool -s").out
         undo = ("undo", "--on", "n1", "--yes")
