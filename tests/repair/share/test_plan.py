@@ -1,0 +1,204 @@
+"""Which share a node has, and for whom it waits afterwards."""
+
+from __future__ import annotations
+
+import json
+from functools import cache
+
+from hadoctor.collect.inputs.saved_facts import load_facts
+from hadoctor.collect.inputs.snapshot import ADDRESSES, NodeSnapshot, NodeText
+from hadoctor.collect.inputs.snapshot import CONF as CONF_TEXT
+from hadoctor.collect.probe.corosync import quorum_state, running_map
+from hadoctor.engine.registry import select_rules
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.name_resolution import Names
+from hadoctor.facts.node.processes import Process, Stack
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.finding import Severity
+from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.own_share import absent_nodes, awaited_nodes, is_due_to_waiting, with_own_share
+from hadoctor.repair.planners.context import Context, symptoms_of
+from hadoctor.repair.procedure import Procedure
+from hadoctor.repair.rollout.actions import CONF, Install, Need, Reload, Require, flatten
+from hadoctor.target import DEFAULT_TARGETS
+from hadoctor.thing import daemon
+from tests.diagnosis.recorded import alone
+from tests.diagnosis.test_network_faults import saved
+from tests.repair.changes import edit, repair, restart, rollout, start
+from tests.repair.decisions.fakes import finding
+from tests.repair.fake_cluster import ENCRYPTED, QDEVICE, TWO_NODE, Cluster, conf
+from tests.repair.tables import table
+
+from .nodes import (
+    OTHER_TRANSPORT,
+    SOUND,
+    WITHOUT_TWO_NODE,
+    members,
+    serving_alone,
+    share,
+    stopped,
+    with_file,
+    with_new_key,
+    without_quorum,
+)
+
+RULES = select_rules("QUO001 QUO003 NET031 RUN003 RUN294 SEC001".split())
+REJECTED_PACKETS, FIREWALL = finding("RUN010"), finding("FW001")._replace(severity=Severity.ERROR)
+WRONG_ADDRESS = SOUND.replace(b"10.0.0.1", b"10.0.0.77")
+NO_PLAN = Plan((), ())
+START = repair(("systemctl", "start", "corosync"), ("systemctl", "start", "pacemaker"))
+
+
+@cache
+def tutorial():
+    return load_facts(json.dumps(saved("package-sample")["primary"]).encode())
+
+
+def diagnosed(cluster):
+    node = cluster.nodes["n1"]
+    processes = tuple(Process(name, 1) for name in node.daemons.split())
+    facts = [
+        tutorial().facts[Identity]._replace(hostname="n1", stored_hostname="n1"),
+        Names(()),
+        Stack(processes, pacemaker_installed=True, pacemaker_used=True),
+    ]
+    if not isinstance(running := running_map(node), Unknown):
+        joined = {f"runtime.members.{member.nodeid}.status": "joined" for member in node.members}
+        own = {"nodelist.local_node_pos": "0"}
+        facts += [RunningMap(running.keys | joined | own), quorum_state(node)]
+    texts = {
+        CONF_TEXT: NodeText(CONF, node.files[CONF]),
+        ADDRESSES: NodeText("ip -j addr", node.run("ip", "-j").out.encode()),
+    }
+    return alone(NodeSnapshot("n1", 0.0, texts, {type(fact): fact for fact in facts}), RULES)
+
+
+def planned(cluster, *more, plan=NO_PLAN, diagnosis=None):
+    diagnosis = diagnosis or diagnosed(cluster)
+    findings = (*diagnosis.report.findings, *more)
+    context = Context(findings, findings, cluster.nodes["n1"], DEFAULT_TARGETS)
+    return with_own_share(plan, "n1", diagnosis.facts, context)
+
+
+def steps_of(plan):
+    return [
+        type(action).__name__
+        for procedure in plan.procedures
+        for change in procedure.rollouts
+        for action in flatten(change.actions)
+    ]
+
+
+def started_with(text):
+    return with_file(Cluster("1|2", quorum=TWO_NODE), text).on("1", loaded=text)
+
+
+def waiting():
+    return Cluster("1|2")
+
+
+@table("cluster, more, expected", {
+    "all is well": (members(), (), ""),
+    "an improvement can wait": (Cluster("12", quorum=TWO_NODE, totem=""), (), ""),
+    "members lack two_node": (members(""), (), "Install Reload"),
+    "only the daemon lacks it": (with_file(members(""), SOUND), (), "Reload"),
+    "only the file lacks it": (with_file(members(), WITHOUT_TWO_NODE), (), "Install"),
+    "a stopped node lacks it": (stopped(""), (), "Install"),
+    "the other node was shut down": (without_quorum(n2_is_lost=False), (), "Install Reload"),
+    "the other node is lost": (without_quorum(n2_is_lost=True), (), "WhileStopped Install"),
+    "a firewall keeps it out": (without_quorum(n2_is_lost=True), (FIREWALL,), ""),
+    "two_node beside a device": (stopped(f"{TWO_NODE}, {QDEVICE}"), (), "Install"),
+    "a member's file has a typo": (with_file(members(), WRONG_ADDRESS), (), "Install"),
+    "a member's file has a new transport": (with_file(members(), OTHER_TRANSPORT), (), ""),
+    "the last node's file has one": (with_file(serving_alone(), OTHER_TRANSPORT), (), ""),
+    "and packets are rejected":
+        (with_file(serving_alone(), OTHER_TRANSPORT), (REJECTED_PACKETS,), "WhileStopped"),
+    "a node without quorum has an old file": (with_file(waiting(), OTHER_TRANSPORT), (), "WhileStopped"),
+    "it also has SBD": (with_file(waiting().on("1", also="sbd"), OTHER_TRANSPORT), (), ""),
+    "the key is newer": (with_new_key(serving_alone()), (), ""),
+    "and it rejects packets": (with_new_key(serving_alone()), (REJECTED_PACKETS,), "WhileStopped"),
+    "the other node has the old key": (serving_alone(), (REJECTED_PACKETS,), ""),
+})  # fmt: skip
+def test_the_share_of_a_node(cluster, more, expected):
+    assert steps_of(planned(cluster, *more)) == expected.split()
+
+
+def written(plan):
+    (procedure,) = plan.procedures
+    actions = flatten(procedure.rollouts[0].actions)
+    return next(action.content.after for action in actions if isinstance(action, Install))
+
+
+def test_every_node_writes_the_same_text_and_keeps_the_version():
+    settings = {"totem": f"{ENCRYPTED}, config_version: 7"}
+    states = (Cluster("12", **settings), Cluster("2", down="1", **settings))
+    (text,) = {written(planned(cluster)) for cluster in states}
+    assert b"two_node: 1" in text
+    assert b"config_version: 7" in text
+
+
+def test_an_address_is_only_corrected_if_the_host_has_one_in_that_network():
+    assert written(planned(with_file(stopped(), WRONG_ADDRESS))) == SOUND
+    assert planned(with_file(stopped(), SOUND.replace(b"10.0.0.1", b"10.9.0.1"))) == NO_PLAN
+
+
+def test_the_refusal_to_restart_the_last_node_is_explained():
+    (refused,) = planned(with_file(serving_alone(), OTHER_TRANSPORT)).procedures
+    assert "would be down until n2 is back" in refused.why
+
+
+def test_the_package_s_sample_cluster_restarts_although_it_serves():
+    diagnosis = alone(tutorial(), RULES)
+    cluster = with_file(members(), tutorial().texts[CONF_TEXT].data)
+    plan = planned(cluster, diagnosis=diagnosis)
+    assert steps_of(plan) == ["WhileStopped"]
+    assert plan.procedures[0].rollouts[0].peers == absent_nodes(diagnosis.facts) == ("secondary",)
+
+
+def start_procedure(*actions):
+    change = rollout(Require(Need.MEMBERS, ("n2",)), *actions, nodes="12")
+    return Procedure("start", symptoms_of((finding("RUN017"),)), "", (), rollouts=(change,))
+
+
+@table("cluster, plan, is_share", {
+    "a repair": (stopped(), Plan((START,), ()), True),
+    "a repair among three nodes": (Cluster("23", down="1"), Plan((START,), ()), False),
+    "a procedure": (stopped(), Plan((), (start_procedure(start("1")),)), True),
+    "one for all nodes": (stopped(), Plan((), (start_procedure(start("12")),)), False),
+    "one with SBD": (stopped().on("1", also="sbd"), Plan((), (start_procedure(start("1")),)), False),
+})  # fmt: skip
+def test_a_start_becomes_a_share(cluster, plan, is_share):
+    result = planned(cluster, plan=plan)
+    if is_share:
+        assert not result.repairs
+        assert [item.rollouts[0].actions for item in result.procedures] == [(start("1"),)]
+    else:
+        assert result == plan
+
+
+@table("cluster, work, awaited, absent", {
+    "a restart": (serving_alone(), share(restart("1")), "n2", "n2"),
+    "it has joined": (members(), share(restart("1")), "", ""),
+    "a reload": (serving_alone(), share(Reload("n1")), "", "n2"),
+    "an edit": (stopped(), share(edit("1", conf())), "", "n2"),
+    "corosync has not come up": (stopped(), share(start("1")), "", "n2"),
+    "a repair without quorum": (Cluster("1", down="23"), START, "n2 n3", "n2 n3"),
+    "a repair with quorum": (Cluster("12", down="3"), START, "", "n3"),
+})  # fmt: skip
+def test_the_nodes_that_are_missing_afterwards(cluster, work, awaited, absent):
+    facts = diagnosed(cluster).facts
+    assert awaited_nodes(work, facts) == tuple(awaited.split())
+    assert absent_nodes(facts) == tuple(absent.split())
+
+
+@table("code, subject, is_new, expected", {
+    "no quorum": ("RUN002", "corosync", True, True),
+    "Pacemaker is still down": ("RUN018", "pacemaker", False, True),
+    "the settings are still old": ("RUN061", "corosync", False, False),
+    "a new error in the file": ("QUO003", "corosync", True, False),
+})  # fmt: skip
+def test_what_does_not_count_against_a_node_that_waits(code, subject, is_new, expected):
+    reported = finding(code)
+    reported = reported._replace(finding=reported.finding._replace(about=(daemon(subject),)))
+    assert is_due_to_waiting(reported, is_new=is_new) == expected
