@@ -18,6 +18,7 @@ from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.config_drift import differences
+from hadoctor.facts.node.outdated_key import is_key_newer_than_daemon, reload_reads_key
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.services import Services
@@ -51,7 +52,6 @@ from hadoctor.repair.rollout.actions import (
 from hadoctor.repair.share_gate import (
     TWO_NODE,
     gives_quorum_alone,
-    has_newer_key,
     may_differ,
     were_shut_down,
 )
@@ -209,28 +209,35 @@ class _SharePlanner(NamedTuple):
         ]
         if not (edit or outdated):
             drift = ()  # The user has not selected it.
-        symptoms = symptoms_of((*cures, *outdated))
         is_alone = len(running.member_ids) < 2
+        has_new_key = running.encrypts and is_key_newer_than_daemon(self.facts)
+        rejections = _rejections(context.findings) if is_alone and has_new_key else ()
         needs_restart = is_alone and (
             not all(map(may_differ, drift))
             or any(item.code == _ON_LOOPBACK for item in outdated)
-            or (has_newer_key(world, running) and _rejects_packets(context.findings))
+            or (rejections and not reload_reads_key(conf))
             or (
                 gives_quorum_alone(drift)
                 and not self._is_quorate
                 and not were_shut_down(world, self.cluster.peers)
             )
         )
+        symptoms = symptoms_of((*cures, *outdated, *rejections))
         if needs_restart:
             if not any(separates(item) for item in context.related if item not in cures):
                 yield self._restart(running, edit, symptoms)
-        elif edit and not drift:
+        elif edit and not (drift or rejections):
             yield self._share(f"correct {CONF}", symptoms, Disruption.RELOAD, *edit)
-        elif edit or any(setting.key == TWO_NODE for setting in drift):
-            title = f"correct and reload {CONF}" if edit else f"reload {CONF}"
-            # A node that gains quorum starts the resources.
-            cost = Disruption.RELOAD if self._is_quorate else Disruption.FAILOVER
-            yield self._share(title, symptoms, cost, *edit, Reload(self.node))
+        elif edit or rejections or any(setting.key == TWO_NODE for setting in drift):
+            title = f"reload {'the new key' if rejections else CONF}"
+            title = f"correct and reload {CONF}" if edit else title
+            # A node that gains quorum or members may start or move resources.
+            cost = Disruption.RELOAD if self._is_quorate and not rejections else Disruption.FAILOVER
+            share = self._share(title, symptoms, cost, *edit, Reload(self.node))
+            if has_new_key and not is_alone:
+                why = f"a reload may activate a key that {listed(self.cluster.peers)} does not have"
+                share = share._replace(why=why, rollouts=())
+            yield share
 
     def _restart(
         self, running: RunningMap, edit: tuple[Install, ...], symptoms: tuple[CuredSymptom, ...]
@@ -248,7 +255,7 @@ class _SharePlanner(NamedTuple):
         serves = self._is_quorate or (
             isinstance(state, ClusterState) and any(resource.nodes for resource in state.resources)
         )
-        is_cause = running.is_package_sample or _rejects_packets(self.context.related)
+        is_cause = running.is_package_sample or _rejections(self.context.related)
         if self._uses_sbd:
             why = f"SBD could reset {self.node} while it waits for {others}"
         elif serves and not is_cause:
@@ -299,7 +306,11 @@ def _has_certain_fix(reported: Reported) -> bool:
     return all(edit.span.source is reported.finding.at.source for edit in fix.edits)
 
 
-def _rejects_packets(findings: Sequence[Reported]) -> bool:
-    """Returns whether packets of another node arrive, but corosync cannot use them."""
-    roles = map(causal_role, findings)
-    return any((role.shows | role.causes) & Condition.PACKETS_REJECTED for role in roles)
+def _rejections(findings: Sequence[Reported]) -> tuple[Reported, ...]:
+    """Returns the findings that packets of another node arrive now, but corosync cannot use them."""
+    return tuple(
+        reported
+        for reported in findings
+        if causal_role(reported).shows & Condition.PACKETS_REJECTED
+        and when_of(reported) is When.NOW
+    )

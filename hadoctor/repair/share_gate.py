@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from hadoctor.collect.probe.corosync import running_map
-from hadoctor.collect.probe.identity.daemons import running_daemons
 from hadoctor.collect.probe.network.udp import sockets
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import World
@@ -17,8 +16,6 @@ from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.config_drift import Difference, differences
-from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.phrase import listed
 from hadoctor.repair.file_versions import why_rejected
 from hadoctor.repair.gate import Gate
@@ -73,17 +70,6 @@ def were_shut_down(world: World, peers: Iterable[str]) -> bool:
     """Returns whether Pacemaker on this node knows that the other nodes run nothing."""
     cib = live_cib(world)
     return isinstance(cib, bytes) and cib_xml.shut_down_nodes(cib).issuperset(peers)
-
-
-def has_newer_key(world: World, running: RunningMap) -> bool:
-    """Returns whether the key on disk is newer than the corosync that uses it."""
-    key, daemons = world.stat(running.keys.get("totem.keyfile", AUTHKEY)), running_daemons(world)
-    if not running.encrypts or isinstance(key, Unknown) or isinstance(daemons, Unknown):
-        return False
-    return any(
-        process.name == COROSYNC and process.started and process.started < key.modified
-        for process in daemons
-    )
 
 
 class ShareGate(Gate):
@@ -160,11 +146,9 @@ class ShareGate(Gate):
 
     def _predict_reload(self, text: bytes) -> Prediction:
         world, others = self._access.world(self._node), listed(self._peers)
-        drift, running = self._drift(text), running_map(world)
+        drift = self._drift(text)
         objections = list(self._split_objections(drift))
         if self._is_member:
-            if isinstance(running, RunningMap) and has_newer_key(world, running):
-                objections.append(f"a reload may activate a new key, which {others} may not have")
             line = f"corosync on {others} reloads its own file too, which cannot be checked here"
             return Prediction((line,), objections=tuple(objections))
         if self.status.nodes[self._node].quorate or not gives_quorum_alone(drift or ()):

@@ -78,14 +78,14 @@ def test_members_get_two_node_one_by_one_and_undo_takes_it_back(lab: Lab) -> Non
         assert pids(cluster) == daemons
 
 
-def test_the_node_with_the_old_key_restarts(lab: Lab) -> None:
+def test_the_node_with_the_old_key_reloads_it(lab: Lab) -> None:
     with built(lab, Layout()) as cluster:
         starts_after(f"{NEW_KEY}; scp -p {KEY} n1:{KEY}")(cluster, cluster["n2"])
         daemons = pids(cluster)
         fix(cluster["n2"])
-        assert pids(cluster) == daemons
         fix(cluster["n1"])
         cluster.wait_sound(LIMIT)
+        assert pids(cluster) == daemons
 
 
 def test_the_last_node_is_not_restarted_while_the_other_is_away(lab: Lab) -> None:

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from hadoctor.collect.probe.world import FileStat
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.repair.rollout.actions import CONF, Rollout
 from hadoctor.repair.step import Disruption
-from tests.repair.fake_cluster import APP, ENCRYPTED, TWO_NODE, Cluster, conf
+from tests.repair.fake_cluster import APP, ENCRYPTED, OTHER_KEY, TWO_NODE, Cluster, conf
 
 SOUND, WITHOUT_TWO_NODE = conf(2, TWO_NODE), conf(2)
 OTHER_TRANSPORT = conf(2, TWO_NODE, totem="transport: udpu")
@@ -38,8 +37,4 @@ def with_file(cluster: Cluster, text: bytes) -> Cluster:
 
 
 def with_new_key(cluster: Cluster) -> Cluster:
-    node = cluster.nodes["n1"]
-    stat = node.stat
-    new = FileStat("file", 0o400, "root", "root", 256, node.now() - 1)
-    node.stat = lambda path: new if path == AUTHKEY else stat(path)
-    return cluster
+    return cluster.on("1", files={AUTHKEY: OTHER_KEY})

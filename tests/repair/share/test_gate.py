@@ -30,7 +30,6 @@ from .nodes import (
     share,
     stopped,
     with_file,
-    with_new_key,
     without_quorum,
 )
 
@@ -56,7 +55,6 @@ def predict(cluster, *actions):
     "a member reloads a transport": (members(), (NEW_TRANSPORT, RELOAD), "could be cut off"),
     "a member only stores it": (members(), (NEW_TRANSPORT,), "could be cut off"),
     "a stopped node stores it": (stopped(), (NEW_TRANSPORT,), ""),
-    "the reload would read a new key": (with_new_key(members("")), ADD_TWO_NODE, "a new key"),
     "the other node was shut down": (without_quorum(n2_is_lost=False), ADD_TWO_NODE, ""),
     "the other node is lost": (without_quorum(n2_is_lost=True), ADD_TWO_NODE, "could get quorum"),
     "a member restarts": (members(), (restart("1"),), "n1 is a member"),

@@ -11,6 +11,7 @@ from hadoctor.collect.inputs.snapshot import CONF as CONF_TEXT
 from hadoctor.collect.probe.corosync import quorum_state, running_map
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.files import AUTHKEY, Authkey, FileState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.processes import Process, Stack
@@ -27,7 +28,7 @@ from tests.diagnosis.recorded import alone
 from tests.diagnosis.test_network_faults import saved
 from tests.repair.changes import edit, repair, restart, rollout, start
 from tests.repair.decisions.fakes import finding
-from tests.repair.fake_cluster import ENCRYPTED, QDEVICE, TWO_NODE, Cluster, conf
+from tests.repair.fake_cluster import ENCRYPTED, KEY, QDEVICE, TWO_NODE, Cluster, conf
 from tests.repair.tables import table
 
 from .nodes import (
@@ -46,6 +47,7 @@ from .nodes import (
 RULES = select_rules("QUO001 QUO003 NET031 RUN003 RUN294 SEC001".split())
 REJECTED_PACKETS, FIREWALL = finding("RUN010"), finding("FW001")._replace(severity=Severity.ERROR)
 WRONG_ADDRESS = SOUND.replace(b"10.0.0.1", b"10.0.0.77")
+KEY_FILE = FileState(AUTHKEY, "file", 0o400, "root", "root", 256)
 NO_PLAN = Plan((), ())
 START = repair(("systemctl", "start", "corosync"), ("systemctl", "start", "pacemaker"))
 
@@ -61,6 +63,7 @@ def diagnosed(cluster):
     facts = [
         tutorial().facts[Identity]._replace(hostname="n1", stored_hostname="n1"),
         Names(()),
+        Authkey(KEY_FILE, written_since_start=0.0 if node.files[AUTHKEY] == KEY else 900.0),
         Stack(processes, pacemaker_installed=True, pacemaker_used=True),
     ]
     if not isinstance(running := running_map(node), Unknown):
@@ -117,7 +120,8 @@ def waiting():
     "a node without quorum has an old file": (with_file(waiting(), OTHER_TRANSPORT), (), "WhileStopped"),
     "it also has SBD": (with_file(waiting().on("1", also="sbd"), OTHER_TRANSPORT), (), ""),
     "the key is newer": (with_new_key(serving_alone()), (), ""),
-    "and it rejects packets": (with_new_key(serving_alone()), (REJECTED_PACKETS,), "WhileStopped"),
+    "and it rejects packets": (with_new_key(serving_alone()), (REJECTED_PACKETS,), "Reload"),
+    "a member's reload would read a new key": (with_new_key(members("")), (), ""),
     "the other node has the old key": (serving_alone(), (REJECTED_PACKETS,), ""),
 })  # fmt: skip
 def test_the_share_of_a_node(cluster, more, expected):

@@ -1,0 +1,23 @@
+"""A start that leaves the node waiting for the others is no failure, but only without ssh."""
+
+from __future__ import annotations
+
+from hadoctor.repair import job_run as job_module
+from hadoctor.repair.jobs import Scope
+from tests.repair.decisions.fakes import OUTAGE, FakeCluster, Fault, rollout
+from tests.repair.decisions.test_job import job_run
+from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
+from tests.repair.tables import table
+
+
+@table("scope, missing, is_kept", {
+    "the node waits": (Scope.OWN_SHARE, ("n2",), True),
+    "all nodes are there": (Scope.OWN_SHARE, (), False),
+    "it is no share": (Scope.CLUSTER, ("n2",), False),
+})  # fmt: skip
+def test_services_may_be_down_while_the_node_waits(scope, missing, is_kept, monkeypatch):
+    monkeypatch.setattr(job_module, "awaited_nodes", lambda _work, _facts: missing)
+    fault = Fault(rollout(), losses=(OUTAGE,))
+    result = job_run(FakeCluster([fault]), fault.job, scope=scope).carry_out(ask=False)
+    assert result.verified == is_kept
+    assert result.awaited == (missing if is_kept else ())
