@@ -13,6 +13,7 @@ from hadoctor.repair.loop import RepairLoop, RepairOutcome
 from hadoctor.repair.needs import Need, need_for_other_nodes, other_nodes
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.operator import DialogueOperator, RepairOperator
+from hadoctor.repair.own_share import starts_corosync
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollout.record import RolloutRun
@@ -67,7 +68,12 @@ class RepairCourse:
             plan = self.planner.plan(access)
         need = self._need(plan) if self._is_root else None
         if need is None:
-            outcome = self._repair(plan)
+            if self._is_root and any(starts_corosync(job.work) for job in plan.jobs):
+                # As a share, the start may wait for nodes that are down too.
+                self._enter(Scope.OWN_SHARE)
+                outcome = self._repair()
+            else:
+                outcome = self._repair(plan)
             # A repair may show that this node's fault was not the only one.
             is_going_well = outcome.results and not outcome.failed and not outcome.is_declined
             need = self._need(outcome.last_plan) if is_going_well else None

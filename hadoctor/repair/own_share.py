@@ -75,11 +75,16 @@ def awaited_nodes(work: Transfer | Repair | Rollout, facts: Facts) -> tuple[str,
     """Returns the nodes that this one waits for, if `work` has started its corosync. After a share it waits
     for all of them, and after a repair for quorum."""
     cluster = ClusterContext.derived(facts)
+    lacks_quorum = cluster.quorum is not None and not cluster.quorum.quorate
+    waits = starts_corosync(work) and (isinstance(work, Rollout) or lacks_quorum)
+    return cluster.missing if waits else ()
+
+
+def starts_corosync(work: Transfer | Repair | Rollout) -> bool:
     if isinstance(work, Rollout):
         starts = (action for action in work.actions if isinstance(action, (Start, WhileStopped)))
-        return cluster.missing if any(COROSYNC in start.units for start in starts) else ()
-    is_start = isinstance(work, Repair) and COROSYNC in _started_units(work)
-    return cluster.missing if is_start and cluster.quorum and not cluster.quorum.quorate else ()
+        return any(COROSYNC in start.units for start in starts)
+    return isinstance(work, Repair) and COROSYNC in _started_units(work)
 
 
 def is_due_to_waiting(reported: Reported, *, is_new: bool) -> bool:

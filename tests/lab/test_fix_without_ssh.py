@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 import pytest
 
 from .cluster import Cluster
+from .everyday import KNET
 from .faults import CONF, KEY
 from .fixtures import lab
 from .judge import observe
 from .lab import Lab
 from .layout import LIMIT, Layout, built, everywhere
-from .mishaps import NEW_KEY, RELOAD, STOP, edit, starts_after
+from .mishaps import NEW_KEY, RELOAD, START, STOP, edit, starts_after
 from .node import Node
-from .polling import until
 from .terminal import Session, no_to, on_a_terminal
 from .test_tutorial import assert_works, tutorial_cluster
 
@@ -65,37 +67,79 @@ def test_the_tutorial_works_after_one_run_on_each_node(
         assert cluster.switch.ssh_connections() == connections
 
 
-def test_members_get_two_node_one_by_one_and_undo_takes_it_back(lab: Lab) -> None:
-    with built(lab, Layout()) as cluster:
-        remove_two_node(cluster)
-        faulty, daemons = cluster["n2"].run("cat", CONF).out, pids(cluster)
-        for node in cluster.nodes:
-            fix(node, "--select", "QUO001")
-        everywhere(cluster, "corosync-quorumtool -s | grep -q 2Node")
-        assert cluster["n1"].run("cat", CONF).out == cluster["n2"].run("cat", CONF).out
-        assert run(cluster["n2"], "undo").code == 0
-        assert cluster["n2"].run("cat", CONF).out == faulty
-        assert pids(cluster) == daemons
+@pytest.fixture
+def pair(lab: Lab) -> Iterator[Cluster]:
+    """Yields a healthy cluster of two nodes, which each test must leave healthy."""
+    cluster = lab.shared(**KNET)
+    yield cluster
+    cluster.wait_sound(LIMIT)
 
 
-def test_the_node_with_the_old_key_reloads_it(lab: Lab) -> None:
-    with built(lab, Layout()) as cluster:
-        starts_after(f"{NEW_KEY}; scp -p {KEY} n1:{KEY}")(cluster, cluster["n2"])
-        daemons = pids(cluster)
-        fix(cluster["n2"])
-        fix(cluster["n1"])
-        cluster.wait_sound(LIMIT)
-        assert pids(cluster) == daemons
+def assert_both_have_two_node(cluster: Cluster) -> None:
+    everywhere(cluster, "corosync-quorumtool -s | grep -q 2Node")
+    assert cluster["n1"].run("cat", CONF).out == cluster["n2"].run("cat", CONF).out
 
 
-def test_the_last_node_is_not_restarted_while_the_other_is_away(lab: Lab) -> None:
+def test_members_get_two_node_one_by_one_and_undo_takes_it_back(pair: Cluster) -> None:
+    remove_two_node(pair)
+    faulty, daemons = pair["n1"].run("cat", CONF).out, pids(pair)
+    fix(pair["n1"])
+    assert run(pair["n1"], "undo").code == 0
+    assert pair["n1"].run("cat", CONF).out == faulty
+    for node in reversed(pair.nodes):
+        fix(node)
+    assert_both_have_two_node(pair)
+    assert pids(pair) == daemons
+
+
+def test_two_node_is_added_while_the_other_node_is_stopped(pair: Cluster) -> None:
+    remove_two_node(pair)
+    pair["n2"].sh(STOP, timeout=LIMIT, check=True)
+    assert "next, on n2" in fix(pair["n1"]).text
+    fix(pair["n2"])
+    assert_both_have_two_node(pair)
+
+
+def test_the_node_with_the_old_key_reloads_it(pair: Cluster) -> None:
+    starts_after(f"{NEW_KEY}; scp -p {KEY} n1:{KEY}")(pair, pair["n2"])
+    daemons = pids(pair)
+    for node in reversed(pair.nodes):
+        fix(node)
+    pair.wait_sound(LIMIT)
+    assert pids(pair) == daemons
+
+
+def test_a_node_corrects_its_own_address(pair: Cluster) -> None:
+    starts_after(edit("s/10.10.0.2$/10.10.0.22/"))(pair, pair["n2"])
+    fix(pair["n2"])
+    assert pair["n1"].run("cat", CONF).out == pair["n2"].run("cat", CONF).out
+
+
+def test_the_first_node_to_start_waits_for_the_second(pair: Cluster) -> None:
+    everywhere(pair, STOP)
+    assert "next, on n2" in fix(pair["n1"]).text
+    assert (is_active(pair["n1"], "corosync"), is_active(pair["n1"], "pacemaker")) == (True, False)
+    fix(pair["n2"])
+
+
+def test_the_last_node_is_not_restarted_while_the_other_is_away(pair: Cluster) -> None:
     """It would wait for the other node, with all services down."""
-    with built(lab, Layout()) as cluster:
-        node = cluster["n1"]
+    node, sound = pair["n1"], pair["n1"].run("cat", CONF).out
+    pair["n2"].sh(STOP, timeout=LIMIT, check=True)
+    node.sh(edit("s/cluster_name: .*/cluster_name: renamed/"), check=True)
+    daemons = pids(pair)
+    assert "would be down until n2 is back" in fix(node).text
+    assert pids(pair) == daemons
+    assert is_active(node, "pacemaker")
+    node.write(CONF, sound)
+    pair["n2"].sh(START, timeout=LIMIT, check=True)
+
+
+def test_two_node_beside_a_quorum_device_is_removed(lab: Lab) -> None:
+    with built(lab, Layout(quorum_device=True)) as cluster:
         cluster["n2"].sh(STOP, timeout=LIMIT, check=True)
-        until(lambda: node.run("crm_resource", "--wait").code, lambda code: code == 0)
-        node.sh(edit("s/cluster_name: .*/cluster_name: renamed/"), check=True)
-        daemons = pids(cluster)
-        assert "would be down until n2 is back" in fix(node).text
-        assert pids(cluster) == daemons
-        assert is_active(node, "pacemaker")
+        everywhere(cluster, edit(r"s/^quorum {/&\n    two_node: 1/"))
+        for node in reversed(cluster.nodes):
+            fix(node, "--select", "QUO,RUN")
+        cluster.wait_sound(LIMIT)
+        everywhere(cluster, f"if grep -q two_node {CONF}; then false; fi")
