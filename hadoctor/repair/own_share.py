@@ -11,20 +11,21 @@ from typing import NamedTuple
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.urgency import when_of
-from hadoctor.edit import Edit, apply, set_value
+from hadoctor.edit import apply, set_value
 from hadoctor.engine.fix import make_checker, new_errors, non_overlapping
 from hadoctor.engine.registry import rule_of, select_rules
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.config_drift import differences
+from hadoctor.facts.node.next_boot import NextBoot
 from hadoctor.facts.node.outdated_key import is_key_newer_than_daemon, reload_reads_key
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.udp_sockets import Sockets
 from hadoctor.facts.node.votequorum import QuorumState
-from hadoctor.finding import Applicability, Reported, Severity
+from hadoctor.finding import Applicability, Edit, Reported, Severity
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.phrase import listed
@@ -187,16 +188,20 @@ class _SharePlanner(NamedTuple):
         return (old, ()) if new_errors(check(old), check(new)) else (new, tuple(cures))
 
     def _address_edit(self, conf: CorosyncFile, fault: Reported) -> Edit | None:
-        """Returns the edit for an address that this host lacks, if it has just one in that network."""
-        interfaces = self.facts.get(Interfaces)
+        """Returns the edit for an address that this host lacks, if it has just one in that network, and
+        that one is fixed. If the host's network configuration has the missing address, the file is right."""
+        interfaces, boot = self.facts.get(Interfaces), self.facts.get(NextBoot)
         if fault.code != _WRONG_ADDRESS or isinstance(interfaces, Unknown):
+            return None
+        if isinstance(boot, Unknown) or boot.unapplied_addresses:
             return None
         for node in conf.nodes if isinstance(conf, Corosync) else ():
             for entry in node.addresses.values():
                 written = parse(entry.text)
                 if entry.span == fault.finding.at and isinstance(written, IpLiteral):
                     own = interfaces.in_network_of(written)
-                    return set_value(entry.pair, str(own[0].literal)) if len(own) == 1 else None
+                    is_certain = len(own) == 1 and not own[0].dynamic
+                    return set_value(entry.pair, str(own[0].literal)) if is_certain else None
         return None
 
     def _activation(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from hadoctor.repair import job_run as job_module
 from hadoctor.repair.jobs import Scope
+from hadoctor.repair.status import ClusterStatus
 from tests.repair.decisions.fakes import OUTAGE, FakeCluster, Fault, rollout
 from tests.repair.decisions.test_job import job_run
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
@@ -18,6 +19,8 @@ from tests.repair.tables import table
 def test_services_may_be_down_while_the_node_waits(scope, missing, is_kept, monkeypatch):
     monkeypatch.setattr(job_module, "awaited_nodes", lambda _work, _facts: missing)
     fault = Fault(rollout(), losses=(OUTAGE,))
-    result = job_run(FakeCluster([fault]), fault.job, scope=scope).carry_out(ask=False)
+    cluster = FakeCluster([fault])
+    monkeypatch.setattr(cluster, "_poll", lambda _access, _names: ClusterStatus({}, {}))
+    result = job_run(cluster, fault.job, scope=scope).carry_out(ask=False)
     assert result.verified == is_kept
     assert result.awaited == (missing if is_kept else ())

@@ -14,6 +14,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import AUTHKEY, Authkey, FileState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.name_resolution import Names
+from hadoctor.facts.node.next_boot import NextBoot, UnappliedAddress
 from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.finding import Severity
@@ -48,6 +49,7 @@ RULES = select_rules("QUO001 QUO003 NET031 RUN003 RUN294 SEC001".split())
 REJECTED_PACKETS, FIREWALL = finding("RUN010"), finding("FW001")._replace(severity=Severity.ERROR)
 WRONG_ADDRESS = SOUND.replace(b"10.0.0.1", b"10.0.0.77")
 KEY_FILE = FileState(AUTHKEY, "file", 0o400, "root", "root", 256)
+NO_STORED_ADDRESS = NextBoot()
 NO_PLAN = Plan((), ())
 START = repair(("systemctl", "start", "corosync"), ("systemctl", "start", "pacemaker"))
 
@@ -57,12 +59,13 @@ def tutorial():
     return load_facts(json.dumps(saved("package-sample")["primary"]).encode())
 
 
-def diagnosed(cluster):
+def diagnosed(cluster, boot=NO_STORED_ADDRESS):
     node = cluster.nodes["n1"]
     processes = tuple(Process(name, 1) for name in node.daemons.split())
     facts = [
         tutorial().facts[Identity]._replace(hostname="n1", stored_hostname="n1"),
         Names(()),
+        boot,
         Authkey(KEY_FILE, written_since_start=0.0 if node.files[AUTHKEY] == KEY else 900.0),
         Stack(processes, pacemaker_installed=True, pacemaker_used=True),
     ]
@@ -145,6 +148,14 @@ def test_every_node_writes_the_same_text_and_keeps_the_version():
 def test_an_address_is_only_corrected_if_the_host_has_one_in_that_network():
     assert written(planned(with_file(stopped(), WRONG_ADDRESS))) == SOUND
     assert planned(with_file(stopped(), SOUND.replace(b"10.0.0.1", b"10.9.0.1"))) == NO_PLAN
+
+
+def test_an_address_that_the_host_should_have_stays():
+    cluster = with_file(stopped(), WRONG_ADDRESS)
+    stored = NextBoot(
+        unapplied_addresses=(UnappliedAddress("10.0.0.77", "/etc/network/interfaces"),)
+    )
+    assert planned(cluster, diagnosis=diagnosed(cluster, stored)) == NO_PLAN
 
 
 def test_the_refusal_to_restart_the_last_node_is_explained():
