@@ -30,6 +30,7 @@ class Fault(NamedTuple):
     code: str
     repair: str
     check: str = "true"
+    option: str = "--fix"
     typical: bool = False
 
 
@@ -103,6 +104,7 @@ FAULTS = (
         "CLU020",
         "at boot, like n2",
         "systemctl is-enabled corosync",
+        "--fix-cluster",  # The node alone shows no fault, so --fix does not ask the others.
     ),
     Fault(
         "random-drops",
@@ -128,7 +130,7 @@ def test_repaired(lab: Lab, fault: Fault) -> None:
         assert fault.code in until(lambda: codes(node), lambda seen: fault.code in seen, 40)
         scripted = Fixed(node, "--yes", "--allow", "failover")
         assert scripted.states == [], scripted.ran
-        session = on_a_terminal(node, "diagnose", "--fix")
+        session = on_a_terminal(node, "diagnose", fault.option)
         print(session)
         assert fault.repair in session.text
         node.sh(fault.check, check=True, timeout=40)

@@ -10,6 +10,7 @@ from hadoctor.facts.node.correct_addresses import is_host_name
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.local_node import LocalNodeFinder
 from hadoctor.facts.node.name_resolution import Names
+from hadoctor.host_name import comparable_name
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import either
 from hadoctor.repair.planners.cluster_context import ClusterContext
@@ -70,17 +71,17 @@ def restore_hostname(
     nodelist, so it need not stop."""
     name = _name_by_address(corosync, interfaces, identity, resolver)
     current, stored = identity.hostname, identity.stored_hostname
-    if not name or cluster.proxmox or _short(current) == _short(name):
+    if not name or cluster.proxmox or comparable_name(current) == comparable_name(name):
         return
     # NET031 is only about the host name if that selects another node.
     is_mistaken = LocalNodeFinder(interfaces, identity, Names(())).by_name(corosync) is not None
     # The nodelist may as well have the wrong addresses, unless something else speaks against the name.
     others = (peer.facts.get(Identity) for peer in peers.peers)
     is_taken = any(isinstance(other, Identity) and other.hostname == current for other in others)
-    if is_mistaken and not is_taken and _short(stored or "") != _short(name):
+    if is_mistaken and not is_taken and comparable_name(stored or "") != comparable_name(name):
         return
     cures = context.findings if is_mistaken else context.with_code("SYS026", "SYS027", "NET013")
-    wanted = stored if stored and _short(stored) == _short(name) else name
+    wanted = stored if stored and comparable_name(stored) == comparable_name(name) else name
     steps: list[Step] = [Run(_set_hostname(wanted), _set_hostname(current), undo_is_harmless=True)]
     data = context.world.read(HOSTNAME)
     if stored and stored != wanted and not isinstance(data, Unknown):
@@ -118,10 +119,6 @@ def _name_by_address(
     ]
     entry = (nodes[0].name or nodes[0].addresses.get(0)) if len(nodes) == 1 else None
     return entry.text if entry and is_host_name(entry) else ""
-
-
-def _short(name: str) -> str:
-    return name.lower().partition(".")[0]
 
 
 def _set_hostname(name: str) -> tuple[str, ...]:
