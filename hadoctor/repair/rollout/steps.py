@@ -129,10 +129,27 @@ def note_dependents(
     """Adds the units that this stop takes with it to the `earlier` ones, which may be down by now."""
     noted = dict(earlier)
     for node in action.nodes:
-        running = running_dependents(monitor.access.world(node), action.units)
+        running = _known_units(
+            monitor, node, running_dependents(monitor.access.world(node), action.units)
+        )
         if units := tuple(sorted({*earlier.get(node, ()), *running})):
             noted[node] = units
     return noted
+
+
+def _confirmed_units(monitor: RunMonitor, node: str, names: tuple[str, ...]) -> tuple[str, ...]:
+    return _known_units(monitor, node, confirmed_dependents(monitor.access.world(node), names))
+
+
+def _known_units(
+    monitor: RunMonitor, node: str, units: tuple[str, ...] | Unknown
+) -> tuple[str, ...]:
+    """Lets the run go on if systemd does not answer. The verification then names each unit that stays down,
+    or says that it could not check them."""
+    if isinstance(units, Unknown):
+        monitor.notify(f"not checked: which units stop with the cluster on {node} ({units.why})")
+        return ()
+    return units
 
 
 def stop(monitor: RunMonitor, action: WhileStopped, dependents: UnitsByNode) -> None:
@@ -142,7 +159,7 @@ def stop(monitor: RunMonitor, action: WhileStopped, dependents: UnitsByNode) -> 
     full_stop = set(monitor.latest.running(PACEMAKER)) <= set(action.nodes)
     members = len(monitor.nodes) + len(monitor.rollout.peers) if full_stop else 2
     for node in action.nodes:
-        others = confirmed_dependents(monitor.access.world(node), dependents.get(node, ()))
+        others = _confirmed_units(monitor, node, dependents.get(node, ()))
         monitor.sessions.ask(node, "arm_start", (*action.units, *others), members)
     for unit in reversed(action.units):
         if unit == COROSYNC:
@@ -176,7 +193,7 @@ def start(
             (node,) = action.nodes
             world = monitor.access.world(node)
             if not _meets_peers(monitor, action):
-                others = confirmed_dependents(world, dependents.get(node, ()))
+                others = _confirmed_units(monitor, node, dependents.get(node, ()))
                 sessions.ask(node, "arm_start", (PACEMAKER, *others), len(peers) + 1)
                 return
             _yield_to_configured_peer(world, monitor.notify)
@@ -230,8 +247,8 @@ def _yield_to_configured_peer(world: World, notify: Notify) -> None:
 def _start_dependents(monitor: RunMonitor, node: str, names: tuple[str, ...]) -> None:
     """Starts the units that have stopped with the cluster. A failure does not end the run, as going back
     would not start the unit either; the verification names it."""
-    world = monitor.access.world(node)
-    for unit in stopped_units(world, confirmed_dependents(world, names)):
+    stopped = stopped_units(monitor.access.world(node), _confirmed_units(monitor, node, names))
+    for unit in _known_units(monitor, node, stopped):
         monitor.notify(f"starting {unit} on {node}")
         try:
             monitor.sessions.execute([node], ("systemctl", "start", unit), START_TIMEOUT)

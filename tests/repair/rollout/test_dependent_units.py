@@ -138,6 +138,17 @@ def test_a_silent_systemd_is_not_an_all_clear(is_silent_before):
     ]
 
 
+def test_a_unit_that_the_run_could_not_see_is_a_loss():
+    sessions, node = with_units()
+    baseline, answering = Baseline(sessions.access, [].append), node.run
+    node.run = lambda *command, limit=0: (
+        Unknown("systemctl timed out") if command[0] == "systemctl" else answering(*command)
+    )
+    assert run(sessions, restart_corosync("1")).state is RunState.DONE
+    node.run = answering
+    assert f"{NOTIFYD} is not running on n1" in [loss.text for loss in baseline.losses(Approval())]
+
+
 def test_a_printed_procedure_notes_and_starts_them():
     restarts = maintenance(restart("1"), restart("2"))
     line = script(SITE._replace(dependent_units=(NOTIFYD,)), restarts).lines[-1]
