@@ -72,7 +72,7 @@ class Collector:
         line."""
         account = with_transition(diagnosis.report.account, diagnosis.snapshots)
         on = self.on
-        node_options = ["--on", ",".join(on)] if on else [] if on is None else ["--all"]
+        node_options = [] if on is None else ["--on", ",".join(on)] if on and all(on) else ["--all"]
         command = sh("hadoctor history {}", node_options).strip()
         # If files are diagnosed, the report shows their incidents in full, so the line is dropped.
         recent = f"{account.recent}: {command}" if account.recent and not self.bundles else ""
