@@ -10,13 +10,14 @@ from typing import NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.condition import Condition
-from hadoctor.diagnosis.graph import causal_role
+from hadoctor.diagnosis.graph import causal_role, prevents_fencing
 from hadoctor.diagnosis.recent_incidents import bundle_paths
 from hadoctor.diagnosis.run import Diagnosis, source_arguments
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import count_urgent
 from hadoctor.engine import Cause
 from hadoctor.facts.invariants import Breach
+from hadoctor.finding import Reported
 from hadoctor.thing import ThingKind
 
 _UNITS = {Condition.COROSYNC_DOWN: "corosync", Condition.PACEMAKER_DOWN: "pacemaker"}
@@ -45,11 +46,17 @@ def next_command(diagnosis: Diagnosis) -> NextCommand | None:
             )
     first = causes[0]
     root = first.finding
-    elsewhere = "" if snapshots.local_member_name in root.on else next(iter(root.on), "")
+    elsewhere = "" if snapshots.local_member_name in root.on else next(iter(_hosts(root)), "")
     if procedure := next((remedy for remedy in remedies if remedy.cures_any([root])), None):
         steps = sh("hadoctor diagnose --fix --select {}", root.code)
         return NextCommand(procedure.command or steps, elsewhere)
     return _command_that_shows_more(first, diagnosis, elsewhere)
+
+
+def _hosts(root: Reported) -> Sequence[str]:
+    """Returns the nodes on which to follow up a finding. A failed fencing names its target, but only the
+    other nodes can do something about it."""
+    return () if prevents_fencing(root, causal_role(root)) else root.on
 
 
 def _node_options(cause: Cause, diagnosis: Diagnosis) -> Sequence[str]:
@@ -67,7 +74,7 @@ def _command_that_shows_more(cause: Cause, diagnosis: Diagnosis, elsewhere: str)
     if snapshots.is_local_only and role.is_peer_symptom:
         return NextCommand(sh("hadoctor diagnose --all"))
     unexamined = {*snapshots.absent, *(host.name for host in snapshots.unreachable)}
-    if node := next((name for name in root.on if name in unexamined), ""):
+    if node := next((name for name in _hosts(root) if name in unexamined), ""):
         return NextCommand(sh("hadoctor diagnose"), node)
     for condition, unit in _UNITS.items():
         if role.shows & condition and not (role.causes or cause.incident):

@@ -7,7 +7,14 @@ import re
 
 import pytest
 
+from hadoctor.collect.inputs.saved_facts import load_facts
+from hadoctor.collect.snapshots import Snapshots, make_member
+from hadoctor.diagnosis.next_command import next_command
+from hadoctor.diagnosis.run import diagnose
 from hadoctor.engine.registry import select_rules
+from hadoctor.engine.settings import Settings
+from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
+from hadoctor.target import DEFAULT_TARGETS
 from tests.scheduler.why.clusters import ask, commands, facts
 
 from .test_network_faults import on_node, saved
@@ -55,6 +62,14 @@ def test_the_cause_gives_the_way_out_after_its_warning(node, change):
 def test_a_fencing_in_progress_needs_no_confirmation(node):
     finding = first_finding(with_pending_fencing(node))
     assert "--confirm" not in finding.why + finding.fix.title
+
+
+def test_the_next_command_is_not_for_the_lost_node(node):
+    member = make_member("n2", load_facts(json.dumps(node).encode()), DEFAULT_TARGETS)
+    lost = Unreachable("n1", ConnectionFailure.OFF, "no answer")
+    diagnosis = diagnose(Snapshots((member,), (lost,)), RULES, Settings())
+    assert diagnosis.report.causes[0].finding.on == ("n1",)
+    assert next_command(diagnosis).node == ""
 
 
 def answer(node, folder, name):
