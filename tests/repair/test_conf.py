@@ -11,6 +11,7 @@ from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.procedure import Procedure
+from hadoctor.repair.rollout.actions import Expect, NewKey
 from hadoctor.repair.step import Disruption, Repair, Run
 from tests.collect.probe.worlds import ADDRESSES, world
 from tests.collect.probe.worlds import CONF as CONF_TEXT
@@ -108,6 +109,25 @@ def test_encryption_begins_with_a_key() -> None:
     commands = [line for line in procedure.lines if line.startswith("$ ")]
     assert "corosync-keygen" in commands[0]
     assert "corosync-keygen" not in "".join(commands[1:])
+
+
+@pytest.mark.real
+def test_encryption_keeps_a_key_that_all_nodes_have() -> None:
+    plain = CONF_TEXT.replace(
+        "version: 2", "version: 2\n    crypto_cipher: none\n    crypto_hash: none"
+    )
+    running = {**RUNNING, "totem.crypto_cipher": "none", "totem.crypto_hash": "none"}
+    found = of_facts(
+        world({CONF: plain, "/etc/corosync/authkey": bytes(range(256))}),
+        RunningMap(running),
+        Stack((Process("corosync", 7),), pacemaker_used=False),
+        conf=plain,
+    )
+    (procedure,) = procedures(found)
+    assert "corosync-keygen" not in "".join(procedure.lines)
+    same_key, new_key = (rollout.actions[1] for rollout in procedure.rollouts)
+    assert (type(same_key), same_key.nodes) == (Expect, ("alpha", "beta"))
+    assert new_key.content == NewKey("alpha")
 
 
 @pytest.mark.real

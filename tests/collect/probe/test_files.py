@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hadoctor.collect.probe.files.capacity import mount_of, storage
 from hadoctor.collect.probe.files.permissions import authkey, cluster_files
-from hadoctor.collect.probe.world import Mounts
+from hadoctor.collect.probe.world import Mounts, ProcessInfo
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.capacity import Storage
 from hadoctor.facts.node.files import Authkey
@@ -38,6 +38,20 @@ def test_a_key_that_can_be_guessed_has_no_hash() -> None:
     assert isinstance(found, Authkey)
     assert found.is_printable
     assert found.file.digest is None
+
+
+def test_the_times_of_a_key_count_from_the_start_of_corosync() -> None:
+    def times(modified: float, changed: float) -> tuple[float, float]:
+        path = "/etc/corosync/authkey"
+        stat = ("file", 0o400, "root", "root", 256, modified, changed)
+        daemon = ProcessInfo("corosync", 7, ("corosync", "-f"), started=100.0)
+        key = authkey(world({path: KEY}, stats={path: stat}, processes=[daemon]))
+        return key.written_since_start, key.changed_since_start
+
+    assert times(50.0, 100.5) == (0.0, 0.0)
+    assert times(50.0, 200.0) == (0.0, 200.0)
+    assert times(190.0, 200.0) == (190.0, 200.0)
+    assert times(999.0, 50.0) == (0.0, 0.0)
 
 
 def test_a_key_behind_a_link_is_looked_at_where_it_lies() -> None:

@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from hadoctor.collect.remote.nodelist import read_nodelist
 from hadoctor.facts import Facts
 from hadoctor.facts.hosts_file import Hosts
 from hadoctor.facts.interfaces import read_interfaces
@@ -36,6 +37,7 @@ from hadoctor.repair.rollout.actions import (
 )
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_COROSYNC, DEFAULT_TARGETS
+from tests.collect.probe.worlds import world
 from tests.lab.mishaps import SAMPLE as SAMPLE_TEXT
 
 from .hosts import KEY, OTHER_KEY, conf, host
@@ -329,3 +331,8 @@ def test_no_start_that_would_fail_as_before(error, starts):
     unit = Services((Service("corosync", loader_error=error),))
     hosts = [node(1, runs=None), node(2, runs=None, also=[unit])]
     assert len(procedures([finding("RUN017", *BOTH)], hosts)) == starts
+
+
+@pytest.mark.parametrize(("text", "names"), [(SAMPLE, []), (PAIR, ["n1", "n2"])])
+def test_the_sample_file_names_no_node(text, names):
+    assert [entry.name for entry in read_nodelist(world({CONF: text}))] == names
