@@ -64,10 +64,11 @@ def _print_changes(
     outcome: RepairOutcome, dialogue: TerminalDialogue, *, has_findings: bool
 ) -> None:
     done = [result for result in outcome.results if result.succeeded or result.resumed]
-    faults = list(dict.fromkeys(cure.message for result in done for cure in result.job.cures[:1]))
-    if faults:
-        more = f" (and {len(faults) - 1} more)" if faults[1:] else ""
-        dialogue.show(iter([_labelled("was wrong", f"{faults[0]}{more}")]))
+    if cured := [result.job for result in done if result.job.cures]:
+        first, others = cured[0], {job.cures[0].code for job in cured} - {cured[0].cures[0].code}
+        label = f"was wrong on {first.node}" if first.node and dialogue.names_nodes else "was wrong"
+        more = f" (and {len(others)} more)" if others else ""
+        dialogue.show(iter([_labelled(printable(label), f"{first.cures[0].message}{more}")]))
     if done:
         titles = (
             jobs.job_title(result.job) if dialogue.names_nodes else result.job.title
@@ -113,14 +114,18 @@ def _print_remainder(remainder: Remainder, dialogue: TerminalDialogue) -> None:
     for work in remainder.to_mention:
         steps = f": {command(selection_of(work.procedure))}" if work.procedure.cures else ""
         dialogue.say(f"left to do{place(work)}: {work.procedure.title}{steps}")
-    if remainder.can_wait:
-        dialogue.say(f"can wait: {command(','.join(remainder.can_wait))}")
+    if remainder.later_codes:
+        first, *others = remainder.later_titles
+        more = f" (and {len(others)} more)" if others else ""
+        dialogue.say(f"for later: {first}{more}: {command(','.join(remainder.later_codes))}")
 
 
 def _print_other_nodes(outcome: RepairOutcome, dialogue: TerminalDialogue) -> None:
     """Names the nodes on which the same command has more to do."""
     edited = (node for result in outcome.results if result.succeeded for node in result.job.also_on)
     if nodes := outcome.last_plan.nodes_with_share:
+        if any(result.awaited for result in outcome.results):
+            dialogue.say(f"this node goes on by itself as soon as it sees {listed(nodes)}")
         dialogue.say(f"next, on {listed(nodes)}: {FIX_COMMAND}")
     elif nodes := tuple(dict.fromkeys(edited)):
         dialogue.say(f"next, on {listed(nodes)}, unless you have done so already: {FIX_COMMAND}")

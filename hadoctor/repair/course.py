@@ -10,7 +10,7 @@ from hadoctor.repair import events
 from hadoctor.repair.consent import Consent
 from hadoctor.repair.jobs import RepairPlan, Scope
 from hadoctor.repair.loop import RepairLoop, RepairOutcome
-from hadoctor.repair.needs import Need, need_for_other_nodes, other_nodes
+from hadoctor.repair.needs import Need, codes_of_outage, need_for_other_nodes, other_nodes
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.operator import DialogueOperator, RepairOperator
 from hadoctor.repair.own_share import starts_corosync
@@ -35,6 +35,7 @@ class RepairCourse:
         self._make_planner, self._consent, self._is_root = make_planner, consent, is_root
         self._operator, self._operations = operator, operations
         self._loops: list[RepairLoop] = []
+        self._outage_codes: set[str] = set()
         self.planner: RepairPlanner
         """The planner of the present scope, once `run` has begun."""
 
@@ -109,9 +110,12 @@ class RepairCourse:
     def _enter(self, scope: Scope) -> None:
         self._operator.tell(events.ScopeEntered(scope))
         self.planner = self._make_planner(scope)
+        self._outage_codes |= codes_of_outage(self.planner.diagnosis.report)
 
     def _repair(self, plan: RepairPlan | None = None) -> RepairOutcome:
-        loop = RepairLoop(self.planner, self._consent, self._operator, self._operations)
+        loop = RepairLoop(
+            self.planner, self._consent, self._operator, self._operations, self._outage_codes
+        )
         self._loops.append(loop)
         with self.planner.access() as access:
             return loop.run(access, is_root=self._is_root, first_plan=plan)

@@ -47,8 +47,8 @@ class RepairOutcome(NamedTuple):
 
 
 class RepairLoop:
-    """One run of repairs, within the scope of its planner. Raises UsageError if --stop-cluster names
-    another cluster."""
+    """One run of repairs, within the scope of its planner. `outage_codes` are the findings that an earlier
+    diagnosis has traced an outage to. Raises UsageError if --stop-cluster names another cluster."""
 
     def __init__(
         self,
@@ -56,6 +56,7 @@ class RepairLoop:
         consent: Consent,
         operator: RepairOperator,
         operations: Operations,
+        outage_codes: Collection[str] = (),
     ) -> None:
         self._planner, self._scope, self._consent = planner, planner.scope, consent
         self._operator, self._operations = operator, operations
@@ -70,7 +71,7 @@ class RepairLoop:
         self._postponed: tuple[Job, ...] = ()
         self._results: list[JobResult] = []
         self._failed = self._repairs_outage = False
-        self._outage_codes: set[str] = set()
+        self._outage_codes = {*outage_codes}
         self._why_no_changes = ""
 
     @property

@@ -23,8 +23,10 @@ class Remainder(NamedTuple):
     """The procedures whose steps are shown."""
     to_mention: tuple[ManualWork, ...]
     """The other urgent procedures, which --select shows."""
-    can_wait: tuple[str, ...]
-    """The codes with which --select plans the advice that was left out."""
+    later_titles: tuple[str, ...] = ()
+    """The titles of the advice that was left out."""
+    later_codes: tuple[str, ...] = ()
+    """The codes with which --select plans that advice."""
 
 
 def remainder_of(
@@ -47,11 +49,15 @@ def remainder_of(
         if procedure.urgency is Urgency.LATER
     ]
     if has_selection:
-        return Remainder(tuple(urgent), (), ())
+        return Remainder(tuple(urgent), ())
+    if plan.nodes_with_share and any(result.awaited for result in outcome.results):
+        # What is still wrong here ends with the other nodes' shares.
+        return Remainder((), ())
     if outcome.results and not has_problem:
         later, urgent = [*(work.procedure for work in urgent), *later], []
-    waiting = [code for job in outcome.postponed for code in job.selection.split(",")]
-    waiting += (cure.code for procedure in later for cure in procedure.cures)
+    titles = [*(procedure.title for procedure in later), *(job.title for job in outcome.postponed)]
+    codes = [cure.code for procedure in later for cure in procedure.cures]
+    codes += (code for job in outcome.postponed for code in job.selection.split(","))
     # Open jobs come first, and so does the other node's half of a repair that this node has begun.
     has_next_run = bool(plan.jobs or (plan.nodes_with_share and outcome.results))
     steps = [
@@ -59,4 +65,9 @@ def remainder_of(
         for work in urgent[:1]
         if not has_next_run and not (scope.is_local and work.procedure.rollouts)
     ]
-    return Remainder(tuple(steps), tuple(urgent[len(steps) :]), tuple(dict.fromkeys(waiting)))
+    return Remainder(
+        tuple(steps),
+        tuple(urgent[len(steps) :]),
+        tuple(dict.fromkeys(titles)),
+        tuple(dict.fromkeys(codes)),
+    )

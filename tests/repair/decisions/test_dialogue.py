@@ -308,7 +308,7 @@ def test_advice_is_not_part_of_a_plan_that_repairs_an_outage(diagnose, monkeypat
     cluster = FakeCluster([cib_change("QUO005"), *outage])
     done = diagnose(cluster, "--fix", "y\n")
     assert (questions(done), applied(cluster)) == ("plan", ["b"] if is_down else ["a"])
-    assert ("can wait: hadoctor diagnose --fix --select QUO005" in done.stdout) == is_down
+    assert ("for later: a: hadoctor diagnose --fix --select QUO005" in done.stdout) == is_down
 
 
 @table(

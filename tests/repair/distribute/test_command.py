@@ -1,11 +1,9 @@
 """The whole command, on stopped nodes that have no network between them."""
 
 import json
-import os
-import pty
-import subprocess
 import sys
 
+import pexpect
 import pytest
 
 from tests.collect.remote.standin import ROOT, StandIn, conf, hadoctor
@@ -33,21 +31,18 @@ def nodes(tmp_path, monkeypatch):
 def test_a_question_on_the_terminal(nodes, tmp_path, edited):
     nodes({CONF: GOOD}, {})
     file, other = tmp_path / "n2" / CONF, conf(2, "token: 5000\n")
-    terminal, inner = pty.openpty()
-    command = [sys.executable, "-m", "hadoctor", *FIX]
-    with subprocess.Popen(command, cwd=ROOT, stdin=inner, stdout=inner) as process:
-        os.close(inner)
-        shown = b""
-        while b"[y/N]" not in shown:
-            shown += os.read(terminal, 4096)
+    words = ["-m", "hadoctor", *FIX]
+    with pexpect.spawn(sys.executable, words, cwd=ROOT, timeout=120) as terminal:
+        terminal.expect_exact("[y/N]")
         assert not file.exists()
         if edited:
             file.write_text(other)
-        os.write(terminal, b"y\n")
-        with pytest.raises(OSError, match="Input/output"):
-            list(iter(lambda: os.read(terminal, 4096), b""))
-    os.close(terminal)
-    assert process.returncode == int(edited)
+        terminal.sendline("y")
+        if edited:
+            terminal.expect_exact("the plan has changed")
+        while terminal.expect_exact([pexpect.EOF, "[y/N]"]):
+            terminal.sendline("n")
+    assert terminal.exitstatus == int(edited)
     assert file.read_text() == (other if edited else GOOD)
 
 
