@@ -95,7 +95,10 @@ class RepairCourse:
     def _need(self, plan: RepairPlan) -> Need | None:
         if any(self._unfinished_runs()):
             return Need.REPAIR
-        return need_for_other_nodes(plan, self.planner.diagnosis.report)
+        need = need_for_other_nodes(plan, self.planner.diagnosis.report)
+        has_steps = any(node.procedures for node in plan.by_hand.values())
+        # With --select, the user has asked for these steps, and not for a search on the other nodes.
+        return None if need is Need.CAUSE and self._consent.select and has_steps else need
 
     def _repair_with_ssh(self) -> None:
         """Repairs all nodes; or this node's share, if ssh reaches no other."""

@@ -38,7 +38,8 @@ def remainder_of(
     that --select has asked for."""
     plan = outcome.last_plan
     manual: dict[tuple[str, str], ManualWork] = {}
-    for node, node_plan in plan.by_hand.items():
+    # The user who has selected a rule gets its steps, even if a job could replace them.
+    for node, node_plan in (plan.by_node if has_selection else plan.by_hand).items():
         for procedure in node_plan.procedures:
             manual.setdefault((procedure.title, procedure.why), ManualWork(procedure, node))
     urgent = sorted(manual.values(), key=lambda work: work.procedure.urgency is not Urgency.FIRST)

@@ -15,11 +15,17 @@ from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.finding import Severity
 from hadoctor.repair.cautions import ManagedFile
 from hadoctor.repair.health import LiveLoss, LossKind
+from hadoctor.repair.job_result import JobResult
 from hadoctor.repair.jobs import RepairPlan, Scope
+from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.needs import Need, is_advice, need_for_other_nodes, other_nodes
+from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.plan_consent import covers
 from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.refusal import RefusedError
+from hadoctor.repair.remainder import remainder_of
+from hadoctor.repair.rollout.record import RunState
 from hadoctor.repair.step import Disruption, Run, WriteFile
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table
@@ -335,6 +341,7 @@ def test_one_command_undoes_the_run(diagnose, jobs, typed, hint):
         "the plan is declined": ("--fix", "y\nn\n", False),
         "a script": ("--fix --yes", None, False),
         "it is selected": ("--fix --select RUN002", "n\n", True),
+        "it is selected, and its job is declined": ("--fix --select RUN002", "y\nn\n", True),
         "it is selected in a script": ("--fix --yes --select RUN002", None, True),
         "a dry run in a script": ("--fix --dry-run", None, True),
     },
@@ -394,3 +401,24 @@ def test_a_setting_that_has_caused_the_outage_is_still_repaired_after_it(diagnos
 def test_the_undo_names_a_repair_from_before_the_connection_without_its_node(diagnose):
     cluster = FakeCluster([A, Fault(repair("b", node="n2"), after="a"), Fault(RESTART, after="a")])
     assert "hadoctor undo --all n2:id-b id-a\n" in diagnose(cluster, "--fix", "y\n" * 3).stdout
+
+
+@table("options, asked", {"plain": ("--fix", "ssh"), "selected": ("--fix --select RUN017", "")})
+def test_steps_that_only_a_person_can_take_are_shown(diagnose, monkeypatch, options, asked):
+    steps = Procedure("look", repair(code="RUN017").cures, "it needs eyes", ("$ look here",))
+    diagnosis = FakeCluster().diagnosis(NODE)._replace(report=report_with("RUN017"))
+    monkeypatch.setattr(FakeCluster, "diagnosis", lambda *_: diagnosis)
+    monkeypatch.setattr(FakePlanner, "plan_here", lambda *_: Plan((), (steps,)))
+    done = diagnose(FakeCluster(), options, "n\n")
+    assert questions(done) == asked
+    assert "$ look here" in done.stdout
+
+
+@pytest.mark.parametrize("awaited", [(), ("n2",)])
+def test_a_node_that_waits_for_another_share_is_given_no_steps(awaited):
+    steps = Procedure("start pacemaker", B.cures, "", ("$ start",))
+    plan = RepairPlan(by_node={"n1": Plan((), (steps,))}, nodes_with_share=("n2",))
+    result = JobResult(RESTART, "id", RunState.DONE, awaited=awaited)
+    outcome = RepairOutcome(plan, plan, results=(result,))
+    left = remainder_of(outcome, OWN_SHARE, has_problem=True, has_selection=False)
+    assert (left.to_follow, len(left.to_mention)) == ((), 0 if awaited else 1)
