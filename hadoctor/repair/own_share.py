@@ -5,6 +5,7 @@ makes the daemons use it. The same command on the other nodes does their shares.
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
@@ -30,13 +31,14 @@ from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.phrase import listed
 from hadoctor.repair.cluster_plan import separates
-from hadoctor.repair.file_versions import why_rejected
+from hadoctor.repair.file_versions import LiveHost, why_rejected
 from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.conf_change import conf_test, parse_conf, reads_conf
 from hadoctor.repair.planners.conf_drift import is_drift, match_running
 from hadoctor.repair.planners.context import Context, symptoms_of
 from hadoctor.repair.procedure import Procedure, Urgency
+from hadoctor.repair.proposed_files import link_network
 from hadoctor.repair.rollout.actions import (
     CONF,
     COROSYNC,
@@ -63,7 +65,7 @@ from hadoctor.thing import daemon
 
 _CERTAIN = (Applicability.SAFE, Applicability.UNSAFE)
 _BREAKS_CLUSTER = Condition.NO_QUORUM | Condition.CUT_OFF | Condition.COROSYNC_DOWN
-_WRONG_ADDRESS, _ON_LOOPBACK = "NET031", "RUN294"
+_WRONG_ADDRESS, _FOREIGN_BINDNETADDR, _ON_LOOPBACK = "NET031", "NET006", "RUN294"
 
 
 def absent_nodes(facts: Facts) -> tuple[str, ...]:
@@ -180,7 +182,8 @@ class _SharePlanner(NamedTuple):
         cures = non_overlapping([fault for fault in faults if _has_certain_fix(fault)])
         edits = [edit for cure in cures if cure.finding.fix for edit in cure.finding.fix.edits]
         for fault in faults:
-            if fault not in cures and (edit := self._address_edit(conf, fault)):
+            edit = self._address_edit(conf, fault) or self._bindnetaddr_edit(conf, fault)
+            if edit and fault not in cures:
                 cures, edits = [*cures, fault], [*edits, edit]
         if not edits:
             return old, ()
@@ -204,6 +207,17 @@ class _SharePlanner(NamedTuple):
                     return set_value(entry.pair, str(own[0].literal)) if is_certain else None
         return None
 
+    def _bindnetaddr_edit(self, conf: CorosyncFile, fault: Reported) -> Edit | None:
+        """Returns the edit for a bindnetaddr in no network of this host, if only one network can be meant."""
+        if fault.code != _FOREIGN_BINDNETADDR or not isinstance(conf, Corosync):
+            return None
+        host = LiveHost(self.node, self.facts, conf.target, sys.version_info[:2])
+        for link in host.foreign_bindnetaddrs:
+            entry = conf.interfaces[link]["bindnetaddr"]
+            if entry.span == fault.finding.at and (network := link_network(host, [host], link)):
+                return set_value(entry.pair, str(network.first))
+        return None
+
     def _activation(
         self,
         conf: Corosync,
@@ -224,7 +238,7 @@ class _SharePlanner(NamedTuple):
         rejections = _rejections(context.findings) if is_alone and has_new_key else ()
         needs_restart = is_alone and (
             not all(map(may_differ, drift))
-            or any(item.code == _ON_LOOPBACK for item in outdated)
+            or any(map(_binds_to_loopback, (*cures, *outdated)))
             or (rejections and not reload_reads_key(conf))
             or (
                 gives_quorum_alone(drift)
@@ -265,7 +279,8 @@ class _SharePlanner(NamedTuple):
         serves = self._is_quorate or (
             isinstance(state, ClusterState) and any(resource.nodes for resource in state.resources)
         )
-        is_cause = running.is_package_sample or _rejections(self.context.related)
+        related = self.context.related
+        is_cause = any(map(_binds_to_loopback, related)) or _rejections(related)
         if self._uses_sbd:
             why = f"SBD could reset {self.node} while it waits for {others}"
         elif serves and not is_cause:
@@ -314,6 +329,12 @@ def _has_certain_fix(reported: Reported) -> bool:
     if fix is None or not fix.edits or fix.applicability not in _CERTAIN:
         return False
     return all(edit.span.source is reported.finding.at.source for edit in fix.edits)
+
+
+def _binds_to_loopback(reported: Reported) -> bool:
+    # A bindnetaddr that the nodelist overrides is no error.
+    is_in_use = reported.code == _FOREIGN_BINDNETADDR and reported.severity is Severity.ERROR
+    return is_in_use or reported.code == _ON_LOOPBACK
 
 
 def _rejections(findings: Sequence[Reported]) -> tuple[Reported, ...]:

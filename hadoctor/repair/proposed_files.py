@@ -188,7 +188,7 @@ def _bindnetaddr(
     for host in hosts:
         conf, edits = confs[host.name], []
         for link in host.foreign_bindnetaddrs:
-            network = _link_network(host, hosts, link)
+            network = link_network(host, hosts, link)
             if network is None:
                 return None
             edits.append(set_value(conf.interfaces[link]["bindnetaddr"].pair, str(network.first)))
@@ -202,7 +202,7 @@ def _bindnetaddr(
     return ProposedFiles(title, cures, texts, tuple(restart), starts=bool(restart))
 
 
-def _link_network(host: LiveHost, hosts: Sequence[LiveHost], link: int) -> Network | None:
+def link_network(host: LiveHost, hosts: Sequence[LiveHost], link: int) -> Network | None:
     """Returns the network of the host's address in the nodelist. Without one, it returns the network that
     a peer binds to, or the only one that all hosts share."""
     conf, interfaces = host.conf, host.facts.get(Interfaces)

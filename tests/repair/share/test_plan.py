@@ -45,7 +45,7 @@ from .nodes import (
     without_quorum,
 )
 
-RULES = select_rules("QUO001 QUO003 NET031 RUN003 RUN294 SEC001".split())
+RULES = select_rules("QUO001 QUO003 NET006 NET031 RUN003 RUN294 SEC001".split())
 REJECTED_PACKETS, FIREWALL = finding("RUN010"), finding("FW001")._replace(severity=Severity.ERROR)
 WRONG_ADDRESS = SOUND.replace(b"10.0.0.1", b"10.0.0.77")
 KEY_FILE = FileState(AUTHKEY, "file", 0o400, "root", "root", 256)
@@ -148,6 +148,17 @@ def test_every_node_writes_the_same_text_and_keeps_the_version():
 def test_an_address_is_only_corrected_if_the_host_has_one_in_that_network():
     assert written(planned(with_file(stopped(), WRONG_ADDRESS))) == SOUND
     assert planned(with_file(stopped(), SOUND.replace(b"10.0.0.1", b"10.9.0.1"))) == NO_PLAN
+
+
+@table("cluster, expected", {
+    "the nodelist overrides it": (members(), "Install"),
+    "the node is stopped": (stopped(), "Install"),
+})  # fmt: skip
+def test_bindnetaddr_gets_the_network_of_the_node_s_address(cluster, expected):
+    text = conf(2, TWO_NODE, totem=f"{ENCRYPTED}, interface {{, bindnetaddr: 10.5.0.0, }}")
+    plan = planned(with_file(cluster, text).on("1", loaded=text))
+    assert steps_of(plan) == expected.split()
+    assert written(plan) == text.replace(b"10.5.0.0", b"10.0.0.0")
 
 
 def test_an_address_that_the_host_should_have_stays():
