@@ -125,9 +125,11 @@ def _conclude_node(
 
 def _copies(outcome: RepairOutcome) -> list[Transfer]:
     """Returns the copies of the first plan, also those that are left to the user."""
+    if outcome.first_plan is None:
+        return []
     return [
         copy
-        for file in (outcome.first_plan.proposals if outcome.first_plan else ())
+        for file in outcome.first_plan.proposals
         for copy in (*file.transfers, *(manual.transfer for manual in file.manual))
     ]
 
