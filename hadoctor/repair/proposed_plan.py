@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from hadoctor.facts.node.outdated_key import reload_reads_key
-from hadoctor.finding import Reported
+from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
 from hadoctor.repair.file_versions import LiveHost, are_one_cluster, conf_versions, key_versions
@@ -64,10 +64,16 @@ def _plan_files(files: ProposedFiles, hosts: Sequence[LiveHost]) -> Iterator[Pro
             return
     needs |= {name: Requires.FULL_STOP for name in files.restart if name in needs}
     actions = _with_activation(cluster, changes, needs, down if files.starts else ())
-    if files.strangers and are_one_cluster(hosts):
-        actions = _without_strangers(files.strangers, hosts[0].running.port(0), cluster, actions)
     checks = [Require(Need.DOWN, down)] if down else []
-    yield rollout_procedure(files.title, files.cures, cluster, *checks, *actions)
+    plain = rollout_procedure(files.title, files.cures, cluster, *checks, *actions)
+    if not files.strangers:
+        yield plain
+        return
+    filtered = _without_strangers(files.strangers, hosts[0].running.port(0), cluster, actions)
+    procedure = rollout_procedure(files.title, files.cures, cluster, *checks, *filtered)
+    # As long as the ring works, nodes without iptables can do without the filter.
+    is_disrupted = any(cure.severity is Severity.ERROR for cure in files.cures)
+    yield procedure._replace(rollouts=procedure.rollouts + (() if is_disrupted else plain.rollouts))
 
 
 def _installs(files: ProposedFiles, hosts: Sequence[LiveHost]) -> Iterator[Install]:
@@ -102,7 +108,7 @@ def _with_activation(
 def _without_strangers(
     addresses: Sequence[str], port: int, cluster: ClusterContext, actions: Sequence[Action]
 ) -> tuple[Action, ...]:
-    """Drops the packets of another cluster for the time of the actions. They freeze the ring, and
+    """Drops the packets of another cluster for the time of the actions. They can freeze the ring, and
     Pacemaker cannot stop without it."""
 
     def rule(verb: str, address: str) -> tuple[str, ...]:

@@ -172,5 +172,6 @@ FAULTS = (
         _neighbour_has_the_same_name,
         _multicast_address_is_not_shared,
         plan=MULTICAST,
+        why_no_undo=r"could\s+freeze",
     ),
 )

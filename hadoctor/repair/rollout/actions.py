@@ -102,6 +102,10 @@ class Execute(NamedTuple):
     do: Argv
     undo: Argv = ()
 
+    @property
+    def filters_packets(self) -> bool:
+        return self.do[0] in ("iptables", "ip6tables")
+
 
 class InMaintenance(NamedTuple):
     actions: tuple[Action, ...]

@@ -18,6 +18,7 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.traffic import Flow
 from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.finding import Severity
 from hadoctor.repair.cluster_plan import cluster_procedures
 from hadoctor.repair.distribute import proposals
 from hadoctor.repair.file_versions import check_conf, why_rejected
@@ -259,6 +260,10 @@ def test_a_free_multicast_address(text):
     block, unblock = (step for step in steps if isinstance(step, Execute))
     assert "192.0.2.50" in block.do
     assert (block.undo, steps[-1]) == (unblock.do, unblock)
+    # Only a ring that still works can be stopped without the filter.
+    for severity, count in ((Severity.ERROR, 1), (Severity.WARNING, 2)):
+        (procedure,) = procedures([finding("NET353")._replace(severity=severity)], hosts)
+        assert len(procedure.rollouts) == count
 
 
 def test_an_invalid_multicast_address_gives_way_to_the_running_one():

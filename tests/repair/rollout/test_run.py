@@ -65,6 +65,7 @@ CHECKED = INSTALL._replace(check=("corosync", "-t", "-c", FILE_ARG))
 TIMEOUT = SetProperty("stonith-timeout", "90s")
 MASK = execute("1", "systemctl mask pacemaker", "systemctl unmask pacemaker")
 LINK_UP = execute("1", "ip link set dev eth0 up", "ip link set dev eth0 down")
+UNBLOCK = execute("1", "iptables -D INPUT -s 10.0.0.9 -p udp --dport 5405 -j DROP")
 OBJECTION = Prediction(objections=("the gate objects",))
 ALWAYS = 999
 NOTHING = Approval()
@@ -887,6 +888,8 @@ def minority() -> Cluster:
         (Cluster, [INSTALL], ("3", {"files": {CONF: conf(4)}}), "changed since the repair"),
     "it has only restarted a node":
         (Cluster, [restart("1")], ("", {}), "it has changed nothing that can be undone"),
+    "it has left the address of another cluster":
+        (Cluster, [UNBLOCK, INSTALL], ("", {}), "could freeze this one again"),
     "it would cut a node off": (Cluster, [LINK_UP], ("", {}), "n1 sees only 1 of 3 members"),
     "a restart would now cost quorum":
         (Cluster, [INSTALL, restart("1")], ("3", {"daemons": ""}), "n2 would lose quorum"),
