@@ -29,7 +29,7 @@ from hadoctor.report.short_entry import (
     with_best_evidence,
     with_reason_once,
 )
-from hadoctor.report.text import HANG, Lines, Piece, printable
+from hadoctor.report.text import HANG, Lines, printable
 from hadoctor.rule import When
 from hadoctor.thing import ThingKind
 
@@ -207,12 +207,9 @@ def _consequences(cause: FoldedCause, detail: Detail) -> Lines:
         yield [("plain", "  consequences"), ("dim", more), ("plain", ":")]
     for consequence in shown:
         reported = with_reason_once(_without_reason_of(cause, consequence))
-        yield [("plain", " " * 6), *message_line(reported)]
+        message = "plain", printable(reported.finding.message)
+        yield [("plain", " " * 6), *severity_and_code(reported), HANG, message]
         yield from scheduler_reason(reported, " " * 7)
-
-
-def message_line(reported: Reported) -> list[Piece]:
-    return [*severity_and_code(reported), HANG, ("plain", printable(reported.finding.message))]
 
 
 def _without_reason_of(cause: FoldedCause, consequence: Reported) -> Reported:

@@ -8,14 +8,15 @@ from hadoctor.diagnosis.next_command import next_command
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.report import board
-from hadoctor.report.causes import fold_causes, merge_repeats, message_line
+from hadoctor.report.causes import fold_causes, merge_repeats
 from hadoctor.report.cluster_state import describe_state, unused_layers
 from hadoctor.report.node_messages import with_nodes
 from hadoctor.report.pasted import pasted_document
 from hadoctor.report.services import services_line
+from hadoctor.report.short_entry import severity_and_code
 from hadoctor.report.summary import describe_targets
 from hadoctor.report.terminal import columns_of, page_width, write_terminal
-from hadoctor.report.text import Lines
+from hadoctor.report.text import HANG, Lines, printable
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
@@ -73,4 +74,6 @@ def short_report_lines(diagnosis: Diagnosis) -> Lines:
     current = [cause for cause in merged if is_current_problem(cause.findings)]
     for number, cause in enumerate(current or merged[:1]):
         label = "also: " if number else "cause: " if current else "found: "
-        yield [("plain", label), *message_line(cause.shown.reported)]
+        reported = cause.shown.reported
+        message = "plain", printable(reported.finding.message)
+        yield [HANG, ("plain", label), *severity_and_code(reported), message]
