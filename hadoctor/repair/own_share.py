@@ -153,7 +153,9 @@ class _SharePlanner(NamedTuple):
                 start = Start((self.node,), units)
                 yield self._share(repair.title, repair.cures, repair.disruption, start)
         for procedure in plan.procedures:
-            for rollout in procedure.rollouts if procedure.urgency is not Urgency.LATER else ():
+            if procedure.urgency is Urgency.LATER:
+                continue
+            for rollout in procedure.rollouts:
                 steps = rollout.actions[1:]  # The first action requires that the others run.
                 own = [
                     step._replace(nodes=(self.node,))
@@ -196,9 +198,9 @@ class _SharePlanner(NamedTuple):
         interfaces, boot = self.facts.get(Interfaces), self.facts.get(NextBoot)
         if fault.code != _WRONG_ADDRESS or isinstance(interfaces, Unknown):
             return None
-        if isinstance(boot, Unknown) or boot.unapplied_addresses:
+        if isinstance(boot, Unknown) or boot.unapplied_addresses or not isinstance(conf, Corosync):
             return None
-        for node in conf.nodes if isinstance(conf, Corosync) else ():
+        for node in conf.nodes:
             for entry in node.addresses.values():
                 written = parse(entry.text)
                 if entry.span == fault.finding.at and isinstance(written, IpLiteral):
