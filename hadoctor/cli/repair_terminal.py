@@ -63,8 +63,9 @@ class TerminalDialogue(RepairDialogue):
         return ask_yes_or_no(printable(f"{effect} Accept this outage?"))
 
     def confirm_intent(self, job: Job) -> bool:
-        effect = f"Change {self.number(job)} ends something that may be intentional: {job.intent}."
-        return ask_yes_or_no(printable(f"{effect} Go on?"))
+        is_risk = job.intent == job.prediction.risk
+        effect = "needs your judgement" if is_risk else "ends something that may be intentional"
+        return ask_yes_or_no(printable(f"Change {self.number(job)} {effect}: {job.intent}. Go on?"))
 
     def progress(self, activity: str) -> AbstractContextManager[None]:
         return showing_progress(lambda: self._step or activity)

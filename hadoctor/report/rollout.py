@@ -40,6 +40,7 @@ class StepDescription(NamedTuple):
     difference: Sequence[str] = ()
     """The lines of the diff, if the step changes a file."""
     only_checks: bool = False
+    has_command: bool = False
 
 
 def rollout_document(rollout: Rollout) -> Lines:
@@ -85,7 +86,11 @@ def _steps(actions: Iterable[Action], all_nodes: tuple[str, ...]) -> Iterator[St
             )
         else:
             text = _rollout_text(action, all_nodes)
-            yield StepDescription(text, only_checks=isinstance(action, Require))
+            yield StepDescription(
+                text,
+                only_checks=isinstance(action, Require),
+                has_command=isinstance(action, Execute),
+            )
 
 
 def _rollout_text(

@@ -34,7 +34,7 @@ def job_lines(job: Job, number: int, *, with_node: bool) -> Lines:
     if isinstance(work, Repair):
         yield from _repair_lines(work)
     elif isinstance(work, Rollout):
-        yield from _rollout_lines(work)
+        yield from _rollout_lines(work, title)
     else:
         yield from _changed_lines(transfer_changes(work))
         if work.why_confirm:
@@ -60,15 +60,19 @@ def _repair_lines(repair: Repair) -> Lines:
         yield indented_line("dim", "cannot be undone")
 
 
-def _rollout_lines(rollout: Rollout) -> Lines:
-    """Yields the steps that change something. Those without a diff share a line."""
-    steps = (step for step in rollout_steps(rollout) if not step.only_checks)
-    for has_diff, group in groupby(steps, key=lambda step: bool(step.difference)):
-        if not has_diff:
+def _rollout_lines(rollout: Rollout, title: str) -> Lines:
+    """Yields the steps that change something. Those without a diff or a command share a line."""
+    steps = [step for step in rollout_steps(rollout) if not step.only_checks]
+    if [step.text for step in steps if not step.difference] == [title] and not steps[1:]:
+        return
+    for stands_alone, group in groupby(
+        steps, lambda step: bool(step.difference) or step.has_command
+    ):
+        if not stands_alone:
             yield indented_line("plain", "; ".join(step.text for step in group))
             continue
         for step in group:
-            yield indented_line("plain", f"{step.text}:")
+            yield indented_line("plain", f"{step.text}:" if step.difference else step.text)
             yield from _changed_lines(step.difference)
 
 

@@ -25,6 +25,7 @@ from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.remainder import remainder_of
+from hadoctor.repair.rollout.actions import Execute
 from hadoctor.repair.rollout.record import RunState
 from hadoctor.repair.step import Disruption, Run, WriteFile
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
@@ -422,3 +423,10 @@ def test_a_node_that_waits_for_another_share_is_given_no_steps(awaited):
     outcome = RepairOutcome(plan, plan, results=(result,))
     left = remainder_of(outcome, OWN_SHARE, has_problem=True, has_selection=False)
     assert (left.to_follow, len(left.to_mention)) == ((), 0 if awaited else 1)
+
+
+def test_a_command_of_a_rollout_has_a_line_of_its_own(diagnose):
+    steps = (Execute(NODES, ("ip", "a")), *RESTART.work.actions)
+    job = RESTART._replace(work=RESTART.work._replace(actions=steps))
+    said = diagnose(FakeCluster([job]), "--fix-cluster", "n\n").stdout
+    assert "   run on all nodes: ip a\n   restart corosync on n1\n" in said
