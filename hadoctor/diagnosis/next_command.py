@@ -11,6 +11,7 @@ from typing import NamedTuple
 from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import causal_role, prevents_fencing
+from hadoctor.diagnosis.hints.origins import is_deliberate
 from hadoctor.diagnosis.recent_incidents import bundle_paths
 from hadoctor.diagnosis.run import Diagnosis, source_arguments
 from hadoctor.diagnosis.services import service_overview
@@ -28,6 +29,8 @@ class NextCommand(NamedTuple):
     command: str
     node: str = ""
     """The node on which to run it, if that is not where hadoctor runs."""
+    only_prints_steps: bool = False
+    """Whether it looks like a repair, but only prints a procedure."""
 
 
 def next_command(diagnosis: Diagnosis) -> NextCommand | None:
@@ -47,10 +50,15 @@ def next_command(diagnosis: Diagnosis) -> NextCommand | None:
     first = causes[0]
     root = first.finding
     elsewhere = "" if snapshots.local_member_name in root.on else next(iter(_hosts(root)), "")
-    if procedure := next((remedy for remedy in remedies if remedy.cures_any([root])), None):
+    procedure = next((remedy for remedy in remedies if remedy.cures_any([root])), None)
+    if procedure and procedure.command:
+        return NextCommand(procedure.command, elsewhere)
+    if more := _command_that_shows_more(first, diagnosis, elsewhere):
+        return more
+    if procedure:
         steps = sh("hadoctor diagnose --fix --select {}", root.code)
-        return NextCommand(procedure.command or steps, elsewhere)
-    return _command_that_shows_more(first, diagnosis, elsewhere)
+        return NextCommand(steps, elsewhere, only_prints_steps=True)
+    return NextCommand(sh("hadoctor rule {}", root.code))
 
 
 def _hosts(root: Reported) -> Sequence[str]:
@@ -67,17 +75,18 @@ def _node_options(cause: Cause, diagnosis: Diagnosis) -> Sequence[str]:
     return ("--all",) if snapshots.local_member_name else source_arguments(snapshots)
 
 
-def _command_that_shows_more(cause: Cause, diagnosis: Diagnosis, elsewhere: str) -> NextCommand:
+def _command_that_shows_more(
+    cause: Cause, diagnosis: Diagnosis, elsewhere: str
+) -> NextCommand | None:
     snapshots, root = diagnosis.snapshots, cause.finding
     role, data = causal_role(root), root.finding.data
-    page = NextCommand(sh("hadoctor rule {}", root.code))
     if snapshots.is_local_only and role.is_peer_symptom:
         return NextCommand(sh("hadoctor diagnose --all"))
     unexamined = {*snapshots.absent, *(host.name for host in snapshots.unreachable)}
     if node := next((name for name in _hosts(root) if name in unexamined), ""):
         return NextCommand(sh("hadoctor diagnose"), node)
     for condition, unit in _UNITS.items():
-        if role.shows & condition and not (role.causes or cause.incident):
+        if role.shows & condition and not (role.causes or cause.incident or is_deliberate(cause)):
             return NextCommand(sh("journalctl -u {} -n 50", unit), elsewhere)
     sources = source_arguments(snapshots)
     if not (sources or snapshots.is_local_only):
@@ -96,4 +105,4 @@ def _command_that_shows_more(cause: Cause, diagnosis: Diagnosis, elsewhere: str)
             return NextCommand(sh("hadoctor history {}", sources).strip())
         if paths := bundle_paths(snapshots):
             return NextCommand(sh("hadoctor history -- {}", paths))
-    return NextCommand(data.command, elsewhere) if isinstance(data, Breach) else page
+    return NextCommand(data.command, elsewhere) if isinstance(data, Breach) else None

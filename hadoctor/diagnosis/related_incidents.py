@@ -42,7 +42,7 @@ def with_related_incident(
     account: Account, causes: Sequence[Cause], snapshots: Snapshots
 ) -> Account:
     """Returns the account with the latest incident that names the node or resource of a current problem, if
-    there is one. A problem that has its own incident, or that somebody has caused on purpose, needs none."""
+    there is one. A problem that has its own incident or reason, or that somebody has caused on purpose, needs none."""
     current = [cause for cause in causes if is_current_problem(cause.findings)]
     if not (account.recent and current):
         return account
@@ -60,7 +60,7 @@ def with_related_incident(
             thing.name for thing in root.finding.about if thing.kind is ThingKind.RESOURCE
         )
         for reported in cause.findings:
-            if causal_role(reported).shows & _NODE_DOWN:
+            if causal_role(reported).shows & _NODE_DOWN and not causal_role(root).causes:
                 own = reported.on or [roster.node_of(reported.finding.at)]
                 nodes.update(comparable_names(roster.nodes_about(reported) or own))
     related = (
@@ -84,7 +84,10 @@ def is_still_relevant(incident: Incident, name: str, failed: Collection[str]) ->
 
 def _past_events(account: Account, snapshots: Snapshots) -> Iterator[_PastEvent]:
     """Yields the incidents in the history, the latest first, and then the signs of further ones."""
+    known: frozenset[str] = frozenset()
     if history := account.history:
+        # Only the history says whether a node has rejoined since.
+        known = comparable_names([name for item in history.incidents for name in item.fenced])
         for incident in reversed(history.incidents):
             if incident.fenced or incident.trigger not in _ROUTINE:
                 age = ago(seconds_since(incident.start, history, snapshots))
@@ -98,6 +101,6 @@ def _past_events(account: Account, snapshots: Snapshots) -> Iterator[_PastEvent]
     for sign in sorted(signs):
         yield _PastEvent(
             f"{sign.text} {ago(sign.age)}",
-            comparable_names([sign.node]),
+            comparable_names([sign.node]) - known,
             frozenset(filter(None, [sign.resource])),
         )

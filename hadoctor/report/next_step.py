@@ -20,8 +20,9 @@ FIX_COMMAND = "hadoctor diagnose --fix"
 
 def next_line(step: NextCommand) -> list[Piece]:
     """Returns the last line of a report. It is never wrapped, so that it can be copied."""
-    label = f"next, on {printable(step.node)}: " if step.node else "next: "
-    return [("plain", label), ("fixed", printable(step.command))]
+    where = f", on {printable(step.node)}" if step.node else ""
+    purpose = ", to see the steps" if step.only_prints_steps else ""
+    return [("plain", f"next{where}{purpose}: "), ("fixed", printable(step.command))]
 
 
 def with_remedy(

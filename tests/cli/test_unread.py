@@ -49,7 +49,7 @@ def run(cli, command, text):
 def test_the_earliest_of_the_most_severe_lines_comes_first(cli):
     warning = "Feb 11 08:00:00 a shop[3]: WARNING: the queue is long\n"
     later = "Feb 11 08:00:09 a sshd[3]: error: kex_exchange_identification\n"
-    ran = run(cli, "diagnose", START + warning + UNKNOWN + later)
+    ran = run(cli, "diagnose -v", START + warning + UNKNOWN + later)
     assert "the best lead is this error: The frobnicator has melted" in ran.out
     assert ran.out.index("kex_exchange") < ran.out.index("the queue is long")
 

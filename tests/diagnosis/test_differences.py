@@ -36,7 +36,7 @@ def leads(nodes, **options):
 
 def compared(now, then):
     saved = {f"{name}.json": load_facts(json.dumps(one).encode()) for name, one in then.items()}
-    report, snapshots, _ = diagnosed(now)
+    report, snapshots, *_ = diagnosed(now)
     return {one.node: one for one in compare_with_saved(snapshots.members, report.causes, saved)}
 
 

@@ -155,6 +155,7 @@ def stopped_on_purpose(finding):
         (Cause(found("RUN029", node("n2"))), True),
         (Cause(found("RUN029", node("n3"))), False),
         (stopped_on_purpose(found("RUN029", node("n2"))), False),
+        (Cause(found("CLU002", node("n2")), (found("RUN029", node("n2")),)), False),
         (Cause(OUTAGE.finding._replace(on=("n2",))), False),
     ],
 )

@@ -26,7 +26,7 @@ from .test_urgency import procedure, reported
 
 CAUSE, OTHER = reported("RUN029"), reported("SEC001")
 TOLD = procedure(CAUSE)
-STEPS = "hadoctor diagnose --fix --select RUN029"
+ALL = "hadoctor diagnose --all"
 
 
 def repair(finding: Reported) -> Repair:
@@ -44,18 +44,24 @@ def local(plan: Plan, *findings: Reported) -> Diagnosis:
     [
         (Plan((repair(CAUSE),), ()), FIX_COMMAND),
         (Plan((), (TOLD._replace(repair=repair(CAUSE)),)), FIX_COMMAND),
-        (Plan((), ()), "hadoctor diagnose --all"),
-        (Plan((repair(OTHER),), ()), "hadoctor diagnose --all"),
+        (Plan((), ()), ALL),
+        (Plan((repair(OTHER),), ()), ALL),
         (Plan((), (TOLD._replace(lines=("$ ip link set eth0 up",)),)), "ip link set eth0 up"),
-        (Plan((), (TOLD._replace(lines=("If n2 is off:", "$ stonith_admin -C n2")),)), STEPS),
-        (Plan((), (TOLD._replace(lines=("  stonith_admin -C n2",)),)), STEPS),
-        (Plan((), (TOLD._replace(lines=("$ crm resource param f set password=abc",)),)), STEPS),
+        (Plan((), (TOLD._replace(lines=("If n2 is off:", "$ stonith_admin -C n2")),)), ALL),
+        (Plan((), (TOLD._replace(lines=("  stonith_admin -C n2",)),)), ALL),
+        (Plan((), (TOLD._replace(lines=("$ crm resource param f set password=abc",)),)), ALL),
     ],
 )
 def test_a_repair_is_offered_only_if_it_helps_with_the_current_problem(
     plan: Plan, command: str
 ) -> None:
     assert next_command(local(plan, CAUSE, OTHER)) == NextCommand(command)
+
+
+def test_a_procedure_is_not_passed_off_as_a_repair() -> None:
+    steps = procedure(OTHER)._replace(lines=("Stop the cluster.", "$ corosync-keygen"))
+    render_diagnosis(local(Plan((), (steps,)), OTHER), stream := io.StringIO())
+    assert stream.getvalue().endswith(f"\nnext, to see the steps: {FIX_COMMAND} --select SEC001\n")
 
 
 def test_without_a_current_problem_the_last_line_offers_any_repair() -> None:
