@@ -238,8 +238,9 @@ def _shared_networks(hosts: Sequence[LiveHost]) -> list[Network]:
 def _address_by_network(host: LiveHost) -> dict[Network, IpLiteral]:
     """Returns the first address in each network; a floating IP comes later."""
     interfaces = host.facts.get(Interfaces)
+    addresses = interfaces.addresses if isinstance(interfaces, Interfaces) else ()
     by_network: dict[Network, IpLiteral] = {}
-    for local in interfaces.addresses if isinstance(interfaces, Interfaces) else ():
+    for local in addresses:
         if not (local.literal.loopback or local.literal.link_local):
             by_network.setdefault(local.network, local.literal)
     return by_network
