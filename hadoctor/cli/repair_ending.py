@@ -125,7 +125,7 @@ def _print_other_nodes(outcome: RepairOutcome, dialogue: TerminalDialogue) -> No
     edited = (node for result in outcome.results if result.succeeded for node in result.job.also_on)
     if nodes := outcome.last_plan.nodes_with_share:
         if any(result.awaited for result in outcome.results):
-            dialogue.say(f"this node goes on by itself as soon as it sees {listed(nodes)}")
+            dialogue.say(f"this node continues automatically as soon as it sees {listed(nodes)}")
         dialogue.say(f"next, on {listed(nodes)}: {FIX_COMMAND}")
     elif nodes := tuple(dict.fromkeys(edited)):
         dialogue.say(f"next, on {listed(nodes)}, unless you have done so already: {FIX_COMMAND}")
