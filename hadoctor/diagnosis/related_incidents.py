@@ -42,7 +42,8 @@ def with_related_incident(
     account: Account, causes: Sequence[Cause], snapshots: Snapshots
 ) -> Account:
     """Returns the account with the latest incident that names the node or resource of a current problem, if
-    there is one. A problem that has its own incident or reason, or that somebody has caused on purpose, needs none."""
+    there is one. A problem that has its own incident or reason, or that somebody has caused on purpose,
+    needs none."""
     current = [cause for cause in causes if is_current_problem(cause.findings)]
     if not (account.recent and current):
         return account
