@@ -46,6 +46,10 @@ def poll_all_nodes(
             )
     if not destinations and not any(map(os.path.exists, ("/etc/corosync", "/usr/sbin/corosync"))):
         fail("this computer is not a cluster node: name one with --on NODE", Exit.USAGE)
+    if destinations and any(not result.route.destination for result in earlier):
+        destinations.insert(
+            0, ""
+        )  # This machine was polled without ssh, and stays among the nodes.
     with showing_progress("waiting for the nodes"), counting_progress() as advance:
         node_survey = survey(destinations, _ask_sudo_password, advance, meanwhile, poll, earlier)
     if not node_survey.node_results:

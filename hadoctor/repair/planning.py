@@ -114,7 +114,7 @@ class RepairPlanner:
         if self._request.can_ask and not snapshots.members[1:] and (peers := lost_peers(facts)):
             route = snapshots.ssh_results[0].route
             user = route.destination.removesuffix(route.host)
-            return [route.destination, *(user + peer for peer in peers)]
+            return [*filter(None, [route.destination]), *(user + peer for peer in peers)]
         if has_sample_file(facts):
             return []
         return running_nodes(snapshots.ssh_results, snapshots.unreachable)

@@ -188,6 +188,9 @@ class _Surveyor:
             self._record_unnamed(f"the nodelist has more than {MAX_NODES} nodes")
         known = {word for entry in self._entries for word in (entry.name, *entry.addresses)}
         start_hosts = {start.host for start in self._start_routes}
+        if "" in start_hosts and self._start_routes[1:]:
+            # This machine is among the start routes, and needs no login if another one lists it.
+            start_hosts.add(os.uname().nodename)
         first_entry = first_host.find_entry(listed)
         for entry in listed[:MAX_NODES]:
             aliases = {entry.name, *entry.addresses}

@@ -7,6 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from hadoctor.cli import all_nodes
 from hadoctor.cli import repair as repair_command
 from hadoctor.cli.options import Options
 from hadoctor.cli.repair_dialogue import RepairDialogue
@@ -300,6 +301,29 @@ def test_which_nodes_are_diagnosed_again(scene, scope, running_nodes, polls):
     scene.running_nodes = running_nodes
     scene.planner(scope).diagnose_again()
     assert scene.polls == ["first", *polls]
+
+
+@pytest.mark.parametrize(
+    ("can_ask", "polls"), [(True, ["by known routes from ['n2']"]), (False, [])]
+)
+def test_only_a_person_is_led_to_the_peers_of_a_sample_file(scene, monkeypatch, can_ask, polls):
+    monkeypatch.setattr(planning, "lost_peers", lambda _: ("n2",))
+    monkeypatch.setattr(planning, "has_sample_file", lambda _: True)
+    scene.running_nodes = ["n1", "n2"]
+    collector = FakeCollector(scene, Options(), ())
+    first = collector.diagnose(Snapshots((member("n1"),), ssh_results=[node_result("n1")]))
+    request = planning.PlanRequest(Scope.CLUSTER, DEFAULT_TARGETS, can_ask=can_ask)
+    planning.RepairPlanner(request, first, collector, collector, None)
+    assert scene.polls == polls
+
+
+def test_this_machine_stays_among_the_nodes_of_another_poll(monkeypatch):
+    def survey(destinations, *_):
+        return SimpleNamespace(node_results=destinations)
+
+    monkeypatch.setattr(all_nodes, "survey", survey)
+    assert all_nodes.poll_all_nodes(["n2"], earlier=[node_result("n1")]).node_results == ["", "n2"]
+    assert all_nodes.poll_all_nodes(["n2"]).node_results == ["n2"]
 
 
 @pytest.mark.parametrize("scope", [Scope.FILES, Scope.CLUSTER])
