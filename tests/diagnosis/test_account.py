@@ -14,6 +14,7 @@ from hadoctor.diagnosis.incident_causes import with_incidents
 from hadoctor.engine import Cause
 from hadoctor.facts.logs.incidents import History, Incident, Trigger
 from hadoctor.facts.node.services import Service, Services
+from hadoctor.finding import guided
 from hadoctor.target import DEFAULT_TARGETS
 
 from .recorded import recorded
@@ -107,3 +108,14 @@ def test_an_orderly_stop_is_not_why_a_start_failed_afterwards(result, blames_the
 def test_the_defect_that_made_an_outage_of_an_orderly_stop_comes_first():
     causes = after_an_orderly_stop(Cause(found("QUO001"), (found("RUN002"),)))
     assert [cause.finding.code for cause in causes] == ["QUO001", "RUN017"]
+
+
+def test_the_start_of_a_fenced_node_comes_before_the_advice_for_later():
+    node = load_facts(json.dumps(recorded("stopped-with-cib")["n3"]).encode())
+    snapshots = local_snapshots(node, DEFAULT_TARGETS)
+    loss = Incident(Trigger.CUT_OFF, "n3 was fenced", "n3", 0, 1, (), advice=("add a link",))
+    history = History((loss._replace(fenced=("n3",), lost=("n3",), absent=("n3",)),), ("n3",), 0, 2)
+    down = found("RUN017")._replace(on=("n3",))
+    down = down._replace(finding=down.finding._replace(fix=guided("start it")))
+    (cause,), _ = with_incidents([Cause(down, ())], history, snapshots, Roster(snapshots.members))
+    assert cause.finding.finding.fix.title == "start it; then add a link"
