@@ -46,7 +46,7 @@ ALLOWED_PROGRAMS = frozenset(
     "chronyc cibadmin corosync corosync-cfgtool crm_attribute crm_resource firewall-cmd ip6tables"
     " ip6tables-legacy ip6tables-legacy-restore ip6tables-nft ip6tables-restore iptables"
     " iptables-legacy iptables-legacy-restore iptables-nft iptables-restore journalctl nft stonith_admin"
-    " sysctl systemctl timedatectl ufw".split()
+    " hostname sysctl systemctl timedatectl ufw".split()
 )
 TIMEOUT = 15.0
 

@@ -198,9 +198,7 @@ def test_the_hostname(current, stored, theirs, expected):
     )
     assert all(repair.needs_terminal for repair in found.repairs)
     assert [
-        text
-        for repair in found.repairs
-        for text in (commands(repair)[0][-1].removeprefix("kernel.hostname="), *written(repair))
+        text for repair in found.repairs for text in (commands(repair)[0][-1], *written(repair))
     ] == expected
 
 

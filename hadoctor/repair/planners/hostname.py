@@ -122,7 +122,7 @@ def _name_by_address(
 
 
 def _set_hostname(name: str) -> tuple[str, ...]:
-    return "sysctl", "-w", f"kernel.hostname={name}"
+    return "hostname", "--", name
 
 
 def _replace_hostname(lines: list[str], stored: str, current: str) -> Iterator[str]:
