@@ -34,7 +34,7 @@ ELSEWHERE = {
 NOT_TYPED = {
     "remote_plan._plan_remotely": "it has no command: it only says to run --fix on the node",
     "jobs._node_job": "it has the steps of a repair that the gate has refused",
-    "cluster_plan._procedure": "it has no lines, only a rollout",
+    "planners.script.rollout_procedure": "it has no lines, only a rollout",
     "node_plan.manual_edit": "a safeguard against planners that write a shared file; none does",
 }
 """One procedure of each of these functions cannot be followed in the lab."""
