@@ -100,7 +100,10 @@ def _port_is_open_after_a_boot(cluster: Cluster) -> bool:
 
 def _time_server_is_retired(cluster: Cluster) -> None:
     script = f"sed -i '/^server/d; /^driftfile/i server 10.10.0.250 iburst' {CHRONY}"
-    cluster["n2"].sh(f"{script}; systemctl restart chrony", timeout=LIMIT, check=True)
+    node = cluster["n2"]
+    node.sh(f"{script}; systemctl restart chrony", timeout=LIMIT, check=True)
+    # A time service that has just started gets some time to reach its sources.
+    until(lambda: node.hadoctor("diagnose").code, bool, LIMIT)
 
 
 def _two_node_is_missing_during_patching(cluster: Cluster) -> None:
@@ -160,6 +163,7 @@ FAULTS = (
         _two_node_is_missing_during_patching,
         _everywhere_true(f"grep -q 'two_node: 1' {CONF} && corosync-quorumtool -s | grep -q 2Node"),
         node="n1",
+        why_no_undo="had no quorum before",
     ),
     EverydayFault(
         "bindnetaddr",
