@@ -98,7 +98,7 @@ def _rollout_text(
     all_nodes: tuple[str, ...],
 ) -> str:
     if isinstance(action, Reload):
-        return "make corosync reload its files on all nodes"
+        return "make corosync reload its files on all members"
     if isinstance(action, SetProperty):
         name, value = action
         return (
