@@ -105,7 +105,7 @@ def test_a_service_that_pacemaker_has_started_again(lab: Lab, fault: Fault) -> N
     cluster = cluster_with(lab, fault.service)
     with service_faults.present(cluster, fault) as node:
         other = next(one for one in cluster.nodes if one is not node)
-        said = other.hadoctor("diagnose", "--all", timeout=120).out
+        said = other.hadoctor("diagnose", "--all", "-v", timeout=120).out
     assert re.search(rf"'{fault.service.resource}'.*(?:{fault.cause})", said), said
 
 
