@@ -42,7 +42,9 @@ from hadoctor.repair.proposed_files import link_network
 from hadoctor.repair.rollout.actions import (
     CONF,
     COROSYNC,
+    DEVICE,
     PACEMAKER,
+    UNITS,
     Action,
     Execute,
     Install,
@@ -150,8 +152,7 @@ class _SharePlanner(NamedTuple):
         for repair in plan.repairs:
             units = _started_units(repair)
             if COROSYNC in units and len(self.cluster.peers) == 1:
-                start = Start((self.node,), units)
-                yield self._share(repair.title, repair.cures, repair.disruption, start)
+                yield self._start(units, repair.cures, repair.disruption)
         for procedure in plan.procedures:
             if procedure.urgency is Urgency.LATER:
                 continue
@@ -165,8 +166,20 @@ class _SharePlanner(NamedTuple):
                 if not (own and len(own) == len(steps) and isinstance(last := own[-1], Start)):
                     continue
                 if COROSYNC in last.units or self.cluster.all_are_members:
-                    title = f"start {' and '.join(last.units)}"
-                    yield self._share(title, procedure.cures, rollout.disruption, *own)
+                    yield self._start(last.units, procedure.cures, rollout.disruption, *own[:-1])
+
+    def _start(
+        self,
+        units: tuple[str, ...],
+        cures: tuple[CuredSymptom, ...],
+        cost: Disruption,
+        *preparations: Action,
+    ) -> Procedure:
+        # No finding names the quorum device while corosync is down, but nothing else starts it.
+        if COROSYNC in units and self.cluster.has_quorum_device:
+            units = tuple(unit for unit in UNITS if unit in (*units, DEVICE))
+        start = Start((self.node,), units)
+        return self._share(f"start {listed(units)}", cures, cost, *preparations, start)
 
     def _corrected(self, conf: CorosyncFile) -> tuple[bytes, tuple[Reported, ...]]:
         """Returns the right text, and the findings that it fixes. config_version stays as it is: it is not

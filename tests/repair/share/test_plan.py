@@ -22,7 +22,7 @@ from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.own_share import absent_nodes, awaited_nodes, is_due_to_waiting, with_own_share
 from hadoctor.repair.planners.context import Context, symptoms_of
 from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.rollout.actions import CONF, Install, Need, Reload, Require, flatten
+from hadoctor.repair.rollout.actions import CONF, UNITS, Install, Need, Reload, Require, flatten
 from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.thing import daemon
 from tests.diagnosis.recorded import alone
@@ -201,6 +201,11 @@ def test_a_start_becomes_a_share(cluster, plan, is_share):
         assert [item.rollouts[0].actions for item in result.procedures] == [(start("1"),)]
     else:
         assert result == plan
+
+
+def test_the_quorum_device_starts_with_corosync():
+    (procedure,) = planned(stopped(QDEVICE), plan=Plan((START,), ())).procedures
+    assert procedure.rollouts[0].actions == (start("1", UNITS),)
 
 
 @table("cluster, work, awaited, absent", {
