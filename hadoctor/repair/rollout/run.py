@@ -142,7 +142,7 @@ def predict_undo(run: RolloutRun, sessions: Sessions) -> Prediction:
     if not run.quorate and any(
         gate_now.status.nodes[name].quorate for name in with_pacemaker_or_sbd
     ):
-        raise RefusedError("the cluster had no quorum before, and would stop its services again")
+        raise RefusedError("the cluster had no quorum before, and could stop its services again")
     for number, action, _ in all_tasks(tasks):
         if isinstance(action, Install) and number not in run.backward.done:
             sessions.ask_all(action.nodes, "untouched", run.identity, number, action.path)
