@@ -57,6 +57,7 @@ def shared_cluster(lab: Lab, fault: EverydayFault) -> Iterator[Cluster]:
     if must_restart:
         everywhere(cluster, STOP)
     everywhere(cluster, f"cp -a {_KEPT}/* /etc; systemctl restart chrony")
+    everywhere(cluster, "systemctl disable --now nftables")
     if must_restart:
         everywhere(cluster, START)
     cluster.wait_sound(LIMIT)
@@ -149,6 +150,13 @@ FAULTS = (
         "time-source", _time_server_is_retired, _everywhere_true("chronyc waitsync 9 0 0 1")
     ),
     EverydayFault(
+        "two-node",
+        _two_node_is_missing_during_patching,
+        _everywhere_true(f"grep -q 'two_node: 1' {CONF} && corosync-quorumtool -s | grep -q 2Node"),
+        node="n1",
+        why_no_undo="had no quorum before",
+    ),
+    EverydayFault(
         "firewall-port",
         _port_is_open_for_tcp,
         _port_is_open_after_a_boot,
@@ -157,13 +165,6 @@ FAULTS = (
     ),
     EverydayFault(
         "new-key", _only_one_node_uses_the_new_key, _both_nodes_have_the_new_key, tries_a_no=True
-    ),
-    EverydayFault(
-        "two-node",
-        _two_node_is_missing_during_patching,
-        _everywhere_true(f"grep -q 'two_node: 1' {CONF} && corosync-quorumtool -s | grep -q 2Node"),
-        node="n1",
-        why_no_undo="had no quorum before",
     ),
     EverydayFault(
         "bindnetaddr",
