@@ -22,6 +22,7 @@ from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.processes import COROSYNC_CONF
 from hadoctor.facts.node.services import Retest, Service, Services
 from hadoctor.model.address import parse
+from hadoctor.model.distributions import settings_files
 
 MIN_FREE_BYTES = 1024 * 1024
 CONFIG_BYTES_MAX = 1024 * 1024
@@ -70,7 +71,7 @@ def _config_without_subject(world: World, start: _FailedStart) -> str:
     """Returns a file of the daemon that was changed after the failure, if none of its files names the
     subject. The daemon may then no longer need it."""
     name = start.unit.name
-    paths = [f"/etc/default/{name}", f"/etc/sysconfig/{name}", *start.unit.drop_ins]
+    paths = [*settings_files(name), *start.unit.drop_ins]
     if name in ("corosync", "corosync-qdevice"):
         paths.insert(0, COROSYNC_CONF)
     texts = (text for text in world.reads(paths, CONFIG_BYTES_MAX) if isinstance(text, bytes))
