@@ -118,7 +118,7 @@ class QuorumModel:
         return bool(partition) and (everyone or (len(partition) > 1 and self.nodes[name].quorate))
 
     def reload(self, first: str) -> Iterator[str]:
-        partition = self.partitions[first]
+        partition, had_quorum = self.partitions[first], self.nodes[first].quorate
         for name in partition:
             conf = self._conf(name)
             # Corosync keeps its settings if it rejects the file.
@@ -127,6 +127,9 @@ class QuorumModel:
             elif isinstance(conf, Corosync):
                 self._load(name, conf, started=False)
         self._recount(partition)
+        rivals = [name for name in self.nodes if name not in partition and self.nodes[name].quorate]
+        if rivals and self.nodes[first].quorate and not had_quorum:
+            yield f"{first} would get quorum apart from {listed(rivals)}: a split brain"
 
     def set_expected_votes(self, name: str, votes: int) -> None:
         """Simulates `corosync-quorumtool -e`."""
@@ -255,9 +258,11 @@ class QuorumModel:
                 wait_for_all=running.wait_for_all or (conf.votes.two_node and votes.wait_for_all),
                 auto_tie_breaker=bool(running.auto_tie_breaker),
             )
+            # Corosync begins to wait when it starts or counts too few votes, but not when it reloads.
+            waits = in_force.wait_for_all if self.nodes[name].quorate else running.wait_for_all
             votes = votes._replace(
                 two_node=in_force.two_node_in_force,
-                wait_for_all=in_force.wait_for_all,
+                wait_for_all=waits,
                 auto_tie_breaker=in_force.tie_breaking,
                 tie_breaker_node=running.tie_breaker_node,
             )

@@ -144,8 +144,7 @@ class Simulation:
                     else:
                         self.command(node, action.do)
             elif isinstance(action, Reload):
-                self._objections += self.membership.reload(action.node)
-                self.join_all()
+                self._reload(action.node)
             elif isinstance(action, Start):
                 self._start(action)
             elif isinstance(action, WhileStopped):
@@ -187,6 +186,17 @@ class Simulation:
             self.membership.cut_links(node, named_links(self._access.world(node), words))
         else:
             self.command(node, words)
+
+    def _reload(self, node: str) -> None:
+        had_quorum = self.membership.nodes[node].quorate
+        self._objections += self.membership.reload(node)
+        gains_quorum = self.membership.nodes[node].quorate and not had_quorum
+        names = self._unames(self.membership.partitions[node]) if gains_quorum else []
+        if names and not self._stays_in_maintenance and (state := self._state()):
+            when = f"with quorum on {listed(names)}"
+            self._lines.append(f"{when}, resources may start there")
+            self._advance(when, state._replace(cib=cib_xml.with_quorum(state.cib)))
+        self.join_all()
 
     def join_all(self) -> None:
         """Simulates that the network no longer keeps out any node on which Pacemaker runs."""

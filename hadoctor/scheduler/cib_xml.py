@@ -121,6 +121,13 @@ def in_maintenance(cib: bytes) -> bool:
     return any(boolean(pair.get("value", "")) for pair in pairs)
 
 
+def with_quorum(cib: bytes) -> bytes:
+    """Returns the CIB with quorum. crm_simulate 2.1.5 ignores --quorum without another event."""
+    root = ET.fromstring(cib)
+    root.set("have-quorum", "1")
+    return ET.tostring(root)
+
+
 def without_maintenance(cib: bytes) -> bytes:
     root = ET.fromstring(cib)
     for pair in root.iterfind(f"{PROPERTIES_PATH}[@name='{MAINTENANCE}']"):

@@ -5,12 +5,13 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.repair.gate import Gate
-from hadoctor.repair.rollout.actions import DEVICE
+from hadoctor.repair.rollout.actions import DEVICE, Reload
 from hadoctor.repair.rollout.record import RolloutRun
 from tests.repair.changes import (
     RUN_ID,
     create,
     delete,
+    edit,
     maintenance,
     patch,
     repair,
@@ -21,7 +22,7 @@ from tests.repair.changes import (
     tasks,
 )
 from tests.repair.drill.examined import DOCUMENTS, snapshots_of, with_findings
-from tests.repair.fake_cluster import APP, DATABASE, POWER, TWO_NODE, Cluster, Resource, nvset
+from tests.repair.fake_cluster import APP, DATABASE, POWER, TWO_NODE, Cluster, Resource, conf, nvset
 from tests.repair.tables import assert_objects, table
 
 pytestmark = pytest.mark.real
@@ -270,3 +271,15 @@ def test_the_plan_says_what_happens_and_when():
         "without n1: OUTAGE of app",
         "once n4 has joined, resources may start or move there",
     )
+
+
+@table("flags, expected", {
+    "the other node was shut down": ("", ""),
+    "the other node is lost": ("unclean", "the scheduler would fence 'n2'"),
+})  # fmt: skip
+def test_a_reload_that_gives_quorum_lets_the_cluster_act(flags, expected):
+    cluster = Cluster("1", down="2").running(APP._replace(on=""), POWER._replace(on=""))
+    change = tasks(edit("1", conf(2, TWO_NODE)), Reload("n1"))
+    prediction = cluster.on("2", flags=flags).gate.whole_run(change)
+    assert_objects(prediction.objections, expected)
+    assert "with quorum on n1, resources may start there" in prediction.lines

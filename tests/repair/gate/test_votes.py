@@ -9,6 +9,7 @@ from hadoctor.repair.gate import Gate, local_gate
 from hadoctor.repair.health import LossKind
 from hadoctor.repair.rollout.actions import CONF, COROSYNC, DEVICE, Reload
 from hadoctor.repair.rollout.store import backup_of
+from hadoctor.repair.simulation import Simulation
 from hadoctor.repair.step import CuredSymptom
 from hadoctor.thing import links, port
 from tests.repair.changes import (
@@ -287,6 +288,30 @@ def in_turn(nodes: str = "123"):
 })  # fmt: skip
 def test_a_rollout(cluster, actions, expected):
     assert_objects(cluster.gate.whole_run(tasks(*actions)).objections, expected)
+
+
+@table("cluster, actions, quorate", {
+    "a reload does not wait": (corosync_only("1", down="2"), [RELOAD], True),
+    "a restart does": (corosync_only("1", down="2"), in_turn("1"), False),
+    "a node that waits already goes on waiting":
+        (corosync_only("1", down="2", quorum=WAIT_FOR_ALL), [RELOAD], False),
+})  # fmt: skip
+def test_whether_two_node_gives_quorum_to_a_node_that_is_alone(cluster, actions, quorate):
+    simulation = Simulation(cluster.access, cluster.status, scheduler=None)
+    simulation.tasks(tasks(edit("1", conf(2, TWO_NODE)), *actions))
+    assert simulation.membership.nodes["n1"].quorate is quorate
+
+
+@table("quorum_of_n2, undoing, expected", {
+    "the other side has quorum": (TWO_NODE, "", "n1 would get quorum apart from n2"),
+    "in an undo": (TWO_NODE, RUN_ID, "n1 would get quorum apart from n2"),
+    "the other side has none": ("", "", ""),
+})  # fmt: skip
+def test_a_reload_does_not_give_quorum_to_a_second_partition(quorum_of_n2, undoing, expected):
+    cluster = corosync_only("1|2").on("2", loaded=conf(2, quorum_of_n2))
+    texts = (conf(2), conf(2, TWO_NODE)) if undoing else (conf(2, TWO_NODE), conf(2))
+    change = tasks(edit("1", *texts), RELOAD)
+    assert_objects(cluster.gate.whole_run(change, undoing).objections, expected)
 
 
 def test_the_nodes_that_gain_members_are_named():
