@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hadoctor.edit import append, delete, set_value
 from hadoctor.finding import Edit
-from hadoctor.model.corosync import CorosyncFile
+from hadoctor.model.corosync import Corosync, CorosyncFile
 
 
 def remove_keys(corosync: CorosyncFile, *paths: str) -> tuple[Edit, ...]:
@@ -27,3 +27,16 @@ def set_key(corosync: CorosyncFile, path: str, value: str) -> tuple[Edit, ...]:
     section, _, key = path.rpartition(".")
     sections = corosync.sections(section)
     return (append(sections[0], f"{key}: {value}"),) if sections and sections[0].closed else ()
+
+
+def set_link_key(corosync: Corosync, link: int, key: str, value: str) -> tuple[Edit, ...]:
+    """Returns the edits that set a key in the interface section of a link, which is added if needed."""
+    keys = corosync.interfaces.get(link, {})
+    if key in keys:
+        return (set_value(keys[key].pair, value),)
+    line, sections = f"{key}: {value}", corosync.sections("totem.interface")
+    if len(sections) == 1 and (set(corosync.interfaces) or {0}) == {link}:
+        return (append(sections[0], line),)
+    number = "linknumber" if corosync.target.since("3.0") else "ringnumber"
+    lines = ("interface {", f"    {number}: {link}", f"    {line}", "}")
+    return tuple(append(corosync.sections("totem")[0], text) for text in lines)

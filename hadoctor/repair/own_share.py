@@ -21,6 +21,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.config_drift import differences
 from hadoctor.facts.node.next_boot import NextBoot
 from hadoctor.facts.node.outdated_key import is_key_newer_than_daemon, reload_reads_key
+from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.services import Services
@@ -33,6 +34,7 @@ from hadoctor.phrase import listed
 from hadoctor.repair.cluster_plan import separates
 from hadoctor.repair.file_versions import LiveHost, why_rejected
 from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.peer_settings import edits_to_match_peers
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.conf_change import conf_test, parse_conf, reads_conf
 from hadoctor.repair.planners.conf_drift import is_drift, match_running
@@ -68,6 +70,7 @@ from hadoctor.thing import daemon
 _CERTAIN = (Applicability.SAFE, Applicability.UNSAFE)
 _BREAKS_CLUSTER = Condition.NO_QUORUM | Condition.CUT_OFF | Condition.COROSYNC_DOWN
 _WRONG_ADDRESS, _FOREIGN_BINDNETADDR, _ON_LOOPBACK = "NET031", "NET006", "RUN294"
+_SENDS_ELSEWHERE = "RUN350"
 
 
 def absent_nodes(facts: Facts) -> tuple[str, ...]:
@@ -200,10 +203,24 @@ class _SharePlanner(NamedTuple):
             edit = self._address_edit(conf, fault) or self._bindnetaddr_edit(conf, fault)
             if edit and fault not in cures:
                 cures, edits = [*cures, fault], [*edits, edit]
+        if not edits and (misdirected := context.with_code(_SENDS_ELSEWHERE)):
+            cures, edits = [*misdirected], self._edits_to_match_peers(conf)
         if not edits:
             return old, ()
         new, check = apply(old, edits), make_checker(CONF, select_rules((), ()), context.targets)
         return (old, ()) if new_errors(check(old), check(new)) else (new, tuple(cures))
+
+    def _edits_to_match_peers(self, conf: CorosyncFile) -> list[Edit]:
+        """Returns the edits for a node that is alone and has nothing to lose. It is not known which side
+        has the intended values, but one that serves must keep its own."""
+        paths, quorum = self.facts.get(PacketPaths), self.cluster.quorum
+        is_alone = self.cluster.missing == self.cluster.peers
+        is_known = quorum is not None and not (
+            self._runs_pacemaker and isinstance(self.facts.get(ClusterState), Unknown)
+        )
+        if not (is_alone and is_known) or self._serves or isinstance(paths, Unknown):
+            return []
+        return edits_to_match_peers(conf, paths) if isinstance(conf, Corosync) else []
 
     def _address_edit(self, conf: CorosyncFile, fault: Reported) -> Edit | None:
         """Returns the edit for an address that this host lacks, if it has just one in that network, and
@@ -286,19 +303,16 @@ class _SharePlanner(NamedTuple):
         title = f"correct {CONF} and restart the cluster" if edit else "restart the cluster"
         stop = WhileStopped((self.node,), self.cluster.units, edit)
         share = self._share(title, symptoms, Disruption.FAILOVER, stop)
-        others, state = listed(self.cluster.peers), self.facts.get(ClusterState)
+        others = listed(self.cluster.peers)
         if running.is_package_sample:
             share = share._replace(
                 title=f"{share.title}, where corosync still runs with the package's sample file"
             )
-        serves = self._is_quorate or (
-            isinstance(state, ClusterState) and any(resource.nodes for resource in state.resources)
-        )
         related = self.context.related
         is_cause = any(map(_binds_to_loopback, related)) or _rejections(related)
         if self._uses_sbd:
             why = f"SBD could reset {self.node} while it waits for {others}"
-        elif serves and not is_cause:
+        elif self._serves and not is_cause:
             why = (
                 f"its services would be down until {others} is back, and nothing shows that it runs"
             )
@@ -316,6 +330,18 @@ class _SharePlanner(NamedTuple):
     def _is_quorate(self) -> bool:
         state = self.facts.get(QuorumState)
         return isinstance(state, QuorumState) and state.quorate
+
+    @property
+    def _serves(self) -> bool:
+        state = self.facts.get(ClusterState)
+        return self._is_quorate or (
+            isinstance(state, ClusterState) and any(resource.nodes for resource in state.resources)
+        )
+
+    @property
+    def _runs_pacemaker(self) -> bool:
+        stack = self.facts.get(Stack)
+        return isinstance(stack, Stack) and stack.pacemaker is not None
 
     @property
     def _uses_sbd(self) -> bool:

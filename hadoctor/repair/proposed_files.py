@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from itertools import count
 from typing import NamedTuple
 
-from hadoctor.edit import append, apply, set_value
+from hadoctor.edit import apply, set_value
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState
@@ -22,7 +22,7 @@ from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.address_claims import derived_mcastaddr
 from hadoctor.model.address_uses import is_bindnetaddr_overridden
 from hadoctor.model.corosync import Corosync, CorosyncFile
-from hadoctor.model.key_edits import remove_keys, set_key
+from hadoctor.model.key_edits import remove_keys, set_key, set_link_key
 from hadoctor.model.networks import Network
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed
@@ -96,7 +96,7 @@ def _multicast_address(
         if not cures or are_one_cluster(hosts):
             return None
         address = min(in_use) if in_use else _free_group(hosts)
-    texts = _edited(confs, lambda conf: _set_mcastaddr(conf, address))
+    texts = _edited(confs, lambda conf: set_link_key(conf, 0, "mcastaddr", address))
     title = f"give the cluster the multicast address {address}"
     return ProposedFiles(title, cures, texts, strangers=strangers)
 
@@ -134,18 +134,6 @@ def _free_group(hosts: Sequence[LiveHost]) -> str:
     family = literal.family if isinstance(literal, IpLiteral) else conf.families[0]
     groups = (str(derived_mcastaddr(seed, offset, family)) for offset in count())
     return next(group for group in groups if group not in used)
-
-
-def _set_mcastaddr(conf: Corosync, address: str) -> list[Edit]:
-    keys = conf.interfaces.get(0, {})
-    if "mcastaddr" in keys:
-        return [set_value(keys["mcastaddr"].pair, address)]
-    line, sections = f"mcastaddr: {address}", conf.sections("totem.interface")
-    if len(sections) == 1 and conf.interfaces.keys() <= {0}:
-        return [append(sections[0], line)]
-    number = "linknumber" if conf.target.since("3.0") else "ringnumber"
-    lines = ("interface {", f"    {number}: 0", f"    {line}", "}")
-    return [append(conf.sections("totem")[0], text) for text in lines]
 
 
 def _two_node(

@@ -15,8 +15,11 @@ from hadoctor.facts.node.files import AUTHKEY, Authkey, FileState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.next_boot import NextBoot, UnappliedAddress
+from hadoctor.facts.node.packet_paths import PacketPath, PacketPaths
 from hadoctor.facts.node.processes import Process, Stack
+from hadoctor.facts.node.routing import Route
 from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.traffic import Flow
 from hadoctor.finding import Severity
 from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.own_share import absent_nodes, awaited_nodes, is_due_to_waiting, with_own_share
@@ -59,13 +62,14 @@ def tutorial():
     return load_facts(json.dumps(saved("package-sample")["primary"]).encode())
 
 
-def diagnosed(cluster, boot=NO_STORED_ADDRESS):
+def diagnosed(cluster, boot=NO_STORED_ADDRESS, *, more=(), rules=()):
     node = cluster.nodes["n1"]
     processes = tuple(Process(name, 1) for name in node.daemons.split())
     facts = [
         tutorial().facts[Identity]._replace(hostname="n1", stored_hostname="n1"),
         Names(()),
         boot,
+        *more,
         Authkey(KEY_FILE, written_since_start=0.0 if node.files[AUTHKEY] == KEY else 900.0),
         Stack(processes, pacemaker_installed=True, pacemaker_used=True),
     ]
@@ -77,7 +81,8 @@ def diagnosed(cluster, boot=NO_STORED_ADDRESS):
         CONF_TEXT: NodeText(CONF, node.files[CONF]),
         ADDRESSES: NodeText("ip -j addr", node.run("ip", "-j").out.encode()),
     }
-    return alone(NodeSnapshot("n1", 0.0, texts, {type(fact): fact for fact in facts}), RULES)
+    snapshot = NodeSnapshot("n1", 0.0, texts, {type(fact): fact for fact in facts})
+    return alone(snapshot, select_rules(rules) if rules else RULES)
 
 
 def planned(cluster, *more, plan=NO_PLAN, diagnosis=None):
@@ -159,6 +164,50 @@ def test_bindnetaddr_gets_the_network_of_the_node_s_address(cluster, expected):
     plan = planned(with_file(cluster, text).on("1", loaded=text))
     assert steps_of(plan) == expected.split()
     assert written(plan) == text.replace(b"10.5.0.0", b"10.0.0.0")
+
+
+def sending(totem, size=2):
+    """Returns a cluster without quorum, in which n1 is alone and runs only corosync."""
+    return Cluster("|".join("123"[:size]), totem=totem, daemons="corosync")
+
+
+def multicast(settings="mcastaddr: 239.1.1.9"):
+    return f"transport: udp, interface {{, {settings}, }}"
+
+
+def packets(target, port=5405, source_port=5404):
+    return Flow("10.0.0.2", source_port, target, port, packets=3)
+
+
+GROUP, TO_KNET = packets("239.1.1.1"), packets("10.0.0.1", 5415, 5415)
+
+
+@table("cluster, flows, expected", {
+    "another group": (sending(multicast()), [GROUP], "mcastaddr: 239.1.1.1"),
+    "another port": (sending(multicast()), [packets("239.1.1.9", 5415, 5414)], "mcastport: 5415"),
+    "another port of knet": (sending(ENCRYPTED), [TO_KNET], "mcastport: 5415"),
+    "two nodes agree": (sending(multicast(), 3), [GROUP, GROUP], "mcastaddr: 239.1.1.1"),
+    "two nodes disagree": (sending(multicast(), 3), [GROUP, packets("239.1.1.2")], ""),
+    "one node sends to this one": (sending(multicast(), 3), [GROUP, None], ""),
+    "this node has quorum":
+        (Cluster("1|2", totem=multicast(), quorum=TWO_NODE, daemons="corosync"), [GROUP], ""),
+    "it is not known what Pacemaker runs": (sending(multicast()).on("1", also="pacemakerd"), [GROUP], ""),
+    "the group comes from cluster_name": (sending("transport: udp"), [GROUP], ""),
+    "the other node uses multicast": (sending(ENCRYPTED), [GROUP], ""),
+    "the other node uses knet": (sending(multicast()), [TO_KNET], ""),
+    "another program": (sending(multicast()), [packets("239.1.1.1", source_port=40000)], ""),
+})  # fmt: skip
+def test_a_node_that_serves_nothing_listens_where_the_others_send(cluster, flows, expected):
+    route = Route(0, "10.0.0.1", "10.0.0.2")
+    paths = tuple(
+        PacketPath(f"n{nodeid}", nodeid, route, 5405, arrived=0 if flow else 3, misdirected=flow)
+        for nodeid, flow in enumerate(flows, 2)
+    )
+    diagnosis = diagnosed(cluster, more=[PacketPaths(paths)], rules=("RUN350",))
+    plan = planned(cluster, diagnosis=diagnosis)
+    assert steps_of(plan) == (["WhileStopped", "Install"] if expected else [])
+    if expected:
+        assert expected.encode() in written(plan)
 
 
 def test_an_address_that_the_host_should_have_stays():
