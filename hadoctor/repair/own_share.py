@@ -44,9 +44,7 @@ from hadoctor.repair.proposed_files import link_network
 from hadoctor.repair.rollout.actions import (
     CONF,
     COROSYNC,
-    DEVICE,
     PACEMAKER,
-    UNITS,
     Action,
     Execute,
     Install,
@@ -178,9 +176,6 @@ class _SharePlanner(NamedTuple):
         cost: Disruption,
         *preparations: Action,
     ) -> Procedure:
-        # No finding names the quorum device while corosync is down, but nothing else starts it.
-        if COROSYNC in units and self.cluster.has_quorum_device:
-            units = tuple(unit for unit in UNITS if unit in (*units, DEVICE))
         start = Start((self.node,), units)
         return self._share(f"start {listed(units)}", cures, cost, *preparations, start)
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from functools import cache, partial
@@ -15,10 +15,12 @@ from hadoctor.engine import Report
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.engine.upgrade import with_upgrade
+from hadoctor.facts import Facts
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Reported, Severity
 from hadoctor.repair import cluster_plan
+from hadoctor.repair.device_start import with_device_start
 from hadoctor.repair.distribute import Proposal, proposals
 from hadoctor.repair.failed_before import defer_failed_here
 from hadoctor.repair.file_versions import LiveHost
@@ -188,7 +190,7 @@ class RepairPlanner:
                         local_gate, access, name, facts[name].get(RunningMap), self.full_diagnosis
                     )
                 )
-                plans = {name: self.plan_here(self.full_diagnosis, access)}
+                plans = self._as_offered({name: self.plan_here(self.full_diagnosis, access)}, facts)
                 absent: tuple[str, ...] = ()
                 if scope is Scope.OWN_SHARE:
                     plans[name] = self._with_own_share(plans[name], access)
@@ -205,7 +207,7 @@ class RepairPlanner:
                 self.hosts(), everywhere=scope is Scope.CLUSTER, can_ask=self._request.can_ask
             )
             files = tuple(proposal for proposal in files if proposal.code in self._selected)
-            plans = self._node_plans(files, access)
+            plans = self._as_offered(self._node_plans(files, access), facts)
             copies = [*self.installed, *(copy for file in files for copy in file.transfers)]
             repairs = tuple(repair for node in plans.values() for repair in node.repairs)
             # Repairs that open blocked links are carried out first, so no cluster-wide procedure is planned
@@ -240,6 +242,11 @@ class RepairPlanner:
         return sort_by_urgency(
             defer_failed_here(planned, Journal()), report, selected=self._request.has_selection
         )
+
+    def _as_offered(self, plans: dict[str, Plan], facts: Mapping[str, Facts]) -> dict[str, Plan]:
+        if not self._request.can_ask:
+            return plans
+        return {name: with_device_start(plan, facts[name]) for name, plan in plans.items()}
 
     def _with_own_share(self, plan: Plan, access: NodeAccess) -> Plan:
         (node,) = self.full_diagnosis.snapshots.members

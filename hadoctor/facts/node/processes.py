@@ -8,6 +8,8 @@ from typing import NamedTuple
 
 from hadoctor.facts.compared import NOT_COMPARED, STATE, SymptomTopic, compared
 from hadoctor.facts.stored_names import stored_as
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.qdevice import is_qdevice_switch_off
 
 
 @compared("process {name}", other_fields=STATE, pid=NOT_COMPARED, state=NOT_COMPARED)
@@ -97,3 +99,9 @@ OTHER_CLUSTER_PROGRAMS = {
     "cman": "cman",
 }
 """Other programs that move addresses between hosts or form a cluster."""
+
+
+def lacks_certificates(stack: Stack, corosync: Corosync) -> bool:
+    """Returns whether corosync-qdevice needs TLS certificates but has none."""
+    encrypted = not is_qdevice_switch_off(corosync.text("quorum.device.net.tls") or "")
+    return encrypted and not stack.has_qdevice_certificates

@@ -13,13 +13,10 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.logs.explanations import explain_message
 from hadoctor.facts.logs.quoting import error_lines, quote_best_line
 from hadoctor.facts.node.daemon_status import Daemons
-from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.services import UNIT_RESULTS, Blocker, Retest, Service, Services
 from hadoctor.facts.node.unit_notes import log_notes
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, guided
-from hadoctor.model.corosync import Corosync
-from hadoctor.model.qdevice import is_qdevice_switch_off
 from hadoctor.thing import daemon
 
 RETEST_PHRASES = {
@@ -231,9 +228,3 @@ def _describe_state(unit: Service, *, cause_logged: bool) -> str:
     if unit.active_state == "activating":
         return ": systemd is still starting it"
     return ", and is not enabled at boot" if unit.enabled is False else ""
-
-
-def lacks_certificates(stack: Stack, corosync: Corosync) -> bool:
-    """Returns whether corosync-qdevice needs TLS certificates but has none."""
-    encrypted = not is_qdevice_switch_off(corosync.text("quorum.device.net.tls") or "")
-    return encrypted and not stack.has_qdevice_certificates

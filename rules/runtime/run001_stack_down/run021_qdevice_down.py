@@ -68,13 +68,13 @@ quorum {
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.daemon_status import Daemons
+from hadoctor.facts.node.processes import lacks_certificates
 from hadoctor.facts.node.services import Services
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
 
 from . import (
-    lacks_certificates,
     not_running_finding,
     reported_down_finding,
 )

@@ -67,13 +67,13 @@ quorum {
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.processes import NSSDB, Stack
+from hadoctor.facts.node.processes import NSSDB, Stack, lacks_certificates
 from hadoctor.facts.node.services import Services
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
 
-from . import lacks_certificates, not_running_finding
+from . import not_running_finding
 
 
 @rule(

@@ -19,13 +19,24 @@ from hadoctor.facts.node.packet_paths import PacketPath, PacketPaths
 from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.routing import Route
 from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.traffic import Flow
 from hadoctor.finding import Severity
+from hadoctor.repair.device_start import with_device_start
 from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.own_share import absent_nodes, awaited_nodes, is_due_to_waiting, with_own_share
 from hadoctor.repair.planners.context import Context, symptoms_of
 from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.rollout.actions import CONF, UNITS, Install, Need, Reload, Require, flatten
+from hadoctor.repair.rollout.actions import (
+    CONF,
+    DEVICE,
+    UNITS,
+    Install,
+    Need,
+    Reload,
+    Require,
+    flatten,
+)
 from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.thing import daemon
 from tests.diagnosis.recorded import alone
@@ -252,9 +263,29 @@ def test_a_start_becomes_a_share(cluster, plan, is_share):
         assert result == plan
 
 
-def test_the_quorum_device_starts_with_corosync():
-    (procedure,) = planned(stopped(QDEVICE), plan=Plan((START,), ())).procedures
-    assert procedure.rollouts[0].actions == (start("1", UNITS),)
+DEVICE_UNIT = Service(DEVICE, True, "enabled", "inactive")
+CERTIFIED, UNCERTIFIED = Stack(), Stack(has_qdevice_certificates=False)
+
+
+@table("quorum, unit, stack, starts", {
+    "it can start": (QDEVICE, DEVICE_UNIT, CERTIFIED, True),
+    "it needs no certificates":
+        (QDEVICE.replace("net {,", "net {, tls: off,"), DEVICE_UNIT, UNCERTIFIED, True),
+    "it lacks them": (QDEVICE, DEVICE_UNIT, UNCERTIFIED, False),
+    "it is masked": (QDEVICE, DEVICE_UNIT._replace(unit_file_state="masked"), CERTIFIED, False),
+    "the cluster has none": (TWO_NODE, DEVICE_UNIT, CERTIFIED, False),
+})  # fmt: skip
+def test_the_quorum_device_starts_with_corosync(quorum, unit, stack, starts):
+    cluster = stopped(quorum)
+    diagnosis = diagnosed(cluster)
+    facts = diagnosis.facts.with_({Services: Services((unit,)), Stack: stack})
+    plan = with_device_start(Plan((START,), (start_procedure(start("1")),)), facts)
+    expected = start("1", UNITS) if starts else start("1")
+    assert tuple(step.do[-1] for step in plan.repairs[0].steps) == expected.units
+    assert plan.procedures[0].rollouts[0].actions[1:] == (expected,)
+    assert with_device_start(plan, facts) == plan
+    shares = planned(cluster, plan=plan._replace(procedures=()), diagnosis=diagnosis).procedures
+    assert [item.rollouts[0].actions for item in shares] == [(expected,)]
 
 
 @table("cluster, work, awaited, absent", {
