@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.collect.probe.clock import time_services
 from hadoctor.collect.probe.clock.chrony import chrony_config_error, read_sources, read_tracking
 from hadoctor.collect.probe.clock.ntpd import read_ntp_peers, read_ntp_variables
 from hadoctor.collect.probe.clock.time_services import clock
@@ -85,6 +86,27 @@ def test_clock_of_a_host_without_any() -> None:
     assert isinstance(found, Clock)
     assert not found.daemons
     assert found.state is None
+
+
+@pytest.mark.parametrize(
+    ("capabilities", "drop_in", "unmet"),
+    [
+        ("000001fffdffffff", "[Service]", "ConditionCapability=CAP_SYS_TIME"),
+        ("000001fffdffffff", "[Unit]\nConditionCapability=", None),
+        ("000001ffffffffff", "[Service]", None),
+    ],
+)
+def test_a_start_that_systemd_would_skip_in_a_container(monkeypatch, capabilities, drop_in, unmet):
+    unit = {"LoadState": "loaded", "UnitFileState": "disabled", "ActiveState": "inactive"}
+    shown = {"chrony.service": unit | {"FragmentPath": "/lib/unit", "DropInPaths": "/etc/drop-in"}}
+    monkeypatch.setattr(time_services, "show_units", lambda *_: shown)
+    files = {
+        "/proc/1/status": f"Name:\tsystemd\nCapBnd:\t{capabilities}\n",
+        "/lib/unit": "[Unit]\nConditionCapability=CAP_SYS_TIME\n",
+        "/etc/drop-in": drop_in,
+    }
+    (chrony,) = clock(world(files, {"systemd-detect-virt": "lxc\n"})).daemons
+    assert (chrony.service and chrony.service.unmet_setting) == unmet
 
 
 def test_why_chrony_has_failed() -> None:

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 
 from hadoctor.collect.probe.clock.chrony import chrony_config_error, chrony_state
 from hadoctor.collect.probe.clock.ntpd import ntp_state
 from hadoctor.collect.probe.clock.steps import find_clock_steps
 from hadoctor.collect.probe.clock.timesyncd import timesyncd_state
-from hadoctor.collect.probe.failed_queries import best_effort
+from hadoctor.collect.probe.config_files import decode_lines
+from hadoctor.collect.probe.failed_queries import best_effort, ignoring_failures
 from hadoctor.collect.probe.identity.host import CONTAINERS, virtualization
 from hadoctor.collect.probe.systemd.cluster_units import PROPERTIES, read_service
 from hadoctor.collect.probe.systemd.show import UNIT_FOLDERS, show_units, starts_at_boot
@@ -29,6 +31,11 @@ PROCESSES = {"chronyd": "chrony", "ntpd": "ntp", "systemd-timesyncd": "timesyncd
 OTHER_CLOCK_SETTERS = ("ptp4l", "phc2sys", "vmtoolsd", "VBoxService", "qemu-ga")
 """Programs that can set the clock; whether they do is unknown."""
 _PROPERTIES = ("UnitFileState", "ActiveState", "Conflicts")
+_NEEDS_CLOCK = "ConditionCapability=CAP_SYS_TIME"
+_CAP_SYS_TIME = 1 << 25
+_BOUNDING_SET = re.compile(r"CapBnd:\s*([0-9a-f]+)")
+_NO_CONDITIONS = re.compile(r"Condition\w+\s*=")
+"""An empty value removes all earlier conditions of the unit."""
 
 
 def clock(world: World) -> Clock | Unknown:
@@ -48,6 +55,8 @@ def clock(world: World) -> Clock | Unknown:
     ):
         daemons = tuple(_with_service(world, daemon, daemons) for daemon in daemons)
     platform = virtualization(world)
+    if platform in CONTAINERS and not kinds and _may_not_set_clock(world):
+        daemons = tuple(_with_skipped_start(ignoring_failures(world), item) for item in daemons)
     starts = [process.started for name, process in processes.items() if name in PROCESSES]
     return Clock(
         daemons,
@@ -85,6 +94,31 @@ def _with_service(world: World, daemon: TimeDaemon, daemons: Sequence[TimeDaemon
     if isinstance(shown, Unknown) or unit not in shown:
         return daemon
     return daemon._replace(service=explain_unit(world, read_service(daemon.unit, shown[unit])))
+
+
+def _may_not_set_clock(world: World) -> bool:
+    """Returns whether systemd is known to lack the capability to set the clock."""
+    status = decode_lines(ignoring_failures(world).read("/proc/1/status"))
+    masks = (int(line[1], 16) for line in map(_BOUNDING_SET.fullmatch, status) if line)
+    return any(not mask & _CAP_SYS_TIME for mask in masks)
+
+
+def _with_skipped_start(world: World, daemon: TimeDaemon) -> TimeDaemon:
+    """Returns a daemon with an unmet condition, if its unit only starts where it may set the clock. systemd
+    reports that only after a start, which `systemctl start` calls a success."""
+    unit = f"{daemon.unit}.service"
+    shown = show_units(world, [unit], PROPERTIES) if daemon.unit else {}
+    if isinstance(shown, Unknown) or unit not in shown:
+        return daemon
+    service, is_skipped = daemon.service or read_service(daemon.unit, shown[unit]), False
+    for path in filter(None, (shown[unit].get("FragmentPath"), *service.drop_ins)):
+        data = world.read(path)
+        if isinstance(data, Unknown):
+            return daemon
+        for line in map(str.strip, decode_lines(data)):
+            is_skipped = line == _NEEDS_CLOCK or (is_skipped and not _NO_CONDITIONS.fullmatch(line))
+    skipped = service._replace(unmet_condition=True, unmet_setting=_NEEDS_CLOCK)
+    return daemon._replace(service=skipped) if is_skipped else daemon
 
 
 def _time_daemons(
