@@ -113,7 +113,7 @@ def test_the_line_that_chronyd_rejects_is_commented_out() -> None:
     why = f"Invalid directive at line 2 in file {path}"
     refusing = TimeDaemon("chrony", "chrony", False, True, failed=True, config_error=why)
     repair = only(planned(world({path: "pool a\nnonsense\n"}), Clock((refusing,)), Stack()))
-    edit = WriteFile(path, b"pool a\nnonsense\n", b"pool a\n# hadoctor:TIM001 nonsense\n")
+    edit = WriteFile(path, b"pool a\nnonsense\n", b"pool a\n# hadoctor: nonsense\n")
     assert (repair.steps, repair.needs_terminal) == ((edit, start("chrony")), True)
 
 

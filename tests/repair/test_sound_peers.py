@@ -104,8 +104,10 @@ def written(repair):
 
 def test_a_dead_source_is_replaced_without_a_jump():
     repair = only(time_plan("pool old.example\nmakestep 1 3"))
-    tag = "# hadoctor:TIM003"
-    assert written(repair) == [f"{tag} pool old.example\nmakestep 1 3\n{tag}\n{GOOD}"]
+    tag = "# hadoctor:"
+    assert written(repair) == [
+        f"{tag} pool old.example\nmakestep 1 3\n{tag} the sources of the other nodes\n{GOOD}"
+    ]
     assert repair.needs_terminal
     assert [command[1] for command in commands(repair)[-3:]] == ["restart", "makestep", "waitsync"]
     undone = [step.undo[1] for step in repair.steps[:2]]

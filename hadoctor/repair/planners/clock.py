@@ -167,7 +167,7 @@ def _without_rejected_line(world: World, error: str) -> WriteFile | None:
     lines, index = data.split(b"\n"), int(place[1]) - 1
     if not 0 <= index < len(lines):
         return None
-    lines[index] = b"# hadoctor:TIM001 " + lines[index]
+    lines[index] = b"# hadoctor: " + lines[index]
     return WriteFile(place[2], data, b"\n".join(lines))
 
 

@@ -28,7 +28,7 @@ _PLAIN_SOURCE = re.compile(r"\w[\w.:%-]*(?: [\w.-]+)*", re.ASCII)
 _STEPS_AT_START = re.compile(r"(?mi)^[ \t]*initstepslew\b")
 _SERVES_OWN_CLOCK = tuple(re.compile(rf"(?mi)^[ \t]*{word}\b") for word in ("local", "allow"))
 _TOLERATED_OFFSET = 0.5
-_TAG = "# hadoctor:TIM003"
+_TAG = "# hadoctor:"
 _AWAIT_SOURCE = Run(
     ("chronyc", "waitsync", "40", "0", "0", "1"), NO_OP, limit=60.0, undo_is_harmless=True
 )
@@ -166,6 +166,6 @@ def _edits(files: dict[str, str], wanted: frozenset[_Source]) -> Iterator[WriteF
         )
         if added and number == 0:
             separator = "" if not after or after.endswith("\n") else "\n"
-            after += f"{separator}{_TAG}\n{added}"
+            after += f"{separator}{_TAG} the sources of the other nodes\n{added}"
         if after != text:
             yield WriteFile(path, text.encode("latin-1"), after.encode("latin-1"))
