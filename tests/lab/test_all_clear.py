@@ -18,9 +18,10 @@ CIB = "/var/lib/pacemaker/cib"
 
 
 def last(node: Node) -> tuple[str, int]:
-    """The last line of the board, and the exit code."""
+    """The last line of the board, apart from the next command, and the exit code."""
     done = node.hadoctor("diagnose", "--color", "never")
-    return done.out.splitlines()[-1], done.code
+    *_, above, line = done.out.splitlines()
+    return above if done.code == 1 and line.startswith("next") else line, done.code
 
 
 def quiet(cluster: Cluster) -> Node:
