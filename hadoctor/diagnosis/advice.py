@@ -252,7 +252,8 @@ def with_fencing_way_out(cause: Cause) -> Cause:
     """Returns the cause with the way to continue without fencing, if a lost node waits for a fencing that has
     failed or cannot work.
 
-    A known defect of the network keeps its own advice: the node is then still running."""
+    A known defect of the network keeps its own advice: the node is then still running. So does the lack of
+    any fence device (FEN002): Pacemaker then starts nothing, even after the confirmation."""
     roles = [(reported, causal_role(reported)) for reported in cause.findings]
     lost = sorted(
         {
@@ -263,7 +264,7 @@ def with_fencing_way_out(cause: Cause) -> Cause:
             if thing.kind is ThingKind.NODE
         }
     )
-    if not lost or not any(prevents_fencing(*pair) for pair in roles):
+    if not lost or not any(prevents_fencing(*pair) and pair[0].code != "FEN002" for pair in roles):
         return cause
     finding, why = cause.finding.finding, blocked_recovery(lost)
     if roles[0][1].causes & UNOBSERVABLE and not finding.by_exclusion:

@@ -45,18 +45,22 @@ def without_ban(node):
 
 
 def without_devices(node):
-    return without(with_pending_fencing(node), r'<primitive id="fence-.*?</primitive>')
+    """The scheduler would still count on a device that is only left in the status."""
+    return without(with_pending_fencing(node), r'<(primitive|lrm_resource) id="fence-.*?</\1>')
 
 
 def first_finding(node):
     return on_node({"n2": node}, RULES)[0].finding.finding
 
 
-@pytest.mark.parametrize("change", [dict, without_devices])
-def test_the_cause_gives_the_way_out_after_its_warning(node, change):
-    finding = first_finding(change(node))
+def test_the_cause_gives_the_way_out_after_its_warning(node):
+    finding = first_finding(node)
     assert finding.why.startswith("this blocks everything")
     assert re.search(f"switch n1 off by hand .* destroy shared data.*{CONFIRM}", finding.fix.title)
+
+
+def test_the_cause_is_not_confirmed_away_if_there_is_no_device(node):
+    assert first_finding(without_devices(node)).fix.title == "add a fence device for every node"
 
 
 def test_a_fencing_in_progress_needs_no_confirmation(node):
@@ -98,3 +102,20 @@ def test_nothing_is_about_to_start_or_to_be_fenced(node, tmp_path):
 @pytest.mark.real
 def test_a_resource_is_about_to_start_while_fencing_is_in_progress(node, tmp_path):
     assert answer(without_ban(with_pending_fencing(node)), tmp_path, "vip").state == "starting"
+
+
+@pytest.mark.real
+def test_without_any_device_only_a_new_one_helps(node, tmp_path):
+    """The scheduler starts nothing then, even if the lost node is known to be off."""
+    vip = answer(without_ban(without_devices(node)), tmp_path, "vip")
+    (remedy,) = vip.topics[0].explanation.remedies
+    (step,) = remedy.steps
+    assert step.text.startswith("add a fence device")
+    assert remedy.result.startswith("'vip' runs on n2")
+
+
+@pytest.mark.real
+def test_a_node_that_is_being_fenced_is_not_confirmed_by_hand(node, tmp_path):
+    remedies = answer(with_pending_fencing(node), tmp_path, "vip").topics[0].explanation.remedies
+    assert remedies
+    assert all(CONFIRM not in step.commands for remedy in remedies for step in remedy.steps)

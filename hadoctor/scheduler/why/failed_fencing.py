@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from hadoctor.facts.node.fencing import blocked_recovery
+from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
 from hadoctor.phrase import listed
 from hadoctor.scheduler.why.answer import (
     Aim,
@@ -15,9 +15,9 @@ from hadoctor.scheduler.why.answer import (
     Goal,
     GoalExplanation,
     Remedy,
+    RemedyStep,
 )
 from hadoctor.scheduler.why.goals import describe_placement, is_placed
-from hadoctor.scheduler.why.obstacles.nodes import confirmation_step
 from hadoctor.scheduler.why.simulator import CibSimulator
 
 
@@ -33,7 +33,7 @@ def with_failed_fencing(
     factor = Factor(
         FactorKind.FENCING_FAILED, text, node=nodes[0], details=(blocked_recovery(nodes),)
     )
-    step = confirmation_step(nodes)
+    step = RemedyStep(f"{confirmation_warning(nodes)}; only then", tuple(map(confirmation, nodes)))
     if explanation.is_reached:
         after = simulator.outcome((), settled=True).after
         resource = simulator.cluster.pacemaker.resources[goal.resource]

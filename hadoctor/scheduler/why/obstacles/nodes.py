@@ -8,7 +8,6 @@ from functools import partial
 
 from hadoctor.command import sh
 from hadoctor.facts.node.cluster import NodeState
-from hadoctor.facts.node.fencing import confirmation, confirmation_warning
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.node_attributes import ping_resources
 from hadoctor.model.pacemaker.settings import AttributeSets
@@ -45,11 +44,6 @@ def node_obstacles(cluster: ClusterView, related: Sequence[str]) -> Iterator[Obs
             yield UnhealthyNode(cluster, node.name)
         if _non_default_property(cluster, "placement-strategy", "default"):
             yield LowCapacity(cluster, node.name, related)
-
-
-def confirmation_step(nodes: Sequence[str]) -> RemedyStep:
-    """Returns the step that replaces the fencing of these nodes."""
-    return RemedyStep(f"{confirmation_warning(nodes)}; only then", tuple(map(confirmation, nodes)))
 
 
 def _non_default_property(cluster: ClusterView, name: str, default: str) -> str:
@@ -151,11 +145,6 @@ class AbsentNode(_UnavailableNode):
             draft.remove_attributes(self.node, lambda name: name.startswith("fail-count-"))
         self._set_ping_attributes(draft)
 
-    def _confirm_off(self, draft: CibDraft) -> None:
-        state = draft.state(self.node)
-        state.attrib.update(in_ccm="false", crmd="offline", join="down", expected="down")
-        state[:] = []
-
     def as_factor(self) -> Factor:
         state, element = self.state, self.cluster.cib.state(self.node)
         member = element.get("in_ccm", "false") not in ("false", "0")
@@ -178,10 +167,6 @@ class AbsentNode(_UnavailableNode):
 
     def remedy_options(self) -> Iterator[Sequence[RemedyOption]]:
         diagnose = sh("hadoctor diagnose --on {}", self.node)
-        is_lost = self.state.unclean and not self.state.online
-        has_quorum = values.boolean(self.cluster.cib.root.get("have-quorum", ""))
-        if is_lost and has_quorum and self.node not in self.cluster.outcome.fenced:
-            yield [RemedyOption(confirmation_step([self.node]), self._confirm_off)]
         if self.state.unclean or self.state.pending or self.state.online:
             yield self._lifting_option(
                 f"find out why with '{diagnose}', and let {self.node} join again{self._ping_condition}"
