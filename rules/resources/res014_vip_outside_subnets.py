@@ -66,9 +66,9 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.routing import NetworkRoute, NetworkRoutes
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
+from hadoctor.finding import Finding, Fix, Note, Severity, Unchecked, guided
 from hadoctor.model.pacemaker.bans import make_exclusion_test
-from hadoctor.model.pacemaker.floating_addresses import floating_addresses
+from hadoctor.model.pacemaker.floating_addresses import FloatingAddress, floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
@@ -129,9 +129,16 @@ def vip_outside_subnets(
             vip.ip.at if vip.nic is None else vip.nic.at,
             (Note(evidence(origin, problem.line), f"on {identity.hostname}"),),
             why="the agent finds no interface: the address cannot start here",
-            fix=FIX,
+            fix=_advice(vip, interfaces),
             about=resources(vip.resource.id),
         )
+
+
+def _advice(vip: FloatingAddress, interfaces: Interfaces) -> Fix:
+    neighbours = interfaces.in_network_of(vip.literal) if vip.nic and vip.literal else []
+    if not neighbours or (vip.length is not None and vip.length < neighbours[0].prefix_length):
+        return FIX
+    return guided(f"remove nic, so that the agent takes {neighbours[0].interface} by its network")
 
 
 def _networks_of(interfaces: Interfaces) -> NetworkRoutes:

@@ -14,7 +14,7 @@ from .lab import Lab
 from .mending import Fixed
 from .node import Node
 from .polling import until
-from .procedures.case import COROSYNC
+from .procedures.case import COROSYNC, PACEMAKER
 from .procedures.host import CHRONY, RELOAD, UNITS
 from .terminal import on_a_terminal
 
@@ -139,3 +139,17 @@ def test_repaired(lab: Lab, fault: Fault) -> None:
     except Exception:
         lab.close()  # The fault may still be there.
         raise
+
+
+@pytest.mark.exhaustive
+def test_an_address_on_an_interface_that_no_node_has(lab: Lab) -> None:
+    with lab.cluster(**PACEMAKER) as cluster:
+        node = cluster.nodes[0]
+        node.sh("crm_resource -r vip -p nic -v eth7; crm_resource --wait", timeout=60, check=True)
+        scripted = Fixed(node, "--yes", "--allow", "failover")
+        assert ("RES014" in scripted.codes, scripted.states) == (True, []), scripted.ran
+        session = on_a_terminal(node, "diagnose", "--fix")
+        print(session)
+        assert "remove nic=eth7 from 'vip'" in session.text
+        assert session.lines[-1].startswith("the cluster works")
+        cluster.wait_sound(60)
