@@ -174,6 +174,28 @@ class TestDropIn:
         assert planned(LIMITED, Stack(), failed(drop_ins=(DROP_IN,)), conf=ALONE).repairs == ()
 
 
+SCRIPT = "/usr/local/sbin/wait.sh"
+RUNS_SCRIPT = f"[Service]\nExecStartPre={SCRIPT}\n".encode()
+
+
+@pytest.mark.parametrize(
+    ("files", "is_removed"),
+    [
+        ({DROP_IN: RUNS_SCRIPT}, True),
+        ({DROP_IN: RUNS_SCRIPT, SCRIPT: "exit 1"}, False),
+        ({DROP_IN: LIMIT}, False),
+    ],
+)
+def test_a_drop_in_that_runs_a_missing_program(files: dict, is_removed: bool) -> None:
+    retest = Retest(True, f"{SCRIPT} still fails")
+    known = failed(drop_ins=(DROP_IN,), failed_command=SCRIPT, retest=retest)
+    repairs = planned(world(files, {TEST: ""}), Stack(), known, conf=QUORATE).repairs
+    assert len(repairs) == is_removed
+    for repair in repairs:
+        assert repair.needs_terminal
+        assert WriteFile(DROP_IN, RUNS_SCRIPT, None) in repair.steps
+
+
 DEFAULTS = "/etc/default/corosync"
 
 

@@ -137,12 +137,13 @@ def _can_start_without(
 ) -> bool:
     """Returns whether hadoctor may remove some of these settings, and nothing else prevents the start."""
     removed = {override.removal.path for override in overrides if override.removal}
+    logged = {item.removal.path for item in overrides if item.removal and item.explains_log}
 
     def packaged(unit: Service) -> Service:
         if not removed.isdisjoint(unit.drop_ins):
             unit = unit._replace(has_bad_setting=False, blockers=(), failed_requirements=())
-        # corosync has then complained about a file that it will no longer read.
-        return unit if removed.isdisjoint(settings_files(unit.name)) else unit._replace(retest=None)
+        files = (*unit.drop_ins, *settings_files(unit.name))
+        return unit if logged.isdisjoint(files) else unit._replace(retest=None)
 
     return bool(removed) and not _objection(context, stack, services, [*map(packaged, units)])
 

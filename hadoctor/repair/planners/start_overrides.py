@@ -29,6 +29,8 @@ class StartOverride(NamedTuple):
     why: str
     removal: WriteFile | None
     """None if hadoctor must not remove it."""
+    explains_log: bool = False
+    """Whether the complaint in the unit's log is about this setting, and so ends with it."""
 
 
 def start_overrides(world: World, unit: Service, peers: SoundPeers) -> Iterator[StartOverride]:
@@ -45,7 +47,8 @@ def start_overrides(world: World, unit: Service, peers: SoundPeers) -> Iterator[
             removable = bool(text) and _is_plain_file(world, path) and not had_other_cause
             # A drop-in with which another node runs the daemon is wanted, and is hardly the cause.
             if removable and peers.agreed(partial(_runs_with, unit.name, path, text)) is None:
-                yield StartOverride(why, WriteFile(path, text.encode("latin-1"), None))
+                removal = WriteFile(path, text.encode("latin-1"), None)
+                yield StartOverride(why, removal, _runs_missing_program(world, unit, text))
             else:
                 yield StartOverride(why, None)
 
@@ -58,9 +61,16 @@ def _why_suspect(world: World, unit: Service, path: str, text: str) -> str:
     needed = unit.unmet_setting.removeprefix(_NEEDS_PATH)
     if needed.startswith("/") and unit.unmet_setting in text and is_absent(world, needed):
         return f"{path} lets {unit.name} start only if {needed} exists"
+    if _runs_missing_program(world, unit, text):
+        return f"{path} runs {unit.failed_command}, which does not exist"
     if unit.active_state == "failed" and unchanged_since_failed_start(world, unit):
         return f"{unit.name} failed to start with {path}, and no setting has changed since"
     return ""
+
+
+def _runs_missing_program(world: World, unit: Service, text: str) -> bool:
+    program = unit.failed_command
+    return program.startswith("/") and program in text and is_absent(world, program)
 
 
 def _runs_with(name: str, path: str, text: str, peer: Peer) -> bool | None:
@@ -82,7 +92,7 @@ def _missing_conf(world: World) -> Iterator[StartOverride]:
         lines = list(_OTHER_CONF.finditer(data.decode("latin-1")))
         if lines and is_absent(world, lines[-1][1]):
             why = f"{path} tells corosync to read {lines[-1][1]}, which does not exist"
-            yield StartOverride(why, _comment_out(world, path, lines[-1]))
+            yield StartOverride(why, _comment_out(world, path, lines[-1]), explains_log=True)
 
 
 def _comment_out(world: World, path: str, line: re.Match[str]) -> WriteFile | None:
