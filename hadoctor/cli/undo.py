@@ -27,6 +27,7 @@ from hadoctor.repair.journal import Journal, JournalEntry
 from hadoctor.repair.operations import REAL_OPERATIONS
 from hadoctor.repair.operator import UsageError
 from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.records import FileRecord
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollback import list_entries
 from hadoctor.repair.rollout.record import RolloutRun
@@ -175,6 +176,18 @@ class _UndoDialogue:
     def tell_irreversible(self, item: UndoItem) -> None:
         text = f"cannot be undone: {item.description} ({item.lasting_effects})"
         print_text(printable(text), sys.stderr)
+
+    def tell_delayed_effect(self, node: str, file: FileRecord) -> None:
+        if file.before is None:
+            change, effect = "deletes", "cannot start again without it"
+        else:
+            change = "brings back the old"
+            effect = "may be cut off from the other nodes at its next start or reload"
+        text = (
+            f"warning: this {change} {file.path} on {node}."
+            f" A running corosync does not notice that, but {effect}."
+        )
+        print_text(printable(text), sys.stderr, flush=True)
 
     def tell_prediction(self, prediction: Prediction) -> None:
         if prediction.lines:

@@ -17,6 +17,7 @@ from hadoctor.repair.journal import JournalEntry
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.operator import Operator, UsageError
 from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.records import FileRecord
 from hadoctor.repair.refusal import RefusedError, refuse_any
 from hadoctor.repair.rollout.record import RolloutRun, RunState
 from hadoctor.repair.sessions import Sessions
@@ -40,6 +41,9 @@ class UndoOperator(Operator, Protocol):
 
     def tell_irreversible(self, item: UndoItem) -> None:
         """Reports a repair that is skipped, as it cannot be undone."""
+
+    def tell_delayed_effect(self, node: str, file: FileRecord) -> None:
+        """Warns that the undo changes a file that corosync only reads at its next start or reload."""
 
     def tell_prediction(self, prediction: Prediction) -> None:
         """Shows what the undo will do to the cluster."""
@@ -180,6 +184,8 @@ class UndoRun:
             return self._operations.gate(access, access.routes).undo(node, item.cures, commands)
 
         prediction = predict()
+        if item.copied_file and not prediction.objections:
+            self._operator.tell_delayed_effect(node, item.copied_file)
         if not self._confirm(item.description, prediction):
             return UndoOutcome(item, UndoState.DECLINED)
         if self._ask:

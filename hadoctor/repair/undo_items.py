@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
-from hadoctor.repair.journal import EntryState, Unreadable
+from hadoctor.repair.journal import EntryState, JournalEntry, Unreadable
+from hadoctor.repair.records import FileRecord
 from hadoctor.repair.reversibility import planned_reversibility
 from hadoctor.repair.rollback import EntryInfo
 from hadoctor.repair.rollout.actions import Rollout
@@ -39,6 +40,8 @@ class UndoItem(NamedTuple):
     """The findings that the repair has cured."""
     is_restart: bool = False
     """Whether it is a rollout that has only started or restarted daemons, and so left nothing to undo."""
+    copied_file: FileRecord | None = None
+    """The corosync.conf or the key that it has installed from another node."""
 
     @property
     def name(self) -> str:
@@ -101,4 +104,11 @@ def _item_from_journal(record: EntryInfo | Unreadable, node: str) -> UndoItem:
         entry.state in (EntryState.KEPT, EntryState.STUCK),
         "" if reversibility.is_possible else "; ".join(reversibility.lasting_effects),
         cures=entry.cures,
+        copied_file=_copied_file(entry),
     )
+
+
+def _copied_file(entry: JournalEntry) -> FileRecord | None:
+    # Only the copy of a file is recorded without the findings that it cures.
+    files = (record for record in entry.records if isinstance(record, FileRecord))
+    return None if entry.cures else next(files, None)

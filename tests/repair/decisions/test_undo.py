@@ -10,6 +10,7 @@ from hadoctor.repair.health import Approval
 from hadoctor.repair.journal import EntryState, Unreadable
 from hadoctor.repair.operator import UsageError
 from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.records import FileRecord
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.reversibility import Reversibility
 from hadoctor.repair.rollout.record import RunState
@@ -212,6 +213,15 @@ def test_a_repair_is_undone_even_if_a_part_of_it_stays():
     cluster = FakeCluster(journals={"n1": [entry]})
     undo(cluster)
     assert cluster.orders == [f"undo n1:{OLD}"]
+
+
+@pytest.mark.parametrize("is_copy", [True, False])
+def test_the_undo_of_a_copied_file_warns_before_the_question(is_copy):
+    file = FileRecord("/etc/corosync/authkey", None, "digest")
+    entry = KEPT_OLD.entry._replace(records=(file,), cures=() if is_copy else KEPT_OLD.entry.cures)
+    cluster = FakeCluster(journals={"n2": [KEPT_OLD._replace(entry=entry)]})
+    assert undo(cluster, answers=[False]).state is UndoState.DECLINED
+    assert (("n2", file) in cluster.operator.notes) == is_copy
 
 
 def test_this_node_alone_undoes_only_its_own_repairs():
