@@ -56,7 +56,7 @@ def run_repairs(options: Options, scope: Scope, on: Sequence[str], consent: Cons
     except (RefusedError, ConnectionLostError, RemoteCallError, NoNodeAnswers) as error:
         results = course.outcome.results
         if results and is_dialogue:
-            print_undo(results, terminal)
+            print_undo(course.outcome, terminal)
         elif results and not dialogue.human:
             print_document(course.outcome, course.planner, dialogue)
         if isinstance(error, NoNodeAnswers):

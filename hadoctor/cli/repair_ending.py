@@ -1,5 +1,5 @@
-"""The end of `diagnose --fix` on a terminal: the services, what was wrong and what was done, the next
-command, and whether the cluster works."""
+"""The end of `diagnose --fix` on a terminal: the services, what was wrong, the next command, and whether
+the cluster works."""
 
 from __future__ import annotations
 
@@ -7,53 +7,57 @@ from collections.abc import Sequence
 
 from hadoctor.cli.repair_terminal import TerminalDialogue
 from hadoctor.command import sh
-from hadoctor.diagnosis.health import Operation, judge_operation
+from hadoctor.diagnosis.next_command import next_command
+from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.phrase import listed
-from hadoctor.repair.gate import opens_firewall_links
-from hadoctor.repair.job_result import JobResult
+from hadoctor.repair.achievements import repaired_causes, undo_offer
 from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.planning import RepairPlanner
-from hadoctor.repair.remainder import ManualWork, Remainder, remainder_of
-from hadoctor.repair.undo_items import is_reversible
+from hadoctor.repair.remainder import (
+    FinalReport,
+    ManualWork,
+    Referral,
+    Remainder,
+    final_report,
+    remainder_of,
+)
 from hadoctor.report import jobs
 from hadoctor.report.diagnosis import short_report_lines
-from hadoctor.report.next_step import FIX_COMMAND
+from hadoctor.report.next_step import FIX_COMMAND, next_line
 from hadoctor.report.repairs import procedure_lines, selection_of
 from hadoctor.report.services import operation_line, services_line
 from hadoctor.report.text import HANG, Piece, printable
+
+_FIX_WITH_SSH = f"{FIX_COMMAND} --all"
 
 
 def print_ending(
     outcome: RepairOutcome, planner: RepairPlanner, dialogue: TerminalDialogue
 ) -> None:
     diagnosis, plan = planner.diagnosis, outcome.last_plan
-    overview = service_overview(diagnosis.snapshots)
-    operation = judge_operation(diagnosis.report, overview)
-    has_problem = operation in (Operation.OUTAGE, Operation.IMPAIRED)
-    remainder = remainder_of(
-        outcome,
-        planner.scope,
-        has_problem=has_problem,
-        has_selection=bool(dialogue.report_options.select),
-    )
+    has_selection = bool(dialogue.report_options.select)
+    remainder = remainder_of(outcome, diagnosis, planner.scope, has_selection=has_selection)
     choices = [] if plan.jobs or outcome.failed else list(jobs.choice_lines(plan))
-    has_next_step = bool(plan.jobs or remainder.to_follow or plan.nodes_with_share or choices)
     if outcome.results:
         dialogue.say("")
-    # Without a next step, the user needs the advice of the whole diagnosis.
-    if outcome.failed or not (has_next_step or (outcome.results and not has_problem)):
-        dialogue.show_diagnosis(diagnosis)
-    elif outcome.results:
-        lines = short_report_lines(diagnosis) if has_problem else iter([services_line(overview)])
-        dialogue.show(lines)
-    elif not outcome.shown:
-        dialogue.summarize(diagnosis)
-    _print_changes(outcome, dialogue, has_findings=bool(diagnosis.report.causes))
+    extent = final_report(outcome, diagnosis, remainder, has_choices=bool(choices))
+    match extent:
+        case FinalReport.FULL:
+            dialogue.show_diagnosis(diagnosis)
+        case FinalReport.SHORT:
+            dialogue.show(short_report_lines(diagnosis))
+        case FinalReport.SERVICES:
+            dialogue.show(iter([services_line(service_overview(diagnosis.snapshots))]))
+        case FinalReport.NEWS:
+            dialogue.summarize(diagnosis)
+    _print_changes(outcome, diagnosis, dialogue)
     dialogue.show(iter(choices))
-    if not outcome.failed:
-        _print_remainder(remainder, dialogue)
-    _print_other_nodes(outcome, dialogue)
+    _print_remainder(remainder, dialogue)
+    if remainder.referral:
+        _print_referral(remainder.referral, dialogue)
+    elif extent is FinalReport.FULL and not outcome.failed and (step := next_command(diagnosis)):
+        dialogue.show(iter([next_line(step)]))
     for node_plan in plan.by_node.values():
         for broken in node_plan.broken:
             dialogue.say(f"bug in hadoctor, please report it: {broken}")
@@ -61,21 +65,14 @@ def print_ending(
 
 
 def _print_changes(
-    outcome: RepairOutcome, dialogue: TerminalDialogue, *, has_findings: bool
+    outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: TerminalDialogue
 ) -> None:
-    done = [result for result in outcome.results if result.succeeded or result.resumed]
-    if cured := [result.job for result in done if result.job.cures]:
-        first, others = cured[0], {job.cures[0].code for job in cured} - {cured[0].cures[0].code}
-        label = f"was wrong on {first.node}" if first.node and dialogue.names_nodes else "was wrong"
-        more = f" (and {len(others)} more)" if others else ""
-        dialogue.show(iter([_labelled(printable(label), f"{first.cures[0].message}{more}")]))
-    if done:
-        titles = (
-            jobs.job_title(result.job) if dialogue.names_nodes else result.job.title
-            for result in done
-        )
-        dialogue.show(iter([_labelled("done", "; ".join(titles))]))
-        print_undo(done, dialogue)
+    has_findings = bool(diagnosis.report.causes)
+    if any(result.succeeded or result.resumed for result in outcome.results):
+        for cause in repaired_causes(outcome, diagnosis.report):
+            place = f" on {listed(cause.nodes)}" if cause.nodes and dialogue.names_nodes else ""
+            dialogue.show(iter([_labelled(f"was wrong{place}", cause.message)]))
+        print_undo(outcome, dialogue)
     elif outcome.why_no_changes and outcome.shown:
         dialogue.say(f"nothing was changed: {outcome.why_no_changes}")
     elif has_findings and not outcome.shown and dialogue.report_options.select:
@@ -84,19 +81,20 @@ def _print_changes(
         dialogue.say("nothing was changed")
 
 
-def print_undo(results: Sequence[JobResult], dialogue: TerminalDialogue) -> None:
+def print_undo(outcome: RepairOutcome, dialogue: TerminalDialogue) -> None:
     """Prints the one command that undoes the changes of this run, the latest first."""
-    applied = [result for result in results if result.succeeded]
-    reversible = [result for result in applied if is_reversible(result.job.work)]
-    if not reversible:
+    offer = undo_offer(outcome)
+    if not offer.reversible:
         return
-    numbers = [str(dialogue.number(result.job)) for result in applied if result not in reversible]
+    numbers = [str(dialogue.number(result.job)) for result in offer.lasting]
     limits = [f"not change {listed(numbers)}"] if numbers else []
-    if any(opens_firewall_links(result.job.cures) for result in reversible):
+    if offer.may_cut_off:
         limits.append("unless it cuts a node off")
+    if offer.needs_no_quorum:
+        limits.append("not while the cluster has quorum")
     label = f"undo ({'; '.join(limits)})" if limits else "undo"
     identities = [
-        dialogue.identities[result.job.node, result.identity] for result in reversible[::-1]
+        dialogue.identities[result.job.node, result.identity] for result in offer.reversible[::-1]
     ]
     dialogue.say(f"{label}: {dialogue.undo_command(identities)}")
 
@@ -115,21 +113,30 @@ def _print_remainder(remainder: Remainder, dialogue: TerminalDialogue) -> None:
         steps = f": {command(selection_of(work.procedure))}" if work.procedure.cures else ""
         dialogue.say(f"left to do{place(work)}: {work.procedure.title}{steps}")
     if remainder.later_codes:
-        first, *others = remainder.later_titles
-        more = f" (and {len(others)} more)" if others else ""
-        dialogue.say(f"for later: {first}{more}: {command(','.join(remainder.later_codes))}")
+        selection = command(",".join(remainder.later_codes))
+        dialogue.say(f"for later: {_first_of(remainder.later_defects)}: {selection}")
+    if remainder.unrepaired:
+        dialogue.say(f"still found: {_first_of([str(item) for item in remainder.unrepaired])}")
 
 
-def _print_other_nodes(outcome: RepairOutcome, dialogue: TerminalDialogue) -> None:
-    """Names the nodes on which the same command has more to do."""
-    edited = (node for result in outcome.results if result.succeeded for node in result.job.also_on)
-    if nodes := outcome.last_plan.nodes_with_share:
-        if any(result.awaited for result in outcome.results):
-            dialogue.say(f"this node continues automatically as soon as it sees {listed(nodes)}")
-        dialogue.say(f"next, on {listed(nodes)}: {FIX_COMMAND}")
-    elif nodes := tuple(dict.fromkeys(edited)):
-        dialogue.say(f"next, on {listed(nodes)}, unless you have done so already: {FIX_COMMAND}")
+def _print_referral(referral: Referral, dialogue: TerminalDialogue) -> None:
+    nodes = listed(referral.nodes)
+    if referral.is_awaited:
+        dialogue.say(f"this node continues automatically as soon as it sees {nodes}")
+    if referral.manual_fix:
+        dialogue.say(f"next, with ssh: {_FIX_WITH_SSH}")
+        dialogue.say(f"or by hand: {referral.manual_fix}")
+    elif referral.is_certain:
+        dialogue.say(f"next, on {nodes}: {FIX_COMMAND}")
+    else:
+        dialogue.say(f"next, on {nodes}, unless you have done so already: {FIX_COMMAND}")
+    if referral.may_need_ssh:
+        dialogue.say(f"if that does not help, with ssh: {_FIX_WITH_SSH}")
+
+
+def _first_of(texts: Sequence[str]) -> str:
+    return f"{texts[0]} (and {len(texts) - 1} more)" if texts[1:] else texts[0]
 
 
 def _labelled(label: str, text: str) -> list[Piece]:
-    return [("plain", f"{label}: "), HANG, ("plain", printable(text))]
+    return [HANG, ("plain", printable(f"{label}: {text}"))]

@@ -11,14 +11,16 @@ from hadoctor.cli.progress import progress_paused, showing_progress
 from hadoctor.cli.prompts import ask_yes_or_no
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.diagnosis.services import service_overview
 from hadoctor.phrase import listed
 from hadoctor.repair import events
 from hadoctor.repair.job_result import JobResult
 from hadoctor.repair.jobs import Job, Scope
 from hadoctor.repair.needs import Need
 from hadoctor.report import jobs, short_plan
-from hadoctor.report.diagnosis import short_report_lines
+from hadoctor.report.diagnosis import short_causes
 from hadoctor.report.job_result import result_lines
+from hadoctor.report.services import services_line
 from hadoctor.report.text import Piece, indented_line, plural, printable
 
 _NEEDS = {
@@ -33,10 +35,10 @@ class TerminalDialogue(RepairDialogue):
     def __init__(self, options: Options, scope: Scope, on: Sequence[str]) -> None:
         super().__init__(options, scope, on)
         self.is_verbose = options.verbose
-        self._summary: list[list[Piece]] = []
-        """The lines of the short diagnoses so far."""
-        self._first_cause: list[str] = []
-        """The code of the first cause in the latest of them, if it had one."""
+        self._services: list[Piece] = []
+        """The latest line about the services."""
+        self._known_codes: set[str] = set()
+        """The codes of the causes that have been shown."""
         self.identities: dict[tuple[str, str], str] = {}
         """For the node and ID of each result, the name by which `hadoctor undo` knows it. That depends on
         the scope in which the job ran."""
@@ -45,8 +47,10 @@ class TerminalDialogue(RepairDialogue):
         self._step = ""
         """What the running job is doing."""
 
-    def confirm_connecting(self, diagnosis: Diagnosis, nodes: Sequence[str], need: Need) -> bool:
-        self.summarize(diagnosis)
+    def confirm_connecting(
+        self, diagnosis: Diagnosis, nodes: Sequence[str], need: Need, codes: Sequence[str]
+    ) -> bool:
+        self.summarize(diagnosis, codes)
         return ask_yes_or_no(printable(f"{_NEEDS[need]} Connect to {listed(nodes)} with ssh?"))
 
     def confirm_plan(self, planned: Sequence[Job]) -> bool:
@@ -100,25 +104,27 @@ class TerminalDialogue(RepairDialogue):
         """Returns the number of a job, which stays the same in later plans."""
         return self._numbers.setdefault((job.title, job.node), len(self._numbers) + 1)
 
-    def summarize(self, diagnosis: Diagnosis) -> None:
-        """Shows the services and the causes, as far as they have not been shown."""
+    def summarize(self, diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> None:
+        """Shows the services and the causes, as far as they have not been shown. `to_repair` has the codes
+        of the findings that the run is about to repair."""
         if self.is_verbose:
             self.show_diagnosis(diagnosis)
             return
-        services, *causes = short_report_lines(diagnosis)
-        codes = [cause.finding.code for cause in diagnosis.report.causes[:1]]
+        services = services_line(service_overview(diagnosis.snapshots))
+        lines = [] if services == self._services else [services]
+        causes = short_causes(diagnosis, to_repair)
         # The other nodes often only confirm the cause that this node has found.
-        lines = [services, *(() if codes == self._first_cause else causes)]
-        lines = [line for line in lines if line not in self._summary]
-        self._summary += lines
-        self._first_cause = codes
+        lines += (cause.line for cause in causes if cause.code not in self._known_codes)
+        self._services = services
+        self._known_codes.update(cause.code for cause in causes)
         self.show(iter(lines))
 
     def _show_plan(self, made: events.PlanMade) -> None:
         if not made.new_jobs:
             return
         if made.is_first:
-            self.summarize(made.diagnosis)
+            codes = [symptom.code for job in made.new_jobs for symptom in job.cures]
+            self.summarize(made.diagnosis, codes)
             choices = jobs.choice_lines if self.is_verbose else short_plan.choice_lines
             self.show(choices(made.plan))
         self._show_jobs(made.new_jobs)

@@ -10,7 +10,13 @@ from hadoctor.repair import events
 from hadoctor.repair.consent import Consent
 from hadoctor.repair.jobs import RepairPlan, Scope
 from hadoctor.repair.loop import RepairLoop, RepairOutcome
-from hadoctor.repair.needs import Need, codes_of_outage, need_for_other_nodes, other_nodes
+from hadoctor.repair.needs import (
+    Need,
+    codes_of_outage,
+    codes_repaired_with_others,
+    need_for_other_nodes,
+    other_nodes,
+)
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.operator import DialogueOperator, RepairOperator
 from hadoctor.repair.own_share import starts_corosync
@@ -45,7 +51,8 @@ class RepairCourse:
         outcomes = [loop.outcome for loop in self._loops] or [RepairOutcome()]
         shown = tuple(job for part in outcomes for job in part.shown)
         results = tuple(item for part in outcomes for item in part.results)
-        return outcomes[-1]._replace(shown=shown, results=results)
+        before = tuple(item for part in outcomes for item in part.diagnoses_before)
+        return outcomes[-1]._replace(shown=shown, results=results, diagnoses_before=before)
 
     def run(self, scope: Scope) -> RepairOutcome:
         """Repairs, beginning with the scope that the options name. Raises RefusedError as the loop does, and
@@ -77,11 +84,14 @@ class RepairCourse:
                 outcome = self._repair(plan)
             # A repair may show that this node's fault was not the only one.
             is_going_well = outcome.results and not outcome.failed and not outcome.is_declined
-            need = self._need(outcome.last_plan) if is_going_well else None
+            plan = outcome.last_plan
+            need = self._need(plan) if is_going_well else None
         if need is None:
             return
-        nodes = other_nodes(self.planner.diagnosis.snapshots.members[0].facts)
-        if nodes and person.confirm_connecting(self.planner.diagnosis, nodes, need):
+        diagnosis = self.planner.diagnosis
+        nodes = other_nodes(diagnosis.snapshots.members[0].facts)
+        codes = codes_repaired_with_others(plan, diagnosis.report)
+        if nodes and person.confirm_connecting(diagnosis, nodes, need, codes):
             self._repair_with_ssh()
         else:
             self._enter(Scope.OWN_SHARE)

@@ -40,6 +40,7 @@ _CLUSTER_WIDE_PROGRAMS = (
 )
 SELECTED_WITH = {"FEN008": "RES022"}
 """For a rule, another one that --select must name too: the start of a stopped fence device needs both."""
+NOT_PREDICTED_YET = "nothing yet, as that depends on the changes above"
 _NO_TIME_SOURCE = ("TIM005", "TIM007", "FW100")
 _UNSAFE_WARNING = "Do not follow these steps until the reason above is resolved."
 
@@ -269,7 +270,7 @@ def _cluster_job(
         if rolling and not predict(rolling).objections:
             rollout, prediction = rolling, predict(rolling)
         if after_other_jobs and prediction.objections:
-            prediction = Prediction(("nothing yet, as that depends on the changes above",))
+            prediction = Prediction((NOT_PREDICTED_YET,))
         if not prediction.objections:
             rollout = rollout._replace(disruption=max(rollout.disruption, prediction.disruption))
             stopped = next(filter(None, _orderly_stops(rollout, facts)), prediction.risk)

@@ -7,6 +7,7 @@ from contextlib import AbstractContextManager, nullcontext, suppress
 from typing import NamedTuple
 
 from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.repair import events
 from hadoctor.repair.cautions import Caution
 from hadoctor.repair.consent import Consent, StopConsent
@@ -44,6 +45,8 @@ class RepairOutcome(NamedTuple):
     """Whether the user has said no to a whole plan."""
     postponed: tuple[Job, ...] = ()
     """The advice that was left out of the last plan, as the run repairs an outage."""
+    diagnoses_before: tuple[Diagnosis, ...] = ()
+    """For each result, the diagnosis with which its job began."""
 
 
 class RepairLoop:
@@ -70,6 +73,7 @@ class RepairLoop:
         self._shown: list[Job] = []
         self._postponed: tuple[Job, ...] = ()
         self._results: list[JobResult] = []
+        self._diagnoses_before: list[Diagnosis] = []
         self._failed = self._repairs_outage = False
         self._outage_codes = {*outage_codes}
         self._why_no_changes = ""
@@ -86,6 +90,8 @@ class RepairLoop:
             self._why_no_changes,
             self._answers is not None and self._answers.is_declined,
             self._postponed,
+            # A job that has ended with an exception has no result.
+            tuple(self._diagnoses_before[: len(self._results)]),
         )
 
     def run(
@@ -265,6 +271,7 @@ class RepairLoop:
     def _start(self, job: Job, sessions: Sessions) -> JobRun:
         if self._answers:
             self._answers.use(job)
+        self._diagnoses_before.append(self._planner.diagnosis)
         self._operator.tell(events.JobStarted(job))
         return JobRun(job, sessions, self._planner, self._operator, self._operations)
 

@@ -16,11 +16,13 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.repair.jobs import Job, RepairPlan
 from hadoctor.repair.lost_peers import lost_peers
 from hadoctor.repair.planners.cluster_context import ClusterContext
+from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.step import CuredSymptom, Repair, Run
 from hadoctor.rule import When
 
 _SHARED_LAYERS = ("time", "names", "corosync")
 """The layers in which the other nodes show what is right, even if nothing is down."""
+_FOREIGN_BINDNETADDR = "NET006"
 _BEYOND_THIS_NODE = PEER_SYMPTOMS | CLUSTER_WIDE | Condition.COROSYNC_DOWN
 
 
@@ -41,13 +43,25 @@ def need_for_other_nodes(plan: RepairPlan, report: Report) -> Need | None:
         for cause in report.causes
         if (cause.finding.code, cause.finding.finding.about) not in cured
     ]
-    # An ignored bindnetaddr is only an info finding, but the peers may show the right one.
-    if any(reported.code == "NET006" for reported in report.findings):
-        return Need.REPAIR
-    procedures = (procedure for node in plan.by_hand.values() for procedure in node.procedures)
-    if any(procedure.rollouts or procedure.repair for procedure in procedures):
+    if _has_foreign_bindnetaddr(report) or _shared_procedures(plan):
         return Need.REPAIR
     return Need.CAUSE if any(map(_may_concern_other_nodes, left)) else None
+
+
+def codes_repaired_with_others(plan: RepairPlan, report: Report) -> tuple[str, ...]:
+    """Returns the codes of the findings whose known repair needs the other nodes."""
+    codes = [symptom.code for procedure in _shared_procedures(plan) for symptom in procedure.cures]
+    return (_FOREIGN_BINDNETADDR, *codes) if _has_foreign_bindnetaddr(report) else tuple(codes)
+
+
+def _has_foreign_bindnetaddr(report: Report) -> bool:
+    # An ignored bindnetaddr is only an info finding, but the peers may show the right one.
+    return any(reported.code == _FOREIGN_BINDNETADDR for reported in report.findings)
+
+
+def _shared_procedures(plan: RepairPlan) -> list[Procedure]:
+    procedures = (procedure for node in plan.by_hand.values() for procedure in node.procedures)
+    return [procedure for procedure in procedures if procedure.rollouts or procedure.repair]
 
 
 def _may_concern_other_nodes(cause: Cause) -> bool:

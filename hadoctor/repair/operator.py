@@ -51,8 +51,11 @@ class RepairOperator(Operator, Protocol):
 class DialogueOperator(RepairOperator, Protocol):
     """The operator of a run in which a person at a terminal decides."""
 
-    def confirm_connecting(self, diagnosis: Diagnosis, nodes: Sequence[str], need: Need) -> bool:
-        """Shows the diagnosis of this node, and asks whether to connect to the other nodes."""
+    def confirm_connecting(
+        self, diagnosis: Diagnosis, nodes: Sequence[str], need: Need, codes: Sequence[str]
+    ) -> bool:
+        """Shows the diagnosis of this node, and asks whether to connect to the other nodes. `codes` name the
+        findings that would be repaired with them."""
 
     def confirm_plan(self, planned: Sequence[Job]) -> bool:
         """Asks whether to apply all of these jobs."""

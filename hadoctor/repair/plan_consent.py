@@ -10,6 +10,7 @@ from hadoctor.repair.gate import NOTHING_MOVES
 from hadoctor.repair.health import LossKind
 from hadoctor.repair.jobs import Job
 from hadoctor.repair.operator import DialogueOperator
+from hadoctor.repair.planners.cib import NO_EFFECT
 from hadoctor.repair.rollout.actions import TextEdit
 from hadoctor.repair.step import Disruption, Repair, WriteFile
 
@@ -124,7 +125,7 @@ def covers(accepted: Job, job: Job) -> bool:
         job.disruption <= accepted.disruption
         and {loss[:2] for loss in new.losses} <= {loss[:2] for loss in old.losses}
         and new.affected <= old.affected
-        and {*lines} <= {*accepted.preview, NOTHING_MOVES}
+        and {*lines} <= {*accepted.preview, NOTHING_MOVES, NO_EFFECT}
     )
 
 

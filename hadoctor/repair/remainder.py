@@ -2,11 +2,23 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from enum import Enum, auto
 from typing import NamedTuple
 
+from hadoctor.diagnosis.health import Operation, judge_operation
+from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.diagnosis.services import service_overview
+from hadoctor.engine import Report
+from hadoctor.finding import Reported
 from hadoctor.repair.jobs import Scope
 from hadoctor.repair.loop import RepairOutcome
+from hadoctor.repair.planners.missing_nodes import MISSING_CODES
 from hadoctor.repair.procedure import Procedure, Urgency
+
+_DISAGREEMENT_CODES = ("RUN350",)
+"""These rules find that two nodes have different settings. Each node sees the same, and cannot tell which
+of them is right."""
 
 
 class ManualWork(NamedTuple):
@@ -16,59 +28,143 @@ class ManualWork(NamedTuple):
     node: str
 
 
+class Referral(NamedTuple):
+    """How a run without ssh goes on, as far as the other nodes are concerned."""
+
+    nodes: tuple[str, ...]
+    is_certain: bool = False
+    """Whether the same command has work to do there, as this node has done its share."""
+    is_awaited: bool = False
+    """Whether this node waits for them."""
+    may_need_ssh: bool = False
+    """Whether this node had nothing to do, so that a run there may end in the same way."""
+    manual_fix: str = ""
+    """What to change by hand, if a run there cannot help."""
+
+
 class Remainder(NamedTuple):
     """What a run leaves to the user."""
 
-    to_follow: tuple[ManualWork, ...]
+    referral: Referral | None = None
+    to_follow: tuple[ManualWork, ...] = ()
     """The procedures whose steps are shown."""
-    to_mention: tuple[ManualWork, ...]
+    to_mention: tuple[ManualWork, ...] = ()
     """The other urgent procedures, which --select shows."""
-    later_titles: tuple[str, ...] = ()
-    """The titles of the advice that was left out."""
+    later_defects: tuple[str, ...] = ()
+    """The defects for which advice was left out."""
     later_codes: tuple[str, ...] = ()
     """The codes with which --select plans that advice."""
+    unrepaired: tuple[Reported, ...] = ()
+    """The causes that remain in a working cluster, if there is no advice that shows them."""
+
+
+class FinalReport(Enum):
+    """How much of the last diagnosis the user needs."""
+
+    FULL = auto()
+    SHORT = auto()
+    """The services and the current problems."""
+    SERVICES = auto()
+    NEWS = auto()
+    """What the run has not shown yet of the short report."""
+    NOTHING = auto()
+
+
+def final_report(
+    outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder, *, has_choices: bool
+) -> FinalReport:
+    """`has_choices` says whether the user is asked to choose between the versions of a file."""
+    if outcome.failed:
+        return FinalReport.FULL
+    if outcome.results and not _has_problem(diagnosis):
+        return FinalReport.SERVICES
+    # Without a next step, the user needs the advice of the whole diagnosis.
+    plan = outcome.last_plan
+    if not (plan.jobs or remainder.to_follow or plan.nodes_with_share or has_choices):
+        return FinalReport.FULL
+    if outcome.results:
+        return FinalReport.SHORT
+    return FinalReport.NOTHING if outcome.shown else FinalReport.NEWS
 
 
 def remainder_of(
-    outcome: RepairOutcome, scope: Scope, *, has_problem: bool, has_selection: bool
+    outcome: RepairOutcome, diagnosis: Diagnosis, scope: Scope, *, has_selection: bool
 ) -> Remainder:
-    """Returns what is left. `has_problem` says whether something is still down or disconnected.
-
-    Steps are only shown for the first thing that must be done now, and that hadoctor cannot do; or for all
-    that --select has asked for."""
-    plan = outcome.last_plan
+    """Returns what is left. Steps are only shown for the first thing that must be done now, and that
+    hadoctor cannot do; or for all that --select has asked for."""
+    plan, report = outcome.last_plan, diagnosis.report
+    referral = _referral(outcome, report)
+    # What is still wrong on a node that waits ends with the other nodes' shares.
+    if outcome.failed or (referral and referral.is_awaited and not has_selection):
+        return Remainder(referral)
     manual: dict[tuple[str, str], ManualWork] = {}
     # The user who has selected a rule gets its steps, even if a job could replace them.
     for node, node_plan in (plan.by_node if has_selection else plan.by_hand).items():
         for procedure in node_plan.procedures:
             manual.setdefault((procedure.title, procedure.why), ManualWork(procedure, node))
     urgent = sorted(manual.values(), key=lambda work: work.procedure.urgency is not Urgency.FIRST)
+    is_repaired = bool(outcome.results) and not _has_problem(diagnosis)
+    causes = tuple(cause.finding for cause in report.causes) if is_repaired else ()
+    if has_selection:
+        return Remainder(referral, tuple(urgent), unrepaired=() if urgent else causes)
     later = [
         procedure
         for node_plan in plan.by_node.values()
         for procedure in node_plan.procedures
         if procedure.urgency is Urgency.LATER
     ]
-    if has_selection:
-        return Remainder(tuple(urgent), ())
-    if plan.nodes_with_share and any(result.awaited for result in outcome.results):
-        # What is still wrong here ends with the other nodes' shares.
-        return Remainder((), ())
-    if outcome.results and not has_problem:
+    if is_repaired:
         later, urgent = [*(work.procedure for work in urgent), *later], []
-    titles = [*(procedure.title for procedure in later), *(job.title for job in outcome.postponed)]
-    codes = [cure.code for procedure in later for cure in procedure.cures]
+    symptoms = [symptom for procedure in later for symptom in procedure.cures]
+    codes = [symptom.code for symptom in symptoms]
+    symptoms += (symptom for job in outcome.postponed for symptom in job.cures)
     codes += (code for job in outcome.postponed for code in job.selection.split(","))
-    # Open jobs come first, and so does the other node's half of a repair that this node has begun.
-    has_next_run = bool(plan.jobs or (plan.nodes_with_share and outcome.results))
-    steps = [
-        work
-        for work in urgent[:1]
-        if not has_next_run and not (scope.is_local and work.procedure.rollouts)
-    ]
+    steps = _steps_to_follow(urgent, outcome, scope, referral)
     return Remainder(
-        tuple(steps),
+        # A run on another node is no second next step beside the steps for this one.
+        None if steps and referral and referral.may_need_ssh else referral,
+        steps,
         tuple(urgent[len(steps) :]),
-        tuple(dict.fromkeys(titles)),
-        tuple(dict.fromkeys(codes)),
+        tuple(dict.fromkeys(symptom.message for symptom in symptoms)),
+        tuple(dict.fromkeys(codes)) if symptoms else (),
+        () if symptoms else causes,
     )
+
+
+def _steps_to_follow(
+    urgent: Sequence[ManualWork], outcome: RepairOutcome, scope: Scope, referral: Referral | None
+) -> tuple[ManualWork, ...]:
+    plan = outcome.last_plan
+    # Open jobs come first, and so does the other node's half of a repair that this node has begun.
+    if not urgent or plan.jobs or (plan.nodes_with_share and outcome.results):
+        return ()
+    procedure = urgent[0].procedure
+    # The steps for a missing node only search for the cause, which a run on that node does better.
+    is_search = procedure.cures and all(cure.code in MISSING_CODES for cure in procedure.cures)
+    if (referral and is_search) or (scope.is_local and procedure.rollouts):
+        return ()
+    return (urgent[0],)
+
+
+def _referral(outcome: RepairOutcome, report: Report) -> Referral | None:
+    absent, results = outcome.last_plan.nodes_with_share, outcome.results
+    if not absent:
+        edited = (node for result in results if result.succeeded for node in result.job.also_on)
+        nodes = tuple(dict.fromkeys(edited))
+        return Referral(nodes) if nodes else None
+    if any(result.awaited for result in results):
+        return Referral(absent, is_certain=True, is_awaited=True)
+    if outcome.last_plan.jobs and not results:
+        return None  # This node's own plan is still open.
+    for cause in report.causes:
+        finding = cause.finding.finding
+        if cause.finding.code in _DISAGREEMENT_CODES and finding.fix:
+            advice = finding.fix.with_all_nodes or finding.fix.title
+            return Referral(absent, manual_fix="; ".join(filter(None, (finding.why, advice))))
+    return Referral(absent, is_certain=bool(results), may_need_ssh=not results)
+
+
+def _has_problem(diagnosis: Diagnosis) -> bool:
+    """Returns whether something is still down or disconnected."""
+    operation = judge_operation(diagnosis.report, service_overview(diagnosis.snapshots))
+    return operation in (Operation.OUTAGE, Operation.IMPAIRED)

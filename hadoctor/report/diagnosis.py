@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TextIO
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, NamedTuple, TextIO
 
 from hadoctor.diagnosis.next_command import next_command
 from hadoctor.diagnosis.services import service_overview
@@ -16,10 +17,11 @@ from hadoctor.report.services import services_line
 from hadoctor.report.short_entry import severity_and_code
 from hadoctor.report.summary import describe_targets
 from hadoctor.report.terminal import columns_of, page_width, write_terminal
-from hadoctor.report.text import HANG, Lines, printable
+from hadoctor.report.text import HANG, Lines, Piece, printable
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
+    from hadoctor.finding import Reported
 
 
 def render_diagnosis(
@@ -60,20 +62,44 @@ def render_diagnosis(
     write_terminal(lines, stream, color=color, pipe_width=page_width())
 
 
+class ShortCause(NamedTuple):
+    code: str
+    line: list[Piece]
+
+
 def short_report_lines(diagnosis: Diagnosis) -> Lines:
-    """Yields the services and the message of each current problem, as the introduction to a repair. If there
-    is no such problem, the first cause stands in."""
-    snapshots = diagnosis.snapshots
-    yield services_line(service_overview(snapshots))
-    causes = diagnosis.report.causes
+    """Yields the services and the short causes, as the introduction to a repair."""
+    yield services_line(service_overview(diagnosis.snapshots))
+    yield from (cause.line for cause in short_causes(diagnosis))
+
+
+def short_causes(diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> list[ShortCause]:
+    """Returns the message of each current problem. If there is none, one finding stands in: the first with a
+    code in `to_repair`, or else the first cause."""
+    snapshots, report = diagnosis.snapshots, diagnosis.report
+    causes = report.causes
     if not snapshots.is_local_only:
         names = [member.name for member in snapshots.members]
         names += (peer.name for peer in snapshots.unreachable)
         causes = tuple(with_nodes(cause, names, repeats=False) for cause in causes)
     merged = merge_repeats(fold_causes(causes))
-    current = [cause for cause in merged if is_current_problem(cause.findings)]
-    for number, cause in enumerate(current or merged[:1]):
-        label = "also: " if number else "cause: " if current else "found: "
-        reported = cause.shown.reported
-        message = "plain", printable(reported.finding.message)
-        yield [HANG, ("plain", label), *severity_and_code(reported), message]
+    current = [cause.shown.reported for cause in merged if is_current_problem(cause.findings)]
+    if current:
+        return [
+            _short_cause("also" if number else "cause", reported)
+            for number, reported in enumerate(current)
+        ]
+    roots = [cause.shown.reported for cause in merged]
+    wanted = [
+        reported
+        for code in to_repair
+        for reported in (*roots, *report.findings)
+        if reported.code == code
+    ]
+    return [_short_cause("found", reported) for reported in (wanted or roots)[:1]]
+
+
+def _short_cause(label: str, reported: Reported) -> ShortCause:
+    message = "plain", printable(reported.finding.message)
+    line = [HANG, ("plain", f"{label}: "), *severity_and_code(reported), message]
+    return ShortCause(reported.code, line)

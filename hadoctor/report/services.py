@@ -25,8 +25,8 @@ PHRASES = {
     ServiceState.DUPLICATED: ("runs on {} at once", "run on {} at once"),
     ServiceState.UNPROMOTED: ("runs on {}, but is not promoted", "run on {}, but are not promoted"),
     ServiceState.NOT_IN_PARTITION: (
-        "may run on other nodes, but not in this partition without quorum",
-        "may run on other nodes, but not in this partition without quorum",
+        "may run elsewhere, but this partition has no quorum",
+        "may run elsewhere, but this partition has no quorum",
     ),
     ServiceState.CHANGING: ("is starting or stopping on {}", "are starting or stopping on {}"),
     ServiceState.RUNNING: ("runs on {}", "run on {}"),
@@ -71,17 +71,17 @@ def _clause(services: Sequence[Service]) -> str:
 
 
 def operation_line(diagnosis: Diagnosis) -> list[Piece]:
-    """Returns one sentence that says whether the cluster works, with its services."""
+    """Returns one sentence that says whether the cluster works. It ends a report that has shown the
+    services."""
     report, overview = diagnosis.report, service_overview(diagnosis.snapshots)
-    operation, services = judge_operation(report, overview), describe_services(overview)
+    operation = judge_operation(report, overview)
     if operation is Operation.OUTAGE:
-        return [HANG, ("error", f"the cluster does not work: {services}")]
-    ending = f"; {services}" if overview.services else ""
+        return [HANG, ("error", "the cluster does not work")]
     if operation is Operation.WORKS:
-        return [HANG, ("good", WORKS + ending.replace(";", ":", 1))]
+        return [HANG, ("good", WORKS)]
     if operation is Operation.IMPAIRED:
-        return [HANG, ("warning", f"the cluster still has a problem{ending}")]
+        return [HANG, ("warning", "the cluster still has a problem")]
     verdict = judge_health(report)
     why = next(filter(None, (overview.why_unknown, *verdict.unobserved, *verdict.limits)), "")
     reason = printable(f" ({why})") if why else ""
-    return [HANG, ("warning", f"it is not known whether the cluster works{reason}{ending}")]
+    return [HANG, ("warning", f"it is not known whether the cluster works{reason}")]

@@ -6,12 +6,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from itertools import groupby
 
-from hadoctor.phrase import PREDICTION_HEADING
+from hadoctor.phrase import INTENTIONAL, PREDICTION_HEADING, listed
+from hadoctor.repair.cib_patch import wait_step
 from hadoctor.repair.file_versions import ChosenVersion
 from hadoctor.repair.gate import NOTHING_MOVES
-from hadoctor.repair.jobs import Job, RepairPlan
+from hadoctor.repair.jobs import NOT_PREDICTED_YET, Job, RepairPlan
+from hadoctor.repair.planners.cib import NO_EFFECT
 from hadoctor.repair.reversibility import planned_reversibility
-from hadoctor.repair.rollout.actions import Rollout
+from hadoctor.repair.rollout.actions import COROSYNC, PACEMAKER, Rollout
 from hadoctor.repair.step import NO_OP, Repair, Run, WriteFile
 from hadoctor.report import jobs, repairs
 from hadoctor.report.distribution import transfer_changes
@@ -29,32 +31,37 @@ def choice_lines(plan: RepairPlan) -> Lines:
 
 def job_lines(job: Job, number: int, *, with_node: bool) -> Lines:
     """Yields one job of a plan."""
-    title, work = jobs.job_title(job) if with_node else job.title, job.work
+    needs_node = with_node and not job.title.endswith(f" on {job.node}")
+    title, work = jobs.job_title(job) if needs_node else job.title, job.work
     yield [("code", f"{number}. "), HANG, ("code", printable(title))]
     if isinstance(work, Repair):
-        yield from _repair_lines(work)
+        yield from _repair_lines(work, has_own_question=bool(job.intent))
     elif isinstance(work, Rollout):
         yield from _rollout_lines(work, title)
     else:
-        yield from _changed_lines(transfer_changes(work))
+        # A key has no lines to show.
+        if not work.is_key:
+            yield from _changed_lines(transfer_changes(work))
         if work.why_confirm:
             yield indented_line("warning", f"note: {work.why_confirm}")
-    if job.preview == (NOTHING_MOVES,):
-        yield indented_line("note", f"{PREDICTION_HEADING} {NOTHING_MOVES}")
+    if job.preview in ((NOTHING_MOVES,), (NO_EFFECT,)):
+        yield indented_line("note", f"{PREDICTION_HEADING} {job.preview[0]}")
+    elif job.preview == (NOT_PREDICTED_YET,):
+        yield indented_line("note", "its effect is predicted after the changes above")
     elif job.preview:
         yield indented_line("note", PREDICTION_HEADING)
         yield from (indented_line("plain", line, 5) for line in job.preview)
 
 
-def _repair_lines(repair: Repair) -> Lines:
+def _repair_lines(repair: Repair, *, has_own_question: bool) -> Lines:
     for step in repair.steps:
         if isinstance(step, WriteFile):
             verb = "create" if step.before is None else "delete" if step.after is None else "change"
             yield indented_line("plain", f"{verb} {step.path}:")
             yield from _changed_lines(repairs.step_lines(step))
-        elif not (isinstance(step, Run) and step.do == NO_OP):
+        elif not (isinstance(step, Run) and step.do in (NO_OP, wait_step().do)):
             yield from repairs.colored_step(step)
-    if repair.risk:
+    if repair.risk and not (has_own_question and repair.risk == INTENTIONAL):
         yield indented_line("warning", f"note: {repair.risk}")
     if not planned_reversibility(repair).is_possible:
         yield indented_line("dim", "cannot be undone")
@@ -63,7 +70,7 @@ def _repair_lines(repair: Repair) -> Lines:
 def _rollout_lines(rollout: Rollout, title: str) -> Lines:
     """Yields the steps that change something. Those without a diff or a command share a line."""
     steps = [step for step in rollout_steps(rollout) if not step.only_checks]
-    if [step.text for step in steps if not step.difference] == [title] and not steps[1:]:
+    if len(steps) == 1 and not steps[0].difference and _repeats(steps[0].text, title):
         return
     for stands_alone, group in groupby(
         steps, lambda step: bool(step.difference) or step.has_command
@@ -74,6 +81,11 @@ def _rollout_lines(rollout: Rollout, title: str) -> Lines:
         for step in group:
             yield indented_line("plain", f"{step.text}:" if step.difference else step.text)
             yield from _changed_lines(step.difference)
+
+
+def _repeats(step: str, title: str) -> bool:
+    """Returns whether a title says all that its only step says. In titles, both daemons are the cluster."""
+    return step == title or step.replace(listed((COROSYNC, PACEMAKER)), "the cluster") == title
 
 
 def _changed_lines(diff: Sequence[str]) -> Lines:

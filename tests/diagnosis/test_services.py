@@ -77,7 +77,7 @@ DEAD = RunningServices((RunningService("web", "web.service", "failed"),))
         (status(web("n2"), nodes=WITHOUT_N2), "web was on n2, which is lost"),
         (
             status(web(role="Stopped"), nodes=WITHOUT_N2, quorate=False),
-            "web may run on other nodes, but not in this partition without quorum",
+            "web may run elsewhere, but this partition has no quorum",
         ),
         (
             status(db("n1", "Unpromoted"), db("n2", "Promoted"), web(role="Stopped")),
@@ -107,9 +107,9 @@ def test_each_partition_speaks_for_its_own_nodes():
 @pytest.mark.parametrize(
     ("case", "said"),
     [
-        (Case(), "the cluster works: nginx-ip and nginx run on n1"),
-        (Case("stopped"), "the cluster does not work: nginx is down; nginx-ip runs on n1"),
-        (Case(n2="offline"), "the cluster still has a problem; nginx-ip and nginx run on n1"),
+        (Case(), "the cluster works"),
+        (Case("stopped"), "the cluster does not work"),
+        (Case(n2="offline"), "the cluster still has a problem"),
         (
             Case(unknown=ClusterState, ignore=("RUN",)),
             "it is not known whether the cluster works (no answer)",

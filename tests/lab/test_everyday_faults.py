@@ -74,8 +74,11 @@ def repair(cluster: Cluster, fault: EverydayFault) -> Observed:
 def assert_undo_does_what_it_says(
     cluster: Cluster, fault: EverydayFault, repaired: Observed, faulty: Fingerprints
 ) -> None:
-    """A run that has only restarted daemons has nothing to undo, and prints no command."""
+    """A run that has only restarted daemons has nothing to undo, and prints no command. Nor does a run
+    whose undo is always refused."""
     commands = list(dict.fromkeys(_UNDO.findall(repaired.said)))
+    if fault.why_no_undo and not commands:
+        commands = ["undo --all"]
     state = repaired.after
     for command in reversed(commands):
         before = fingerprints(cluster)

@@ -21,7 +21,7 @@ from hadoctor.repair.planners.remote_shell import remote
 from hadoctor.repair.rollout.actions import CONF
 from hadoctor.thing import node
 
-_MISSING_CODES = ("RUN002", "RUN010", "RUN028", "RUN029")
+MISSING_CODES = ("RUN002", "RUN010", "RUN028", "RUN029")
 _LOCAL_CAUSE_CODES = ("COR", "FW", "NET", "SEC", "TOT")
 """Errors of these rules on this node may be the cause."""
 _SSH_TIMEOUT = 5
@@ -38,7 +38,7 @@ def find_missing_nodes(
     links: KnetLinks | Unknown,
     routes: Routes | Unknown,
 ) -> Repairs:
-    cures = context.with_code(*_MISSING_CODES)
+    cures = context.with_code(*MISSING_CODES)
     local_cause = any(
         item.severity is Severity.ERROR and item.code.startswith(_LOCAL_CAUSE_CODES)
         for item in context.related

@@ -148,6 +148,12 @@ class Rollout(NamedTuple):
     peers: tuple[str, ...] = ()
     """If this is only the share of one node, which `nodes` then names: the other nodes of the cluster."""
 
+    @property
+    def filters_packets(self) -> bool:
+        """Returns whether it must shut out another cluster while it runs. It cannot be undone then."""
+        actions = flatten(self.actions)
+        return any(isinstance(action, Execute) and action.filters_packets for action in actions)
+
 
 def flatten(actions: Iterable[Action]) -> Iterator[Action]:
     for action in actions:

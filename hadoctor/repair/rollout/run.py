@@ -134,9 +134,7 @@ def predict_undo(run: RolloutRun, sessions: Sessions) -> Prediction:
     refuse_any((*_unfinished_runs(sessions), *gate_now.status.lost.values()))
     if not tasks:
         raise RefusedError("it has changed nothing that can be undone")
-    if any(
-        isinstance(step, Execute) and step.filters_packets for step in flatten(run.rollout.actions)
-    ):
+    if run.rollout.filters_packets:
         raise RefusedError("the packets of the other cluster could freeze this one again")
     with_pacemaker_or_sbd = (*gate_now.status.running(PACEMAKER), *gate_now.status.running(SBD))
     if not run.quorate and any(

@@ -15,18 +15,15 @@ from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.finding import Severity
 from hadoctor.repair.cautions import ManagedFile
 from hadoctor.repair.health import LiveLoss, LossKind
-from hadoctor.repair.job_result import JobResult
 from hadoctor.repair.jobs import RepairPlan, Scope
-from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.needs import Need, is_advice, need_for_other_nodes, other_nodes
 from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.plan_consent import covers
+from hadoctor.repair.planners.cib import NO_EFFECT
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.remainder import remainder_of
 from hadoctor.repair.rollout.actions import Execute
-from hadoctor.repair.rollout.record import RunState
 from hadoctor.repair.step import Disruption, Run, WriteFile
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table
@@ -247,6 +244,7 @@ def writing(before, after):
         "an intent": (A, repair(intent="root set it"), False),
         "an older intent": (repair(intent="1 min ago"), repair(intent="2 min ago"), True),
         "another preview": (A, A._replace(work=A.work._replace(preview=("stop db",))), False),
+        "no effect any more": (A, A._replace(work=A.work._replace(preview=(NO_EFFECT,))), True),
         "the same lines": (writing(b"a\n", b"a\nb\n"), writing(b"x\na\n", b"x\na\nb\n"), True),
         "other lines": (writing(b"a\n", b"a\nb\n"), writing(b"a\n", b"a\nc\n"), False),
         "another order": (writing(b"a\nb\n", b"b\na\n"), writing(b"c\nd\n", b"d\nc\n"), False),
@@ -315,7 +313,9 @@ def test_advice_is_not_part_of_a_plan_that_repairs_an_outage(diagnose, monkeypat
     cluster = FakeCluster([cib_change("QUO005"), *outage])
     done = diagnose(cluster, "--fix", "y\n")
     assert (questions(done), applied(cluster)) == ("plan", ["b"] if is_down else ["a"])
-    assert ("for later: a: hadoctor diagnose --fix --select QUO005" in done.stdout) == is_down
+    assert (
+        "for later: it is wrong: hadoctor diagnose --fix --select QUO005" in done.stdout
+    ) == is_down
 
 
 @table(
@@ -413,16 +413,6 @@ def test_steps_that_only_a_person_can_take_are_shown(diagnose, monkeypatch, opti
     done = diagnose(FakeCluster(), options, "n\n")
     assert questions(done) == asked
     assert "$ look here" in done.stdout
-
-
-@pytest.mark.parametrize("awaited", [(), ("n2",)])
-def test_a_node_that_waits_for_another_share_is_given_no_steps(awaited):
-    steps = Procedure("start pacemaker", B.cures, "", ("$ start",))
-    plan = RepairPlan(by_node={"n1": Plan((), (steps,))}, nodes_with_share=("n2",))
-    result = JobResult(RESTART, "id", RunState.DONE, awaited=awaited)
-    outcome = RepairOutcome(plan, plan, results=(result,))
-    left = remainder_of(outcome, OWN_SHARE, has_problem=True, has_selection=False)
-    assert (left.to_follow, len(left.to_mention)) == ((), 0 if awaited else 1)
 
 
 def test_a_command_of_a_rollout_has_a_line_of_its_own(diagnose):

@@ -1,0 +1,215 @@
+"""What a run on a terminal says about its plan, about what it has repaired, and about what is left."""
+
+from __future__ import annotations
+
+import pytest
+
+from hadoctor.engine import Cause
+from hadoctor.finding import Applicability, Fix, Severity
+from hadoctor.phrase import INTENTIONAL
+from hadoctor.repair import achievements
+from hadoctor.repair.achievements import repaired_causes, undo_offer
+from hadoctor.repair.agent_result import Status
+from hadoctor.repair.cib_patch import wait_step
+from hadoctor.repair.job_result import JobResult
+from hadoctor.repair.jobs import NOT_PREDICTED_YET, RepairPlan, Scope
+from hadoctor.repair.loop import RepairOutcome
+from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.procedure import Procedure
+from hadoctor.repair.remainder import Referral, remainder_of
+from hadoctor.repair.rollout.actions import COROSYNC, PACEMAKER, Execute, WhileStopped
+from hadoctor.report.diagnosis import short_causes
+from hadoctor.report.short_plan import job_lines
+from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
+from tests.repair.tables import table
+
+from .fakes import NODES, FakeCluster, FakePlanner, finding, repair, rollout, stored_run, transfer
+
+NODE, OWN_SHARE, CLUSTER = Scope.NODE, Scope.OWN_SHARE, Scope.CLUSTER
+ABSENT = ("n2",)
+
+
+def diagnosed(scope, *causes, infos=()):
+    """A cause is a code, or a `Cause`."""
+    causes = tuple(Cause(finding(cause)) if isinstance(cause, str) else cause for cause in causes)
+    findings = (*(reported for cause in causes for reported in cause.findings), *infos)
+    diagnosis = FakeCluster().diagnosis(scope)
+    return diagnosis._replace(report=diagnosis.report._replace(causes=causes, findings=findings))
+
+
+def kept(job, **fields):
+    return JobResult(job, "id", Status.KEPT, **fields)
+
+
+def outcome_of(*steps):
+    """A step is a job, and the diagnosis before it."""
+    jobs, before = zip(*steps, strict=True)
+    return RepairOutcome(results=tuple(map(kept, jobs)), diagnoses_before=before)
+
+
+def text_of(lines):
+    return ["".join(text for _, text in line) for line in lines]
+
+
+OPENS = repair(code="FW001"), diagnosed(NODE, Cause(finding("FW001"), (finding("RUN029"),)))
+
+
+@table(
+    "steps, expected",
+    {
+        "the first step leaves a finding for the second": (
+            [
+                (transfer(), diagnosed(CLUSTER, Cause(finding("CLU002"), (finding("RUN029"),)))),
+                (repair(code="CLU029"), diagnosed(CLUSTER, "CLU029")),
+            ],
+            ["CLU002 is wrong"],
+        ),
+        "the other nodes show a second fault": (
+            [OPENS, (repair(code="CLU002"), diagnosed(CLUSTER, "CLU002"))],
+            ["FW001 is wrong", "CLU002 is wrong"],
+        ),
+        "they only repair what the first has left": (
+            [OPENS, (repair(code="RUN029"), diagnosed(CLUSTER, "RUN029"))],
+            ["FW001 is wrong"],
+        ),
+        "a cause remains": (
+            [(repair(code="FW001"), diagnosed(NODE, "RUN017", "FW001"))],
+            ["FW001 is wrong"],
+        ),
+        "an info finding": ([(repair(code="NET006"), diagnosed(NODE, "TOT001"))], ["it is wrong"]),
+    },
+)
+def test_what_was_wrong(steps, expected):
+    final = diagnosed(CLUSTER, "RUN017").report
+    assert [cause.message for cause in repaired_causes(outcome_of(*steps), final)] == expected
+
+
+EDIT = rollout()._replace(work=stored_run().rollout)
+
+
+@pytest.mark.parametrize("had_quorum", [True, False])
+def test_the_offer_of_an_undo_knows_that_it_must_not_cost_quorum(monkeypatch, had_quorum):
+    monkeypatch.setattr(achievements, "_has_quorum", lambda _: had_quorum)
+    offer = undo_offer(outcome_of((EDIT, diagnosed(CLUSTER))))
+    assert (len(offer.reversible), offer.needs_no_quorum) == (1, not had_quorum)
+
+
+def test_an_undo_that_is_always_refused_is_not_offered():
+    drop = Execute(NODES, ("iptables", "-I", "INPUT", "-j", "DROP"))
+    job = EDIT._replace(work=EDIT.work._replace(actions=(drop, *EDIT.work.actions)))
+    assert undo_offer(outcome_of((job, diagnosed(CLUSTER)))).reversible == ()
+
+
+def left(diagnosis, *, results=(), jobs=(), procedures=()):
+    plan = RepairPlan((), jobs, {"n1": Plan((), procedures)}, ABSENT)
+    outcome = RepairOutcome(plan, plan, results=results)
+    return remainder_of(outcome, diagnosis, OWN_SHARE, has_selection=False)
+
+
+def disagreement():
+    reported, fix = finding("RUN350"), Fix("use one file", (), Applicability.GUIDED)
+    return Cause(reported._replace(finding=reported.finding._replace(why="ports differ", fix=fix)))
+
+
+SEARCH = Procedure("look there", repair(code="RUN029").cures, "", ("$ ssh n2",))
+START = Procedure("start pacemaker", repair("b").cures, "", ("$ start",))
+UNSURE = Referral(ABSENT, may_need_ssh=True)
+
+
+@table(
+    "cause, state, referral, steps",
+    {
+        "this node has done its share": (
+            "RUN029",
+            {"results": (kept(rollout()),)},
+            Referral(ABSENT, is_certain=True),
+            0,
+        ),
+        "it had nothing to do": ("RUN029", {}, UNSURE, 0),
+        "its steps only search the other node": ("RUN029", {"procedures": (SEARCH,)}, UNSURE, 0),
+        "it has steps of its own": ("RUN029", {"procedures": (START,)}, None, 1),
+        "its plan is declined": ("RUN029", {"jobs": (repair(),)}, None, 0),
+        "the other node would say the same": (
+            disagreement(),
+            {},
+            Referral(ABSENT, manual_fix="ports differ; use one file"),
+            0,
+        ),
+    },
+)
+def test_whether_the_user_is_sent_to_the_other_node(cause, state, referral, steps):
+    remainder = left(diagnosed(NODE, cause), **state)
+    assert (remainder.referral, len(remainder.to_follow)) == (referral, steps)
+
+
+@pytest.mark.parametrize("awaited", [(), ABSENT])
+def test_a_node_that_waits_for_another_share_is_given_no_steps(awaited):
+    results = (kept(rollout(), awaited=awaited),)
+    remainder = left(diagnosed(NODE, "RUN029"), results=results, procedures=(START,))
+    assert (remainder.to_follow, len(remainder.to_mention)) == ((), 0 if awaited else 1)
+
+
+@table(
+    "cause, ending",
+    {
+        "it may help": ("RUN029", "unless you have done so already: hadoctor diagnose --fix\nif "),
+        "it cannot": (disagreement(), "--fix --all\nor by hand: ports differ; use one file\n"),
+    },
+)
+def test_a_run_that_changes_nothing_gives_a_way_out(diagnose, monkeypatch, cause, ending):
+    diagnosis = diagnosed(NODE, cause)
+    monkeypatch.setattr(FakeCluster, "diagnosis", lambda *_: diagnosis)
+    monkeypatch.setattr(FakePlanner, "plan", lambda *_: RepairPlan(nodes_with_share=ABSENT))
+    assert ending in diagnose(FakeCluster(), "--fix", "n\n").stdout
+
+
+def test_the_ending_names_the_cause_and_the_warning_that_remains(diagnose, monkeypatch):
+    warning = Cause(finding("QUO005", Severity.WARNING))
+    before, after = diagnosed(NODE, "SEC003", warning), diagnosed(NODE, warning)
+    monkeypatch.setattr(
+        FakeCluster, "diagnosis", lambda cluster, _: after if cluster.applied else before
+    )
+    done = diagnose(FakeCluster([repair()]), "--fix", "y\n")
+    assert done.stdout.splitlines()[-4:-1] == [
+        "was wrong: SEC003 is wrong",
+        "undo: hadoctor undo id-a",
+        "still found: QUO005 QUO005 is wrong",
+    ]
+
+
+def test_without_a_repair_the_ending_still_has_a_next_command(diagnose, monkeypatch):
+    diagnosis = diagnosed(NODE, "QUO005")
+    monkeypatch.setattr(FakeCluster, "diagnosis", lambda *_: diagnosis)
+    assert "\nnext: hadoctor rule QUO005\n" in diagnose(FakeCluster(), "--fix", "n\n").stdout
+
+
+@table("to_repair, code", {"nothing": ((), "TOT001"), "an info finding": (("NET006",), "NET006")})
+def test_the_introduction_names_what_is_repaired(to_repair, code):
+    diagnosis = diagnosed(NODE, "TOT001", infos=[finding("NET006", Severity.INFO)])
+    assert [cause.code for cause in short_causes(diagnosis, to_repair)] == [code]
+
+
+@table(
+    "title, rows",
+    {"it repeats the step": ("restart the cluster on n2", 2), "it does not": ("use the key", 3)},
+)
+def test_a_plan_says_nothing_twice(title, rows):
+    job = rollout(prediction=Prediction((NOT_PREDICTED_YET,)))
+    work = job.work._replace(actions=(WhileStopped(("n2",), (COROSYNC, PACEMAKER)),))
+    assert len(text_of(job_lines(job._replace(title=title, work=work), 1, with_node=True))) == rows
+
+
+@table("intent, notes", {"it has its own question": ("root set it", 0), "it has none": ("", 1)})
+def test_a_repair_is_shown_without_its_waiting_and_with_its_node_once(intent, notes):
+    job = repair("clear it on n1", code="RUN044", intent=intent)
+    work = job.work._replace(steps=(*job.work.steps, wait_step()), risk=INTENTIONAL)
+    title, *rest = text_of(job_lines(job._replace(work=work), 1, with_node=True))
+    assert (title, len(rest)) == ("1. clear it on n1", 1 + notes)
+
+
+def test_the_copy_of_a_key_shows_no_lines():
+    job = transfer()
+    key = job._replace(work=job.work._replace(old=None, new=None))
+    assert text_of(job_lines(key, 1, with_node=True)) == ["1. copy"]
+    assert len(text_of(job_lines(job, 1, with_node=True))) == 3
