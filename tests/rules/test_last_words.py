@@ -92,3 +92,13 @@ def test_a_reason_that_still_holds_or_is_untested_comes_before_the_start():
     assert lasting.fix.title.startswith("correct that first")
     assert untested.message.endswith("whether that still holds is unknown: no answer")
     assert untested.fix.title.startswith("correct what it logged")
+
+
+def test_a_masked_pacemaker_is_named_while_corosync_is_down():
+    for state, is_named in (("masked", True), ("enabled", False)):
+        units = (
+            Service("corosync", True, active_state="inactive"),
+            Service("pacemaker", True, state),
+        )
+        (down,) = found(Stack(), Services(units))
+        assert down.finding.message.endswith("the unit of Pacemaker is masked") == is_named

@@ -104,11 +104,13 @@ def corosync_down(
             )
     elif stack.corosync is None and stack.has_corosync_conf:
         start = "pacemaker" if stack.pacemaker_installed and stack.pacemaker_used else "corosync"
+        pacemaker = unit_of(services, "pacemaker") if start == "pacemaker" else None
+        mask = "; the unit of Pacemaker is masked" if pacemaker and pacemaker.masked else ""
         finding = not_running_finding(
             "corosync",
             services,
             why,
-            message_suffix=", but pacemakerd still runs" if stack.pacemaker else "",
+            message_suffix=", but pacemakerd still runs" if stack.pacemaker else mask,
             notes=tuple(_start_failure_notes(log)),
             logged=log.failed_exit.lines if isinstance(log, Log) and log.failed_exit else (),
             start=start,
