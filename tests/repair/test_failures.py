@@ -67,3 +67,18 @@ def test_an_agent_that_is_not_executable() -> None:
     for mode, commands in ((0o644, 1), (0o755, 0)):
         (one,) = after_failure(4, mode).procedures
         assert one.lines.count(f"$ chmod 755 {AGENT}") == commands
+
+
+@pytest.mark.parametrize("is_lost", [True, False])
+def test_only_a_person_starts_a_fence_device_for_a_lost_node(is_lost: bool) -> None:
+    device = (
+        '<primitive id="fence" class="stonith" type="fence_virt"><meta_attributes id="m">'
+        '<nvpair id="m-role" name="target-role" value="Stopped"/></meta_attributes></primitive>'
+    )
+    cib = CIB.replace('"false"', '"true"').replace("</resources>", f"{device}</resources>")
+    nodes = NodeState("n1", online=True), NodeState("n2", online=False, unclean=is_lost)
+    plan = planned(world(), ClusterState("n1", quorate=True, nodes=nodes), cib=cib.encode())
+    lines = [line for work in plan.procedures if "target-role" in work.title for line in work.lines]
+    assert any("target-role" in repair.title for repair in plan.repairs) != is_lost
+    assert any("may fence n2 at once" in line for line in lines) == is_lost
+    assert not any("idle" in line for line in lines)

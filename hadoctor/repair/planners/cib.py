@@ -15,7 +15,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.changes import Changes
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Applicability, Reported, Severity
-from hadoctor.phrase import INTENTIONAL, PREDICTION_HEADING
+from hadoctor.phrase import INTENTIONAL, PREDICTION_HEADING, listed
 from hadoctor.repair import cib_patch
 from hadoctor.repair.cib_commands import patch_instructions
 from hadoctor.repair.cib_prediction import CibPrediction, predict_cib
@@ -34,6 +34,8 @@ MAX_FIXES = 8
 MAX_CIB = 512 * 1024
 """With a CIB of more bytes, simulating the change is too slow for a suggestion."""
 IF_HEALTHY = "Only if the cluster is healthy and idle:"
+_CHECK_IDLE = "$ crm_simulate --live-check --simulate    # must show no pending actions"
+_IF_FENCING_IS_WANTED = "Only if the device works again, and the cluster may fence {} at once:"
 PAUSE_CODES = ("PCM004", "PCM005", "RES022", "FEN008")  # maintenance, standby and stops
 CIB_CODES = ("PCM", "CON", "RES", "OPS", "FEN", "RUN006", "RUN008")
 NO_EFFECT = "nothing moves, starts or stops"
@@ -90,7 +92,10 @@ def plan_fix(
     source = reported.finding.at.source
     prediction = why_busy(context.world, state) or predict_cib(source.data, after, context.world)
     if isinstance(prediction, str):
-        yield _manual_procedure(context, reported, cluster, prediction)
+        # A cluster that waits for a fence device is not idle before that has started.
+        lost = [node.name for node in state.nodes if node.unclean and reported.code == "FEN008"]
+        condition = _IF_FENCING_IS_WANTED.format(listed(lost)) if lost else ""
+        yield _manual_procedure(context, reported, cluster, prediction, condition=condition)
         return
     # These findings name the resources that the fix lets start, so their errors count too.
     named = _resource_names(reported) if reported.code in ("RES022", "FEN008") else frozenset()
@@ -236,7 +241,12 @@ def _title(reported: Reported) -> str:
 
 
 def _manual_procedure(
-    context: Context, cure: Reported, cluster: ClusterContext, why: str, lines: tuple[str, ...] = ()
+    context: Context,
+    cure: Reported,
+    cluster: ClusterContext,
+    why: str,
+    lines: tuple[str, ...] = (),
+    condition: str = "",
 ) -> Procedure:
     (patch, _), after = _fix_steps(cure)
     return context.procedure(
@@ -244,8 +254,7 @@ def _manual_procedure(
         why,
         *((PREDICTION_HEADING, *(f"  {line}" for line in lines)) if lines else ()),
         "$ crm_mon --one-shot --inactive",
-        "$ crm_simulate --live-check --simulate    # must show no pending actions",
-        IF_HEALTHY,
+        *((condition,) if condition else (_CHECK_IDLE, IF_HEALTHY)),
         *patch_instructions(patch, cure.finding.at.source.data, after, cluster.shell),
         cures=(cure,),
     )
