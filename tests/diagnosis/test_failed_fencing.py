@@ -119,3 +119,14 @@ def test_a_node_that_is_being_fenced_is_not_confirmed_by_hand(node, tmp_path):
     remedies = answer(with_pending_fencing(node), tmp_path, "vip").topics[0].explanation.remedies
     assert remedies
     assert all(CONFIRM not in step.commands for remedy in remedies for step in remedy.steps)
+
+
+@pytest.mark.real
+def test_the_stopped_device_of_the_lost_node_is_named(node, tmp_path):
+    role = '<meta_attributes id="\\2-m"><nvpair id="\\2-r" name="target-role" value="Stopped"/>'
+    cib = node["texts"]["cib.xml"]
+    cib["text"] = re.sub(
+        r'(<primitive id="(fence-n.)".*?>)', rf"\1{role}</meta_attributes>", cib["text"]
+    )
+    (factor,) = answer(node, tmp_path, "vip").topics[0].explanation.reasons[0].factors
+    assert factor.details[:-1] == ("fence device 'fence-n1' is stopped (target-role)",)

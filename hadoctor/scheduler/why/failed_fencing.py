@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
+from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.phrase import listed
 from hadoctor.scheduler.why.answer import (
     Aim,
@@ -30,8 +31,14 @@ def with_failed_fencing(
     if not nodes or not _waits_for_fencing(goal, simulator, nodes):
         return explanation
     text = f"the fencing of {listed(nodes)} has failed"
+    stopped = (
+        f"fence device '{device.id}' is stopped (target-role)"
+        for device in fence_devices(simulator.cluster.pacemaker)
+        if device.disabled
+        and (device.targets is None or device.targets & {node.lower() for node in nodes})
+    )
     factor = Factor(
-        FactorKind.FENCING_FAILED, text, node=nodes[0], details=(blocked_recovery(nodes),)
+        FactorKind.FENCING_FAILED, text, node=nodes[0], details=(*stopped, blocked_recovery(nodes))
     )
     step = RemedyStep(f"{confirmation_warning(nodes)}; only then", tuple(map(confirmation, nodes)))
     if explanation.is_reached:
