@@ -87,6 +87,13 @@ FAULTS = (
         "start corosync without the settings in",
     ),
     Fault(
+        "deleted-script",
+        f"mkdir -p {UNITS}/corosync.service.d; printf '[Service]\\nExecStartPre=/opt/gone.sh\\n'"
+        f" > {UNITS}/corosync.service.d/lab.conf; {RELOAD}; {_RESTART}",
+        "RUN017",
+        "start corosync without the settings in",
+    ),
+    Fault(
         "other-file",
         f"echo 'COROSYNC_OPTIONS=\"-c /etc/lab.conf\"' >> {_DEFAULTS}; {_RESTART}",
         "RUN017",
