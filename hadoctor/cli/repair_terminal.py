@@ -114,7 +114,9 @@ class TerminalDialogue(RepairDialogue):
         lines = [] if services == self._services else [services]
         causes = short_causes(diagnosis, to_repair)
         # The other nodes often only confirm the cause that this node has found.
-        lines += (cause.line for cause in causes if cause.code not in self._known_codes)
+        lines += (
+            line for cause in causes if cause.code not in self._known_codes for line in cause.lines
+        )
         self._services = services
         self._known_codes.update(cause.code for cause in causes)
         self.show(iter(lines))
@@ -137,11 +139,14 @@ class TerminalDialogue(RepairDialogue):
             kind = "more change" if self._numbers else "change"
             self.say("")
             self.say(f"plan: {plural(len(planned), kind)}")
-        for job in planned:
+        for position, job in enumerate(planned):
             if self.is_verbose:
                 self.show(jobs.job_lines(job, self.number(job)))
             else:
-                self.show(short_plan.job_lines(job, self.number(job), with_node=self.names_nodes))
+                number, earlier = self.number(job), planned[:position]
+                self.show(
+                    short_plan.job_lines(job, number, with_node=self.names_nodes, earlier=earlier)
+                )
 
     def _show_result(self, result: JobResult) -> None:
         self._step = ""

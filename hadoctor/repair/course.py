@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 
+from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.repair import events
 from hadoctor.repair.consent import Consent
 from hadoctor.repair.jobs import RepairPlan, Scope
@@ -42,6 +43,7 @@ class RepairCourse:
         self._operator, self._operations = operator, operations
         self._loops: list[RepairLoop] = []
         self._outage_codes: set[str] = set()
+        self._silent_nodes: tuple[str, ...] = ()
         self.planner: RepairPlanner
         """The planner of the present scope, once `run` has begun."""
 
@@ -52,7 +54,9 @@ class RepairCourse:
         shown = tuple(job for part in outcomes for job in part.shown)
         results = tuple(item for part in outcomes for item in part.results)
         before = tuple(item for part in outcomes for item in part.diagnoses_before)
-        return outcomes[-1]._replace(shown=shown, results=results, diagnoses_before=before)
+        return outcomes[-1]._replace(
+            shown=shown, results=results, diagnoses_before=before, silent_nodes=self._silent_nodes
+        )
 
     def run(self, scope: Scope) -> RepairOutcome:
         """Repairs, beginning with the scope that the options name. Raises RefusedError as the loop does, and
@@ -116,6 +120,9 @@ class RepairCourse:
         snapshots = self.planner.diagnosis.snapshots
         is_alone = [node.name for node in snapshots.members] == [snapshots.local_member_name]
         if is_alone and snapshots.unreachable and self._is_root:
+            self._silent_nodes = tuple(
+                node.name for node in snapshots.unreachable if node.kind is ConnectionFailure.OFF
+            )
             self._operator.tell(events.NoOtherNodeReached(snapshots.unreachable))
             self._enter(Scope.OWN_SHARE)
         self._repair()

@@ -157,7 +157,11 @@ class Gate:
             if opens_firewall_links(repair.cures):
                 simulation.join_all()
 
-        prediction = self._simulate(follow, {*_MEMBER_LOSS, LossKind.FENCING, LossKind.TICKET})
+        prediction = self._simulate(
+            follow,
+            {*_MEMBER_LOSS, LossKind.FENCING, LossKind.TICKET},
+            states_no_effect=any(map(starts_pacemaker, commands)),
+        )
         # Opening a firewall is never refused: it matters most when the blocked node is about to be fenced.
         return (
             prediction._replace(objections=()) if opens_firewall_links(repair.cures) else prediction
@@ -196,7 +200,12 @@ class Gate:
         return answer is not None and answer[1].cluster.fencing_enabled
 
     def _simulate(
-        self, steps: Callable[[Simulation], None], refused: Collection[LossKind], undoing: str = ""
+        self,
+        steps: Callable[[Simulation], None],
+        refused: Collection[LossKind],
+        undoing: str = "",
+        *,
+        states_no_effect: bool = False,
     ) -> Prediction:
         answer = self.status.pacemaker()
         try:
@@ -208,6 +217,8 @@ class Gate:
                 )
                 steps(simulation)
                 prediction = simulation.result()
+                if states_no_effect and simulation.has_asked_scheduler and not prediction.lines:
+                    prediction = prediction._replace(lines=(NOTHING_MOVES,))
         except (SchedulerError, SyntaxError) as error:
             return Prediction(objections=(f"cannot ask the scheduler: {error}",))
         return prediction._replace(

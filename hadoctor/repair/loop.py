@@ -47,6 +47,8 @@ class RepairOutcome(NamedTuple):
     """The advice that was left out of the last plan, as the run repairs an outage."""
     diagnoses_before: tuple[Diagnosis, ...] = ()
     """For each result, the diagnosis with which its job began."""
+    silent_nodes: tuple[str, ...] = ()
+    """The nodes that did not answer on the network when the run tried ssh."""
 
 
 class RepairLoop:

@@ -156,6 +156,8 @@ def _referral(outcome: RepairOutcome, report: Report) -> Referral | None:
         return Referral(absent, is_certain=True, is_awaited=True)
     if outcome.last_plan.jobs and not results:
         return None  # This node's own plan is still open.
+    if not results and {*absent} <= {*outcome.silent_nodes}:
+        return None  # They may be switched off.
     for cause in report.causes:
         finding = cause.finding.finding
         if cause.finding.code in _DISAGREEMENT_CODES and finding.fix:

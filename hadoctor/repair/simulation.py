@@ -109,6 +109,10 @@ class Simulation:
         self._stopped_outside: set[str] = set()  # the resources that stop in another partition
         self._side_effects: list[LiveLoss] = []  # lasting losses that the scheduler cannot see
 
+    @property
+    def has_asked_scheduler(self) -> bool:
+        return self._latest is not None
+
     def result(self) -> Prediction:
         old, nodes = self.membership.before, self.membership.nodes
         # `_state` sets `_baseline` together with `_latest`; both are missing if no resource was simulated.

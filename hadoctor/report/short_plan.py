@@ -12,6 +12,7 @@ from hadoctor.repair.file_versions import ChosenVersion
 from hadoctor.repair.gate import NOTHING_MOVES
 from hadoctor.repair.jobs import NOT_PREDICTED_YET, Job, RepairPlan
 from hadoctor.repair.planners.cib import NO_EFFECT
+from hadoctor.repair.planners.daemons import JOIN_RISK
 from hadoctor.repair.reversibility import planned_reversibility
 from hadoctor.repair.rollout.actions import COROSYNC, PACEMAKER, Rollout
 from hadoctor.repair.step import NO_OP, Repair, Run, WriteFile
@@ -29,8 +30,8 @@ def choice_lines(plan: RepairPlan) -> Lines:
             yield indented_line("plain", text, 0)
 
 
-def job_lines(job: Job, number: int, *, with_node: bool) -> Lines:
-    """Yields one job of a plan."""
+def job_lines(job: Job, number: int, *, with_node: bool, earlier: Sequence[Job] = ()) -> Lines:
+    """Yields one job of a plan. `earlier` are the jobs before it, which its prediction knows nothing of."""
     needs_node = with_node and not job.title.endswith(f" on {job.node}")
     title, work = jobs.job_title(job) if needs_node else job.title, job.work
     yield [("code", f"{number}. "), HANG, ("code", printable(title))]
@@ -49,7 +50,8 @@ def job_lines(job: Job, number: int, *, with_node: bool) -> Lines:
     elif job.preview == (NOT_PREDICTED_YET,):
         yield indented_line("note", "its effect is predicted after the changes above")
     elif job.preview:
-        yield indented_line("note", PREDICTION_HEADING)
+        condition = "for this change alone, " if any(other.preview for other in earlier) else ""
+        yield indented_line("note", condition + PREDICTION_HEADING)
         yield from (indented_line("plain", line, 5) for line in job.preview)
 
 
@@ -61,7 +63,9 @@ def _repair_lines(repair: Repair, *, has_own_question: bool) -> Lines:
             yield from _changed_lines(repairs.step_lines(step))
         elif not (isinstance(step, Run) and step.do in (NO_OP, wait_step().do)):
             yield from repairs.colored_step(step)
-    if repair.risk and not (has_own_question and repair.risk == INTENTIONAL):
+    # A question of its own, or a prediction, says more than these general notes.
+    is_superseded = {INTENTIONAL: has_own_question, JOIN_RISK: bool(repair.preview)}
+    if repair.risk and not is_superseded.get(repair.risk):
         yield indented_line("warning", f"note: {repair.risk}")
     if not planned_reversibility(repair).is_possible:
         yield indented_line("dim", "cannot be undone")

@@ -48,10 +48,7 @@ PROGRAMS = {
     "corosync-qdevice": "/usr/sbin/corosync-qdevice",
     "pacemaker": "/usr/sbin/pacemakerd",
 }
-_JOIN_RISK = (
-    "the node joins the cluster, which may move resources to it or fence it; an undo does not stop the"
-    " services"
-)
+JOIN_RISK = "the node joins the cluster, which may move resources to it or fence it"
 _BLOCKING_CODES = tuple("COR TOT NET QUO FW CLU SYS SEC005 SEC006 FEN006 FEN023".split())
 """Errors of these rules may separate the node from the others, or prevent the start of the daemons."""
 _ISOLATING_CODES = ("QUO004", "PCM010")
@@ -122,7 +119,7 @@ def _start_repair(context: Context, units: list[Service], cures: tuple[Reported,
         *steps,
         cures=cures,
         disruption=Disruption.RESTART if only_qdevice else Disruption.FAILOVER,
-        risk="the vote of the quorum device counts from then on" if only_qdevice else _JOIN_RISK,
+        risk="the vote of the quorum device counts from then on" if only_qdevice else JOIN_RISK,
         # Seconds for the findings to disappear. The first DC election alone may take twenty.
         settle_seconds=90.0,
     )

@@ -15,6 +15,7 @@ from hadoctor.repair.job_result import JobResult
 from hadoctor.repair.jobs import NOT_PREDICTED_YET, RepairPlan, Scope
 from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.planners.daemons import JOIN_RISK
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.remainder import Referral, remainder_of
@@ -101,9 +102,9 @@ def test_an_undo_that_is_always_refused_is_not_offered():
     assert undo_offer(outcome_of((job, diagnosed(CLUSTER)))).reversible == ()
 
 
-def left(diagnosis, *, results=(), jobs=(), procedures=()):
+def left(diagnosis, *, results=(), jobs=(), procedures=(), silent=()):
     plan = RepairPlan((), jobs, {"n1": Plan((), procedures)}, ABSENT)
-    outcome = RepairOutcome(plan, plan, results=results)
+    outcome = RepairOutcome(plan, plan, results=results, silent_nodes=silent)
     return remainder_of(outcome, diagnosis, OWN_SHARE, has_selection=False)
 
 
@@ -129,6 +130,7 @@ UNSURE = Referral(ABSENT, may_need_ssh=True)
         "it had nothing to do": ("RUN029", {}, UNSURE, 0),
         "its steps only search the other node": ("RUN029", {"procedures": (SEARCH,)}, UNSURE, 0),
         "it has steps of its own": ("RUN029", {"procedures": (START,)}, None, 1),
+        "the other node is off": ("RUN029", {"procedures": (SEARCH,), "silent": ABSENT}, None, 1),
         "its plan is declined": ("RUN029", {"jobs": (repair(),)}, None, 0),
         "the other node would say the same": (
             disagreement(),
@@ -206,6 +208,30 @@ def test_a_repair_is_shown_without_its_waiting_and_with_its_node_once(intent, no
     work = job.work._replace(steps=(*job.work.steps, wait_step()), risk=INTENTIONAL)
     title, *rest = text_of(job_lines(job._replace(work=work), 1, with_node=True))
     assert (title, len(rest)) == ("1. clear it on n1", 1 + notes)
+
+
+@table(
+    "preview, is_alone", {"it moves something": (("db moves",), True), "it does not": ((), False)}
+)
+def test_a_prediction_says_that_it_ignores_an_earlier_change(preview, is_alone):
+    first, second = (rollout(prediction=Prediction(lines)) for lines in (preview, ("db stops",)))
+    said = text_of(job_lines(second, 2, with_node=True, earlier=[first]))
+    assert ("for this change alone" in said[-2]) == is_alone
+
+
+@table("preview, has_note", {"with one": (("db moves",), False), "without": ((), True)})
+def test_a_prediction_replaces_the_note_about_a_start(preview, has_note):
+    job = repair()
+    job = job._replace(work=job.work._replace(risk=JOIN_RISK, preview=preview))
+    assert (JOIN_RISK in "".join(text_of(job_lines(job, 1, with_node=True)))) == has_note
+
+
+@table("code, rows", {"fencing has failed": ("FEN008", 2), "another cause": ("RUN017", 1)})
+def test_only_a_failed_fencing_is_introduced_with_its_way_out(code, rows):
+    root = finding(code)
+    root = root._replace(finding=root.finding._replace(why="switch it off"))
+    (cause,) = short_causes(diagnosed(NODE, Cause(root, (finding("RUN029"),))))
+    assert len(cause.lines) == rows
 
 
 def test_the_copy_of_a_key_shows_no_lines():

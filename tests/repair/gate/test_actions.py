@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.repair import dependent_units, simulation
-from hadoctor.repair.gate import Gate
+from hadoctor.repair.gate import NOTHING_MOVES, Gate
 from hadoctor.repair.health import LossKind
 from hadoctor.repair.planners.restarts import with_standby
 from hadoctor.repair.step import Disruption
@@ -192,3 +192,12 @@ def test_maintenance_mode_does_not_keep_a_unit_that_needs_corosync(
     monkeypatch.setattr(dependent_units, "_show", show)
     cluster = Cluster("12", quorum=TWO_NODE).running(Resource("shop", "2", "systemd:shop"))
     assert_objects(cluster.gate.predict_printed(ROLLING).objections, objection)
+
+
+@table("asked, lines", {
+    "the scheduler is asked": (["n1", "n3"], (NOTHING_MOVES,)),
+    "no Pacemaker answers": (["n3"], ()),
+})  # fmt: skip
+def test_a_harmless_start_is_only_called_so_after_a_simulation(asked, lines):
+    gate = Gate(Cluster("12", down="3").running(APP).access, asked)
+    assert gate.repair("n3", repair(("systemctl", "start", "pacemaker"))).lines == lines
