@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from hadoctor.collect.probe.machine import Machine
+from hadoctor.collect.probe.world import World
 from hadoctor.diagnosis.run import Diagnosis, KnownRemedy
 from hadoctor.diagnosis.urgency import count_urgent
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
+from hadoctor.finding import Reported, Severity
 from hadoctor.repair.failed_before import defer_failed_here
 from hadoctor.repair.journal import Journal
 from hadoctor.repair.node_plan import Plan, plan_node
@@ -23,15 +25,30 @@ MAX_COMMAND_LENGTH = 72
 
 def offered_repairs(diagnosis: Diagnosis, rules: RuleSelection, settings: Settings) -> Plan:
     """Returns what `--fix` could do about the diagnosis of live nodes."""
-    report, snapshots = diagnosis.report, diagnosis.snapshots
-    if snapshots.is_local_only:
-        (node,) = snapshots.members
-        planned = plan_node(report, node.facts, Machine(), node.targets)
-        return sort_by_urgency(defer_failed_here(planned, Journal()), report)
+    if diagnosis.snapshots.is_local_only:
+        return plan_this_node(
+            diagnosis, Machine(), lambda reported: reported.severity > Severity.INFO
+        )
     plans = list(_plans_for_cluster(diagnosis, rules, settings))
     return Plan(
         tuple(repair for plan in plans for repair in plan.repairs),
         tuple(procedure for plan in plans for procedure in plan.procedures),
+    )
+
+
+def plan_this_node(
+    diagnosis: Diagnosis,
+    world: World,
+    is_shown: Callable[[Reported], bool],
+    *,
+    selected: bool = False,
+) -> Plan:
+    """Plans for the findings that are shown, without the repairs that have failed before. `selected` means
+    that the user has asked for these rules."""
+    (node,) = diagnosis.snapshots.members
+    planned = plan_node(diagnosis.report, node.facts, world, node.targets, is_shown)
+    return sort_by_urgency(
+        defer_failed_here(planned, Journal()), diagnosis.report, selected=selected
     )
 
 
@@ -63,17 +80,11 @@ def _plans_for_cluster(
     """Yields the plan for what the nodes share, and that of each node with a current problem."""
     from hadoctor.repair.cluster_plan import cluster_procedures
     from hadoctor.repair.distribute import proposals
-    from hadoctor.repair.file_versions import LiveHost
-    from hadoctor.repair.planners.sound_peers import peers_of
-    from hadoctor.repair.remote_plan import plan_remote_node
+    from hadoctor.repair.remote_plan import live_hosts, plan_remote_nodes
     from hadoctor.repair.sessions import read_only_access
 
     report, snapshots = diagnosis.report, diagnosis.snapshots
-    nodes = list(zip(snapshots.members, snapshots.ssh_results, strict=True))
-    hosts = [
-        LiveHost(member.name, member.facts, member.targets.corosync, result.python)
-        for member, result in nodes
-    ]
+    hosts = live_hosts(snapshots)
     files = [file for file in proposals(hosts, everywhere=True) if file.transfers]
     copies = tuple(
         Repair(
@@ -87,12 +98,10 @@ def _plans_for_cluster(
     codes = {reported.code for reported in report.findings}
     yield Plan(copies, tuple(cluster_procedures(transfers, hosts, report.findings, codes)))
     urgent = report.causes[: count_urgent([cause.findings for cause in report.causes])]
-    facts = {member.name: member.facts for member in snapshots.members}
+    own_codes = {
+        host.name: {cause.finding.code for cause in urgent if host.name in cause.finding.on}
+        for host in hosts
+    }
     with read_only_access(snapshots.ssh_results) as access:
-        for member, result in nodes:
-            if own := {cause.finding.code for cause in urgent if member.name in cause.finding.on}:
-                peers = peers_of(member.name, facts, access.world, report)
-                if plan := plan_remote_node(
-                    result, member.targets, own, rules, settings, peers=peers
-                ):
-                    yield plan
+        plans = plan_remote_nodes(diagnosis, own_codes, access, rules, settings)
+    yield from (plan for plan in plans.values() if plan is not None)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from functools import cache, partial
 from typing import NamedTuple, Protocol
@@ -22,27 +21,25 @@ from hadoctor.finding import Reported, Severity
 from hadoctor.repair import cluster_plan
 from hadoctor.repair.device_start import with_device_start
 from hadoctor.repair.distribute import Proposal, proposals
-from hadoctor.repair.failed_before import defer_failed_here
 from hadoctor.repair.file_versions import LiveHost
 from hadoctor.repair.gate import Gate, local_gate, opens_firewall_links
 from hadoctor.repair.jobs import SELECTED_WITH, Job, RepairPlan, Scope, repair_plan
-from hadoctor.repair.journal import Journal
 from hadoctor.repair.lost_peers import has_sample_file, lost_peers
-from hadoctor.repair.node_plan import Plan, plan_node
+from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.offer import plan_this_node
 from hadoctor.repair.operator import RepairOperator
 from hadoctor.repair.own_share import absent_nodes, with_own_share
 from hadoctor.repair.planners.context import Context
-from hadoctor.repair.planners.sound_peers import peers_of, with_differences
+from hadoctor.repair.planners.sound_peers import with_differences
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.remote_plan import plan_remote_node
+from hadoctor.repair.remote_plan import live_hosts, plan_remote_nodes
 from hadoctor.repair.rollout.actions import Rollout
 from hadoctor.repair.sessions import local_access, read_only_access
 from hadoctor.repair.share_gate import gate_for
 from hadoctor.repair.status import NodeAccess, poll
 from hadoctor.repair.step import Disruption, Repair
 from hadoctor.repair.transfer import Transfer
-from hadoctor.repair.urgency import sort_by_urgency
 from hadoctor.repair.waiting import wait
 from hadoctor.target import Targets
 
@@ -143,14 +140,7 @@ class RepairPlanner:
                 yield access
 
     def hosts(self) -> list[LiveHost]:
-        """Returns the nodes that were reached over ssh, in the form that the distribution of files
-        needs."""
-        pythons = {result.name: result.python for result in self.diagnosis.snapshots.ssh_results}
-        members = (node for node in self.diagnosis.snapshots.members if node.name in pythons)
-        return [
-            LiveHost(member.name, member.facts, member.targets.corosync, pythons[member.name])
-            for member in members
-        ]
+        return live_hosts(self.diagnosis.snapshots)
 
     def report_on(self, node: str) -> Report:
         """Returns the report by which a job on `node` is judged: the diagnosis of that node alone. For an
@@ -235,12 +225,10 @@ class RepairPlanner:
         return any(job.key not in known for job in self.plan(access, Scope.CLUSTER).jobs)
 
     def plan_here(self, diagnosis: Diagnosis, access: NodeAccess) -> Plan:
-        """Plans for the findings that are shown, without the repairs that have failed before."""
         (node,) = diagnosis.snapshots.members
-        report, world = diagnosis.report, access.world(node.name)
-        planned = plan_node(report, node.facts, world, node.targets, self._is_shown)
-        return sort_by_urgency(
-            defer_failed_here(planned, Journal()), report, selected=self._request.has_selection
+        world = access.world(node.name)
+        return plan_this_node(
+            diagnosis, world, self._is_shown, selected=self._request.has_selection
         )
 
     def _as_offered(self, plans: dict[str, Plan], facts: Mapping[str, Facts]) -> dict[str, Plan]:
@@ -305,36 +293,25 @@ class RepairPlanner:
         with a suspect authkey gets only repairs that disrupt nothing."""
         diagnoser, snapshots, causes = self._full_diagnoser, self.diagnosis.snapshots, self.causes()
         suspect_files = {name: file.file for file in files for name in file.suspect_nodes}
-        # The rules are loaded before the threads start, as loading them is not thread-safe. The rules that
-        # compare nodes (`peers`) are not needed.
-        diagnoser.rules.load(peers=False)
         upgrade = self.diagnosis.report.upgrade if self.scope is Scope.CLUSTER else None
         preparations = {finding.code for finding in upgrade.preparations} if upgrade else set()
-        upgrade_targets = self._request.targets if preparations else None
-        for_node = partial(
-            plan_remote_node,
+        codes = {
+            node.name: causes.get(node.name, set()) | preparations
+            for node in snapshots.members
+            if suspect_files.get(node.name, "authkey") == "authkey"
+        }
+        answers = plan_remote_nodes(
+            self.full_diagnosis,
+            codes,
+            access,
+            diagnoser.rules,
+            diagnoser.settings,
             selected=self._request.has_selection,
-            upgrade_to=upgrade_targets,
+            upgrade_to=self._request.targets if preparations else None,
         )
-        facts = {node.name: node.facts for node in snapshots.members}
-        with ThreadPoolExecutor() as pool:
-            futures = {
-                node.name: pool.submit(
-                    for_node,
-                    result,
-                    node.targets,
-                    codes,
-                    diagnoser.rules,
-                    diagnoser.settings,
-                    peers=peers_of(node.name, facts, access.world, self.full_diagnosis.report),
-                )
-                for node, result in zip(snapshots.members, snapshots.ssh_results, strict=True)
-                if (codes := causes.get(node.name, set()) | preparations)
-                and suspect_files.get(node.name, "authkey") == "authkey"
-            }
         plans = {}
-        for name, future_plan in futures.items():
-            if (planned := future_plan.result()) is None:
+        for name, planned in answers.items():
+            if planned is None:
                 self._operator.say(
                     f"{name} no longer answers; for its repairs, run 'hadoctor diagnose --fix' there"
                 )

@@ -1,8 +1,9 @@
-"""Plans the repairs of another node over ssh, from the findings of that node and what its peers show."""
+"""Plans the repairs of other nodes over ssh, from the findings of each node and what its peers show."""
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
 from hadoctor.collect.probe.world import is_absent
@@ -11,8 +12,8 @@ from hadoctor.collect.remote.connection import connect
 from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.collect.remote.world import RemoteWorld
-from hadoctor.collect.snapshots import local_snapshots
-from hadoctor.diagnosis.run import diagnose
+from hadoctor.collect.snapshots import Snapshots, local_snapshots
+from hadoctor.diagnosis.run import Diagnosis, diagnose
 from hadoctor.engine import Report
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
@@ -20,14 +21,61 @@ from hadoctor.engine.upgrade import with_upgrade
 from hadoctor.facts import Facts
 from hadoctor.repair import sessions
 from hadoctor.repair.failed_before import defer_failed
+from hadoctor.repair.file_versions import LiveHost
 from hadoctor.repair.journal import Journal
 from hadoctor.repair.node_plan import Plan, plan_node
 from hadoctor.repair.planners.cluster_context import ClusterContext
-from hadoctor.repair.planners.sound_peers import SoundPeers
+from hadoctor.repair.planners.sound_peers import SoundPeers, peers_of
 from hadoctor.repair.procedure import Procedure
+from hadoctor.repair.status import NodeAccess
 from hadoctor.repair.unmask import AFFECTS_SECRET, has_stars
 from hadoctor.repair.urgency import sort_by_urgency
 from hadoctor.target import Targets
+
+
+def live_hosts(snapshots: Snapshots) -> list[LiveHost]:
+    """Returns the nodes that were reached over ssh, in the form that the distribution of files needs."""
+    pythons = {result.name: result.python for result in snapshots.ssh_results}
+    return [
+        LiveHost(member.name, member.facts, member.targets.corosync, pythons[member.name])
+        for member in snapshots.members
+        if member.name in pythons
+    ]
+
+
+def plan_remote_nodes(
+    diagnosis: Diagnosis,
+    codes: Mapping[str, Collection[str]],
+    access: NodeAccess,
+    rules: RuleSelection,
+    settings: Settings,
+    *,
+    selected: bool = False,
+    upgrade_to: Targets | None = None,
+) -> dict[str, Plan | None]:
+    """Calls `plan_remote_node` for each node that has `codes`, on all of them at once."""
+    snapshots = diagnosis.snapshots
+    facts = {node.name: node.facts for node in snapshots.members}
+    # The rules are loaded before the threads start, as loading them is not thread-safe. The rules that
+    # compare nodes (`peers`) are not needed.
+    rules.load(peers=False)
+    with ThreadPoolExecutor() as pool:
+        futures = {
+            node.name: pool.submit(
+                plan_remote_node,
+                result,
+                node.targets,
+                codes[node.name],
+                rules,
+                settings,
+                selected=selected,
+                upgrade_to=upgrade_to,
+                peers=peers_of(node.name, facts, access.world, diagnosis.report),
+            )
+            for node, result in zip(snapshots.members, snapshots.ssh_results, strict=True)
+            if codes.get(node.name)
+        }
+    return {name: future.result() for name, future in futures.items()}
 
 
 def plan_remote_node(

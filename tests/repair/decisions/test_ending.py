@@ -166,6 +166,23 @@ def test_a_run_that_changes_nothing_gives_a_way_out(diagnose, monkeypatch, cause
     assert ending in diagnose(FakeCluster(), "--fix", "n\n").stdout
 
 
+@table("typed, is_sent", {"ssh finds it off": ("y\n", False), "ssh is declined": ("n\n", True)})
+def test_nobody_is_sent_to_a_node_that_is_off(diagnose, monkeypatch, typed, is_sent):
+    report, plain = diagnosed(NODE, "RUN029").report, FakeCluster.diagnosis
+    monkeypatch.setattr(
+        FakeCluster, "diagnosis", lambda *both: plain(*both)._replace(report=report)
+    )
+    monkeypatch.setattr(FakePlanner, "plan", lambda *_: RepairPlan(nodes_with_share=ABSENT))
+    said = diagnose(FakeCluster(silent=ABSENT), "--fix", typed).stdout
+    assert ("next, on n2" in said) == is_sent
+
+
+def test_the_question_about_ssh_follows_the_finding_that_needs_it(diagnose, monkeypatch):
+    diagnosis = diagnosed(NODE, "TOT001", infos=[finding("NET006", Severity.INFO)])
+    monkeypatch.setattr(FakeCluster, "diagnosis", lambda *_: diagnosis)
+    assert "NET006 is wrong\nThe repair needs" in diagnose(FakeCluster(), "--fix", "n\n").stdout
+
+
 def test_the_ending_names_the_cause_and_the_warning_that_remains(diagnose, monkeypatch):
     warning = Cause(finding("QUO005", Severity.WARNING))
     before, after = diagnosed(NODE, "SEC003", warning), diagnosed(NODE, warning)

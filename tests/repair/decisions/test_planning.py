@@ -18,7 +18,7 @@ from hadoctor.engine import Cause, Report
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Severity
-from hadoctor.repair import planning
+from hadoctor.repair import offer, planning, remote_plan
 from hadoctor.repair.distribute import Proposal
 from hadoctor.repair.file_versions import ChosenVersion, FileVersion, LiveHost
 from hadoctor.repair.jobs import Scope
@@ -64,14 +64,14 @@ class Scene:
             "poll": self._poll,
             "running_nodes": lambda _results, _unreachable: self.running_nodes,
             "proposals": self._proposals,
-            "plan_remote_node": self._plan_remote_node,
-            "plan_node": self._plan_node,
-            "defer_failed_here": lambda plan, _journal: plan,
-            "sort_by_urgency": self._sort_by_urgency,
             "diagnose": self._diagnose_alone,
             "with_upgrade": self._with_upgrade,
         }.items():
             monkeypatch.setattr(planning, name, fake)
+        monkeypatch.setattr(remote_plan, "plan_remote_node", self._plan_remote_node)
+        monkeypatch.setattr(offer, "plan_node", self._plan_node)
+        monkeypatch.setattr(offer, "defer_failed_here", lambda plan, _journal: plan)
+        monkeypatch.setattr(offer, "sort_by_urgency", self._sort_by_urgency)
         monkeypatch.setattr(planning.cluster_plan, "cluster_procedures", self._cluster_procedures)
 
     def planner(self, scope, **fields):
