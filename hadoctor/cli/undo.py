@@ -160,7 +160,7 @@ class _UndoDialogue:
         return sys.stdin.isatty()
 
     def confirm_undo(self, description: str) -> bool:
-        return ask_yes_or_no(f"undo: {printable(description)}?")
+        return ask_yes_or_no(f'Undo the change "{printable(description)}"?')
 
     def tell_step(self, text: str) -> None:
         with progress_paused():

@@ -140,7 +140,9 @@ def predict_undo(run: RolloutRun, sessions: Sessions) -> Prediction:
     if not run.quorate and any(
         gate_now.status.nodes[name].quorate for name in with_pacemaker_or_sbd
     ):
-        raise RefusedError("the cluster had no quorum before, and could stop its services again")
+        raise RefusedError(
+            "the cluster had no quorum before this change, which is only undone while it has none"
+        )
     for number, action, _ in all_tasks(tasks):
         if isinstance(action, Install) and number not in run.backward.done:
             sessions.ask_all(action.nodes, "untouched", run.identity, number, action.path)

@@ -14,6 +14,7 @@ from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 from hadoctor.repair.agent_result import Status
 from hadoctor.repair.journal import EntryState
 from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.records import FileRecord, SavedFile
 from hadoctor.repair.refusal import refuse_any
 from hadoctor.repair.rollout.record import RunState
 from hadoctor.repair.step import Disruption
@@ -372,6 +373,21 @@ def test_an_unknown_id_leads_to_the_list_of_the_same_nodes(undo, nodes):
 def test_an_undo_says_how_it_has_ended(undo, state, said):
     done = undo(FakeCluster(**state), NEW)
     assert said in done.stdout + done.stderr
+
+
+@table(
+    "before, effect",
+    {
+        "a new file": (None, "cannot start again"),
+        "a replaced one": (SavedFile("old", 0o400, 0, 0, 0, {}, "0"), "may be cut off"),
+    },
+)
+def test_the_undo_of_a_copy_says_what_it_means_for_the_next_start(undo, before, effect):
+    listed = listed_entry(NEW)
+    entry = listed.entry._replace(cures=(), records=(FileRecord("/key", before, "new"),))
+    done = undo(FakeCluster(journals={"n1": [listed._replace(entry=entry)]}), "", "n\n")
+    assert effect in " ".join(done.stderr.split())
+    assert done.stdout.startswith(f'Undo the change "repair {NEW}"?')
 
 
 def test_an_undo_reports_the_harm_that_it_has_done(undo):
