@@ -10,6 +10,7 @@ from hadoctor.command import sh
 from hadoctor.diagnosis.next_command import next_command
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
+from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
 from hadoctor.phrase import listed
 from hadoctor.repair.achievements import repaired_causes, undo_offer
 from hadoctor.repair.loop import RepairOutcome
@@ -54,7 +55,12 @@ def print_ending(
     _print_changes(outcome, diagnosis, dialogue)
     dialogue.show(iter(choices))
     _print_remainder(remainder, dialogue)
-    if remainder.referral:
+    if lost := remainder.to_confirm:
+        dialogue.say(
+            f"{blocked_recovery(lost)}. To continue at once, {confirmation_warning(lost)}."
+        )
+        dialogue.say(f"only then: {' && '.join(map(confirmation, lost))}")
+    elif remainder.referral:
         _print_referral(remainder.referral, dialogue)
     elif extent is FinalReport.FULL and not outcome.failed and (step := next_command(diagnosis)):
         dialogue.show(iter([next_line(step)]))

@@ -114,9 +114,7 @@ class TerminalDialogue(RepairDialogue):
         lines = [] if services == self._services else [services]
         causes = short_causes(diagnosis, to_repair)
         # The other nodes often only confirm the cause that this node has found.
-        lines += (
-            line for cause in causes if cause.code not in self._known_codes for line in cause.lines
-        )
+        lines += (cause.line for cause in causes if cause.code not in self._known_codes)
         self._services = services
         self._known_codes.update(cause.code for cause in causes)
         self.show(iter(lines))

@@ -248,9 +248,9 @@ def with_quorum_wait_first(cause: Cause) -> list[Cause]:
     return [cause]
 
 
-def with_fencing_way_out(cause: Cause) -> Cause:
-    """Returns the cause with the way to continue without fencing, if a lost node waits for a fencing that has
-    failed or cannot work.
+def nodes_to_confirm(cause: Cause) -> list[str]:
+    """Returns the lost nodes that wait for a fencing that has failed or cannot work, so that the cluster only
+    continues if a person confirms that they are off.
 
     A known defect of the network keeps its own advice: the node is then still running. So does the lack of
     any fence device (FEN002): Pacemaker then starts nothing, even after the confirmation."""
@@ -265,10 +265,17 @@ def with_fencing_way_out(cause: Cause) -> Cause:
         }
     )
     if not lost or not any(prevents_fencing(*pair) and pair[0].code != "FEN002" for pair in roles):
+        return []
+    if roles[0][1].causes & UNOBSERVABLE and not cause.finding.finding.by_exclusion:
+        return []
+    return lost
+
+
+def with_fencing_way_out(cause: Cause) -> Cause:
+    """Returns the cause with the way to continue without fencing, if it has `nodes_to_confirm`."""
+    if not (lost := nodes_to_confirm(cause)):
         return cause
     finding, why = cause.finding.finding, blocked_recovery(lost)
-    if roles[0][1].causes & UNOBSERVABLE and not finding.by_exclusion:
-        return cause
     way_out = f"{confirmation_warning(lost)}; only then: {' && '.join(map(confirmation, lost))}"
     if finding.fix and finding.fix.edits:
         # The title of such a fix describes its edits.

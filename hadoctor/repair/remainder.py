@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from enum import Enum, auto
 from typing import NamedTuple
 
+from hadoctor.diagnosis.advice import nodes_to_confirm
 from hadoctor.diagnosis.health import Operation, judge_operation
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
@@ -56,6 +57,8 @@ class Remainder(NamedTuple):
     """The codes with which --select plans that advice."""
     unrepaired: tuple[Reported, ...] = ()
     """The causes that remain in a working cluster, if there is no advice that shows them."""
+    to_confirm: tuple[str, ...] = ()
+    """The lost nodes that cannot be fenced, and block everything until a person confirms them as off."""
 
 
 class FinalReport(Enum):
@@ -92,8 +95,25 @@ def remainder_of(
 ) -> Remainder:
     """Returns what is left. Steps are only shown for the first thing that must be done now, and that
     hadoctor cannot do; or for all that --select has asked for."""
+    report = diagnosis.report
+    lost = tuple(dict.fromkeys(node for cause in report.causes for node in nodes_to_confirm(cause)))
+    referral = None if lost else _referral(outcome, report)
+    remainder = _open_work(outcome, diagnosis, scope, referral, has_selection=has_selection)
+    if lost:
+        # Advice for later would only distract from the way out.
+        return remainder._replace(to_confirm=lost, later_defects=(), later_codes=())
+    return remainder
+
+
+def _open_work(
+    outcome: RepairOutcome,
+    diagnosis: Diagnosis,
+    scope: Scope,
+    referral: Referral | None,
+    *,
+    has_selection: bool,
+) -> Remainder:
     plan, report = outcome.last_plan, diagnosis.report
-    referral = _referral(outcome, report)
     # What is still wrong on a node that waits ends with the other nodes' shares.
     if outcome.failed or (referral and referral.is_awaited and not has_selection):
         return Remainder(referral)

@@ -5,14 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple, TextIO
 
-from hadoctor.diagnosis.graph import causal_role, prevents_fencing
 from hadoctor.diagnosis.next_command import next_command
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.report import board
 from hadoctor.report.causes import fold_causes, merge_repeats
 from hadoctor.report.cluster_state import describe_state, unused_layers
-from hadoctor.report.entry import labelled
 from hadoctor.report.node_messages import with_nodes
 from hadoctor.report.pasted import pasted_document
 from hadoctor.report.services import services_line
@@ -66,13 +64,13 @@ def render_diagnosis(
 
 class ShortCause(NamedTuple):
     code: str
-    lines: list[list[Piece]]
+    line: list[Piece]
 
 
 def short_report_lines(diagnosis: Diagnosis) -> Lines:
     """Yields the services and the short causes, as the introduction to a repair."""
     yield services_line(service_overview(diagnosis.snapshots))
-    yield from (line for cause in short_causes(diagnosis) for line in cause.lines)
+    yield from (cause.line for cause in short_causes(diagnosis))
 
 
 def short_causes(diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> list[ShortCause]:
@@ -103,12 +101,5 @@ def short_causes(diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> list[Sh
 
 def _short_cause(label: str, reported: Reported) -> ShortCause:
     message = "plain", printable(reported.finding.message)
-    lines = [[HANG, ("plain", f"{label}: "), *severity_and_code(reported), message]]
-    # While fencing fails, nothing else matters, and the reason has the way out.
-    if (
-        label == "cause"
-        and reported.finding.why
-        and prevents_fencing(reported, causal_role(reported))
-    ):
-        lines.append(labelled("why", reported.finding.why))
-    return ShortCause(reported.code, lines)
+    line = [HANG, ("plain", f"{label}: "), *severity_and_code(reported), message]
+    return ShortCause(reported.code, line)

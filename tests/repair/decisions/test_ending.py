@@ -22,6 +22,7 @@ from hadoctor.repair.remainder import Referral, remainder_of
 from hadoctor.repair.rollout.actions import COROSYNC, PACEMAKER, Execute, WhileStopped
 from hadoctor.report.diagnosis import short_causes
 from hadoctor.report.short_plan import job_lines
+from hadoctor.thing import node
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table
 
@@ -243,12 +244,16 @@ def test_a_prediction_replaces_the_note_about_a_start(preview, has_note):
     assert (JOIN_RISK in "".join(text_of(job_lines(job, 1, with_node=True)))) == has_note
 
 
-@table("code, rows", {"fencing has failed": ("FEN008", 2), "another cause": ("RUN017", 1)})
-def test_only_a_failed_fencing_is_introduced_with_its_way_out(code, rows):
-    root = finding(code)
-    root = root._replace(finding=root.finding._replace(why="switch it off"))
-    (cause,) = short_causes(diagnosed(NODE, Cause(root, (finding("RUN029"),))))
-    assert len(cause.lines) == rows
+@pytest.mark.parametrize("fails", [True, False])
+def test_a_failed_fencing_ends_with_its_way_out(diagnose, monkeypatch, fails):
+    unclean = finding("RUN031")
+    unclean = unclean._replace(finding=unclean.finding._replace(about=(node("n2"),)))
+    diagnosis = diagnosed(NODE, Cause(finding("FEN008" if fails else "RUN029"), (unclean,)))
+    monkeypatch.setattr(FakeCluster, "diagnosis", lambda *_: diagnosis)
+    monkeypatch.setattr(FakePlanner, "plan", lambda *_: RepairPlan(nodes_with_share=ABSENT))
+    said = diagnose(FakeCluster(), "--fix", "n\n").stdout
+    assert (said.splitlines()[-2] == "only then: stonith_admin --confirm n2") == fails
+    assert ("next, on n2" in said) != fails
 
 
 def test_the_copy_of_a_key_shows_no_lines():
