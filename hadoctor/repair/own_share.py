@@ -152,7 +152,9 @@ class _SharePlanner(NamedTuple):
             return
         for repair in plan.repairs:
             units = _started_units(repair)
-            if COROSYNC in units and len(self.cluster.peers) == 1:
+            # A share would lose the edits without which the start fails.
+            only_starts = all(isinstance(step, Run) for step in repair.steps)
+            if COROSYNC in units and only_starts and len(self.cluster.peers) == 1:
                 yield self._start(units, repair.cures, repair.disruption)
         for procedure in plan.procedures:
             if procedure.urgency is Urgency.LATER:

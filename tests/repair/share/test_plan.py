@@ -37,6 +37,7 @@ from hadoctor.repair.rollout.actions import (
     Require,
     flatten,
 )
+from hadoctor.repair.step import WriteFile
 from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.thing import daemon
 from tests.diagnosis.recorded import alone
@@ -66,6 +67,7 @@ KEY_FILE = FileState(AUTHKEY, "file", 0o400, "root", "root", 256)
 NO_STORED_ADDRESS = NextBoot()
 NO_PLAN = Plan((), ())
 START = repair(("systemctl", "start", "corosync"), ("systemctl", "start", "pacemaker"))
+START_WITHOUT_DROP_IN = START._replace(steps=(WriteFile("/etc/a.conf", b"", None), *START.steps))
 
 
 @cache
@@ -249,6 +251,7 @@ def start_procedure(*actions):
 
 @table("cluster, plan, is_share", {
     "a repair": (stopped(), Plan((START,), ()), True),
+    "one that first removes a drop-in": (stopped(), Plan((START_WITHOUT_DROP_IN,), ()), False),
     "a repair among three nodes": (Cluster("23", down="1"), Plan((START,), ()), False),
     "a procedure": (stopped(), Plan((), (start_procedure(start("1")),)), True),
     "one for all nodes": (stopped(), Plan((), (start_procedure(start("12")),)), False),
