@@ -119,10 +119,16 @@ class RepairPlanner:
         return running_nodes(snapshots.ssh_results, snapshots.unreachable)
 
     def diagnose_again(self) -> None:
-        local = self.scope.is_local
-        self._set_diagnosis(
-            self._diagnoser.poll() if local else self._diagnoser.poll_again(self.diagnosis)
-        )
+        if not self.scope.is_local:
+            self._set_diagnosis(self._diagnoser.poll_again(self.diagnosis))
+            return
+        diagnosis = self._diagnoser.poll()
+        (before,), (node,) = self.diagnosis.snapshots.members, diagnosis.snapshots.members
+        if node.name != before.name:
+            # A repair has set the host name. The run's lock and its access still have the old one.
+            snapshots = diagnosis.snapshots._replace(members=(node._replace(name=before.name),))
+            diagnosis = self._diagnoser.diagnose(snapshots)
+        self._set_diagnosis(diagnosis)
 
     def _set_diagnosis(self, diagnosis: Diagnosis) -> None:
         self.diagnosis = self.full_diagnosis = diagnosis

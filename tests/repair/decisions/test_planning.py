@@ -389,3 +389,12 @@ def test_only_fix_cluster_prepares_an_upgrade(scene, scope, preparations, is_pre
 def test_a_preparation_is_judged_by_the_future_release(scene):
     planner = scene.planner(Scope.CLUSTER, target=UPGRADE)
     assert planner.report_on("n2") == ("n2", parse_targets(UPGRADE))
+
+
+def test_a_node_keeps_its_name_for_the_run_that_renames_it(scene):
+    collector = FakeCollector(scene, Options(paths=()))
+    before = collector.diagnose(Snapshots((member("other"),)))
+    request = planning.PlanRequest(Scope.NODE, DEFAULT_TARGETS)
+    planner = planning.RepairPlanner(request, before, collector, collector, None)
+    planner.diagnose_again()
+    assert [node.name for node in planner.diagnosis.snapshots.members] == ["other"]
