@@ -81,6 +81,15 @@ def test_clock_of_a_host_with_chrony() -> None:
     assert [(s.kind, s.line) for s in found.steps] == [("makestep", 3), ("job", 2)]
 
 
+def test_a_source_that_is_offline_but_still_selected() -> None:
+    commands = {
+        "chronyc -n -c tracking": TRACKING,
+        "chronyc -n -c sources": SOURCES.replace(",377,", ",0,"),
+        "chronyc activity": "200 OK\n0 sources online\n2 sources offline\n",
+    }
+    assert clock(world({}, commands, processes=[ProcessInfo("chronyd", 7)])).state.offline
+
+
 def test_clock_of_a_host_without_any() -> None:
     found = clock(world({}, {"systemd-detect-virt": "none\n"}))
     assert isinstance(found, Clock)

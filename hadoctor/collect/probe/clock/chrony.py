@@ -36,11 +36,9 @@ def chrony_state(world: World) -> Synchronization | Unknown:
     if isinstance(state, Unknown) or isinstance(sources, Unknown):
         return state
     state = state.with_sources(read_sources(sources.out, plain=isinstance(sources, PlainOutput)))
-    return (
-        _with_chrony_reasons(world, state)
-        if state.unselected_sources or not state.sources
-        else state
-    )
+    # A source that is set offline stays selected, but no longer counts as reachable.
+    is_troubled = state.unselected_sources or not state.reachable
+    return _with_chrony_reasons(world, state) if is_troubled else state
 
 
 def _with_chrony_reasons(world: World, state: Synchronization) -> Synchronization:
