@@ -29,7 +29,7 @@ from hadoctor.repair.step import WriteFile
 from hadoctor.source import Source
 
 HOSTS = "/etc/hosts"
-_HOSTS_RISK = "the other nodes need the same lines"
+_HOSTS_RISK = "only the file of this node is changed"
 
 
 @repairs("NET004", "NET009", "NET010", "NET011", "NET012")
