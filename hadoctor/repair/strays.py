@@ -75,7 +75,10 @@ def find_strays(
 
 
 def name_on_joining(status: ClusterStatus, node: str, state: ResourceHealth) -> str:
-    """Returns the name that a node will have in Pacemaker."""
+    """Returns the name that a node will have in Pacemaker. Its present ID may be that of another node, as
+    with the package's sample file."""
+    if any(known.name == node for known in state.cluster.nodes):
+        return node
     polled = status.nodes.get(node)
     return (polled and state.cluster.name_of(polled.nodeid)) or node
 

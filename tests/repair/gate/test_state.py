@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.facts.node.files import AUTHKEY
+from hadoctor.repair.health import resource_health
 from hadoctor.repair.objections import (
     reload_objections,
     start_objections,
@@ -27,6 +28,7 @@ from hadoctor.repair.rollout.actions import (
     SetProperty,
 )
 from hadoctor.repair.simulation import Simulation
+from hadoctor.repair.strays import name_on_joining
 from tests.repair.changes import (
     copy,
     edit,
@@ -392,3 +394,17 @@ def test_whether_nodes_have_joined(cluster, nodes, expected):
 })  # fmt: skip
 def test_whether_nodes_are_online(cluster, expected):
     assert_objects(why_offline(cluster.status, names("12")), expected)
+
+
+@table("uname, running_id, expected", {
+    "Pacemaker has another name for its ID": ("beta", 2, "beta"),
+    "it still runs with the ID of another node": ("n2", 1, "n2"),
+})  # fmt: skip
+def test_the_name_under_which_a_node_joins(uname, running_id, expected):
+    cluster = Cluster("1|2").on("2", uname=uname, daemons=COROSYNC)
+    status = cluster.status
+    node = status.nodes["n2"]
+    node = node._replace(quorum=node.quorum._replace(nodeid=running_id))
+    state = resource_health(cluster.access, status)
+    status = status._replace(nodes={**status.nodes, "n2": node})
+    assert name_on_joining(status, "n2", state) == expected
