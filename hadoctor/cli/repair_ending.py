@@ -10,6 +10,7 @@ from hadoctor.command import sh
 from hadoctor.diagnosis.next_command import next_command
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
+from hadoctor.diagnosis.urgency import when_of
 from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
 from hadoctor.phrase import listed
 from hadoctor.repair.achievements import repaired_causes, undo_offer
@@ -29,6 +30,7 @@ from hadoctor.report.next_step import FIX_COMMAND, next_line
 from hadoctor.report.repairs import procedure_lines, selection_of
 from hadoctor.report.services import operation_line, services_line
 from hadoctor.report.text import HANG, Piece, printable
+from hadoctor.rule import When
 
 _FIX_WITH_SSH = f"{FIX_COMMAND} --all"
 
@@ -113,8 +115,11 @@ def _print_remainder(remainder: Remainder, dialogue: TerminalDialogue) -> None:
         return sh("hadoctor diagnose {}", [*dialogue.node_options, "--fix", "--select", codes])
 
     for work in remainder.to_follow:
-        dialogue.say(f"next{place(work)}, as root:")
-        dialogue.show(procedure_lines(work.procedure))
+        if work.procedure.lines:
+            dialogue.say(f"next{place(work)}, as root:")
+            dialogue.show(procedure_lines(work.procedure))
+        else:
+            dialogue.say(f"not done{place(work)}: {work.procedure.title}: {work.procedure.why}")
     for work in remainder.to_mention:
         steps = f": {command(selection_of(work.procedure))}" if work.procedure.cures else ""
         dialogue.say(f"left to do{place(work)}: {work.procedure.title}{steps}")
@@ -122,7 +127,9 @@ def _print_remainder(remainder: Remainder, dialogue: TerminalDialogue) -> None:
         selection = command(",".join(remainder.later_codes))
         dialogue.say(f"for later: {_first_of(remainder.later_defects)}: {selection}")
     if remainder.unrepaired:
-        dialogue.say(f"still found: {_first_of([str(item) for item in remainder.unrepaired])}")
+        is_past = when_of(remainder.unrepaired[0]) is When.PAST
+        label = "reported about the past" if is_past else "still found"
+        dialogue.say(f"{label}: {_first_of([str(item) for item in remainder.unrepaired])}")
 
 
 def _print_referral(referral: Referral, dialogue: TerminalDialogue) -> None:

@@ -140,9 +140,10 @@ def _open_work(
     symptoms += (symptom for job in outcome.postponed for symptom in job.cures)
     codes += (code for job in outcome.postponed for code in job.selection.split(","))
     steps = _steps_to_follow(urgent, outcome, scope, referral)
+    has_steps = any(work.procedure.lines for work in steps)
     return Remainder(
         # A run on another node is no second next step beside the steps for this one.
-        None if steps and referral and referral.may_need_ssh else referral,
+        None if has_steps and referral and referral.may_need_ssh else referral,
         steps,
         tuple(urgent[len(steps) :]),
         tuple(dict.fromkeys(symptom.message for symptom in symptoms)),

@@ -184,8 +184,22 @@ def test_the_question_about_ssh_follows_the_finding_that_needs_it(diagnose, monk
     assert "NET006 is wrong\nThe repair needs" in diagnose(FakeCluster(), "--fix", "n\n").stdout
 
 
-def test_the_ending_names_the_cause_and_the_warning_that_remains(diagnose, monkeypatch):
-    warning = Cause(finding("QUO005", Severity.WARNING))
+def test_a_refused_change_without_steps_is_not_called_the_next_one(diagnose, monkeypatch):
+    refused = START._replace(why="it is unsafe", lines=())
+    plan = RepairPlan((), (), {"n1": Plan((), (refused,))}, ABSENT)
+    monkeypatch.setattr(FakePlanner, "plan", lambda *_: plan)
+    said = diagnose(FakeCluster(), "--fix", "n\n").stdout
+    assert "\nnot done: start pacemaker: it is unsafe\nnext, on n2" in said
+
+
+@table(
+    "code, label",
+    {"a setting": ("QUO005", "still found"), "old logs": ("RUN037", "reported about the past")},
+)
+def test_the_ending_names_the_cause_and_the_warning_that_remains(
+    diagnose, monkeypatch, code, label
+):
+    warning = Cause(finding(code, Severity.WARNING))
     before, after = diagnosed(NODE, "SEC003", warning), diagnosed(NODE, warning)
     monkeypatch.setattr(
         FakeCluster, "diagnosis", lambda cluster, _: after if cluster.applied else before
@@ -194,7 +208,7 @@ def test_the_ending_names_the_cause_and_the_warning_that_remains(diagnose, monke
     assert done.stdout.splitlines()[-4:-1] == [
         "was wrong: SEC003 is wrong",
         "undo: hadoctor undo id-a",
-        "still found: QUO005 QUO005 is wrong",
+        f"{label}: {code} {code} is wrong",
     ]
 
 
