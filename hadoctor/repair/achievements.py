@@ -88,11 +88,11 @@ def undo_offer(outcome: RepairOutcome) -> UndoOffer:
             lasting.append(result)
             continue
         reversible.append(result)
-        needs_no_quorum |= isinstance(work, Rollout) and not _has_quorum(before)
+        needs_no_quorum |= isinstance(work, Rollout) and not has_quorum(before)
     may_cut_off = any(opens_firewall_links(result.job.cures) for result in reversible)
     return UndoOffer(tuple(reversible), tuple(lasting), may_cut_off, needs_no_quorum)
 
 
-def _has_quorum(diagnosis: Diagnosis) -> bool:
+def has_quorum(diagnosis: Diagnosis) -> bool:
     states = (member.facts.get(QuorumState) for member in diagnosis.snapshots.members)
     return any(isinstance(state, QuorumState) and state.quorate for state in states)

@@ -10,16 +10,16 @@ from hadoctor.diagnosis.advice import nodes_to_confirm
 from hadoctor.diagnosis.health import Operation, judge_operation
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
-from hadoctor.engine import Report
 from hadoctor.finding import Reported
+from hadoctor.repair.achievements import has_quorum
 from hadoctor.repair.jobs import Scope
 from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.planners.missing_nodes import MISSING_CODES
 from hadoctor.repair.procedure import Procedure, Urgency
 
 _DISAGREEMENT_CODES = ("RUN350",)
-"""These rules find that two nodes have different settings. Each node sees the same, and cannot tell which
-of them is right."""
+"""These rules find that two nodes have different settings. Only a node without quorum adopts those of the
+other, so its own run is the only one that can help."""
 
 
 class ManualWork(NamedTuple):
@@ -97,7 +97,7 @@ def remainder_of(
     hadoctor cannot do; or for all that --select has asked for."""
     report = diagnosis.report
     lost = tuple(dict.fromkeys(node for cause in report.causes for node in nodes_to_confirm(cause)))
-    referral = None if lost else _referral(outcome, report)
+    referral = None if lost else _referral(outcome, diagnosis)
     remainder = _open_work(outcome, diagnosis, scope, referral, has_selection=has_selection)
     if lost:
         # Advice for later would only distract from the way out.
@@ -167,7 +167,7 @@ def _steps_to_follow(
     return (urgent[0],)
 
 
-def _referral(outcome: RepairOutcome, report: Report) -> Referral | None:
+def _referral(outcome: RepairOutcome, diagnosis: Diagnosis) -> Referral | None:
     absent, results = outcome.last_plan.nodes_with_share, outcome.results
     if not absent:
         edited = (node for result in results if result.succeeded for node in result.job.also_on)
@@ -179,9 +179,9 @@ def _referral(outcome: RepairOutcome, report: Report) -> Referral | None:
         return None  # This node's own plan is still open.
     if not results and {*absent} <= {*outcome.silent_nodes}:
         return None  # They may be switched off.
-    for cause in report.causes:
+    for cause in diagnosis.report.causes:
         finding = cause.finding.finding
-        if cause.finding.code in _DISAGREEMENT_CODES and finding.fix:
+        if cause.finding.code in _DISAGREEMENT_CODES and finding.fix and not has_quorum(diagnosis):
             advice = finding.fix.with_all_nodes or finding.fix.title
             return Referral(absent, manual_fix="; ".join(filter(None, (finding.why, advice))))
     return Referral(absent, is_certain=bool(results), may_need_ssh=not results)

@@ -92,7 +92,7 @@ EDIT = rollout()._replace(work=stored_run().rollout)
 
 @pytest.mark.parametrize("had_quorum", [True, False])
 def test_the_offer_of_an_undo_knows_that_it_must_not_cost_quorum(monkeypatch, had_quorum):
-    monkeypatch.setattr(achievements, "_has_quorum", lambda _: had_quorum)
+    monkeypatch.setattr(achievements, "has_quorum", lambda _: had_quorum)
     offer = undo_offer(outcome_of((EDIT, diagnosed(CLUSTER))))
     assert (len(offer.reversible), offer.needs_no_quorum) == (1, not had_quorum)
 
@@ -144,6 +144,11 @@ UNSURE = Referral(ABSENT, may_need_ssh=True)
 def test_whether_the_user_is_sent_to_the_other_node(cause, state, referral, steps):
     remainder = left(diagnosed(NODE, cause), **state)
     assert (remainder.referral, len(remainder.to_follow)) == (referral, steps)
+
+
+def test_a_node_with_quorum_leaves_a_disagreement_to_the_other_one(monkeypatch):
+    monkeypatch.setattr("hadoctor.repair.remainder.has_quorum", lambda _: True)
+    assert left(diagnosed(NODE, disagreement())).referral == UNSURE
 
 
 @pytest.mark.parametrize("awaited", [(), ABSENT])
