@@ -38,15 +38,13 @@ class _PastEvent(NamedTuple):
     """The resources that failed in it."""
 
 
-def with_related_incident(
-    account: Account, causes: Sequence[Cause], snapshots: Snapshots
-) -> Account:
-    """Returns the account with the latest incident that names the node or resource of a current problem, if
+def related_incident(account: Account, causes: Sequence[Cause], snapshots: Snapshots) -> str:
+    """Returns a line about the latest incident that names the node or resource of a current problem, if
     there is one. A problem that has its own incident or reason, or that somebody has caused on purpose,
     needs none."""
     current = [cause for cause in causes if is_current_problem(cause.findings)]
     if not (account.recent and current):
-        return account
+        return ""
     unexplained = [cause for cause in current if not is_deliberate(cause)]
     roster = Roster(snapshots.members)
     nodes, failed = set[str](), set[str]()
@@ -69,8 +67,7 @@ def with_related_incident(
         for event in _past_events(account, snapshots)
         if event.nodes & nodes or event.resources & failed
     )
-    event = next(related, None)
-    return account._replace(recent=event.text, is_recent_related=True) if event else account
+    return next((event.text for event in related), "")
 
 
 def is_still_relevant(incident: Incident, name: str, failed: Collection[str]) -> bool:

@@ -23,7 +23,7 @@ from hadoctor.diagnosis.hints.changes import with_changes
 from hadoctor.diagnosis.incident_causes import with_incidents
 from hadoctor.diagnosis.planned_states import planned_states
 from hadoctor.diagnosis.recent_incidents import find_history
-from hadoctor.diagnosis.related_incidents import with_related_incident
+from hadoctor.diagnosis.related_incidents import related_incident
 from hadoctor.diagnosis.root_causes.grouping import group_by_cause
 from hadoctor.diagnosis.root_causes.located import finding_key
 from hadoctor.diagnosis.services import service_overview
@@ -173,11 +173,14 @@ def explain_report(report: Report, snapshots: Snapshots, history: History | None
     ]
     if causes[1:]:
         causes = outages_first(causes, service_overview(snapshots))
-    account = with_related_incident(account, causes, snapshots)
     findings = (*(reported for cause in causes for reported in cause.findings), *infos)
     coverage = coverage_of(snapshots, causes)
     return report._replace(
-        findings=findings, causes=tuple(causes), account=account, coverage=coverage
+        findings=findings,
+        causes=tuple(causes),
+        account=account,
+        coverage=coverage,
+        related_incident=related_incident(account, causes, snapshots),
     )
 
 

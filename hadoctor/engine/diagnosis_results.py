@@ -106,5 +106,3 @@ class Account(NamedTuple):
     """The lost nodes that the headline is about."""
     moves: tuple[ClusterAction, ...] = ()
     """The actions on services that are under way or planned."""
-    is_recent_related: bool = False
-    """Whether `recent` names the node or resource of a current problem."""

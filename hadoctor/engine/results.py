@@ -184,6 +184,8 @@ class Report(NamedTuple):
     """What the diagnosis does not cover; None if no node was diagnosed."""
     only_some_rules: bool = False
     """Whether --select has limited the rules."""
+    related_incident: str = ""
+    """A line about a past incident that names the node or resource of a current problem."""
 
     def with_changes(self) -> Report:
         """Returns this report with the upgrade's findings added to the others.

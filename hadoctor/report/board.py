@@ -129,8 +129,8 @@ def body_lines(
         )
         yield []
     yield from background
-    if report.account.recent and (verbose or report.account.is_recent_related):
-        yield [HANG, ("warning", printable(report.account.recent))]
+    if incident := report.related_incident or (verbose and report.account.recent):
+        yield [HANG, ("warning", printable(incident))]
     yield from remaining_lines(report, verbose, columns)
     yield from _closing_lines(report, verdict, board_info, causes, verbose)
     yield from gaps
@@ -332,7 +332,7 @@ def _closing_lines(
         more = []
     hidden = ["details"] if verdict.has_findings else []
     account = report.account
-    if (account.recent or account.history) and not account.is_recent_related:
+    if (account.recent or account.history) and not report.related_incident:
         hidden.append("past incidents")
     hidden += [plural(infos, "info finding")] if infos else []
     hidden += [plural(len(report.skipped), "skipped check")] if report.skipped else []

@@ -5,7 +5,7 @@ import pytest
 from hadoctor.collect.inputs.saved_facts import load_facts
 from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
 from hadoctor.diagnosis.harm import outages_first
-from hadoctor.diagnosis.related_incidents import with_related_incident
+from hadoctor.diagnosis.related_incidents import related_incident
 from hadoctor.diagnosis.services import Service, ServiceOverview, ServiceState, service_overview
 from hadoctor.engine import Account, Cause
 from hadoctor.facts import Missing, Unknown
@@ -162,8 +162,8 @@ def stopped_on_purpose(finding):
 def test_a_fencing_is_shown_only_with_the_absence_of_its_node(cause, is_related):
     snapshot = NODES["n1"]._replace(facts={Log: Log(events=(FENCED,), now=NIGHT)})
     snapshots = local_snapshots(snapshot, DEFAULT_TARGETS)
-    account = with_related_incident(Account(recent="n2 was fenced"), [cause], snapshots)
-    assert account.is_recent_related is is_related
+    line = related_incident(Account(recent="n2 was fenced"), [cause], snapshots)
+    assert bool(line) is is_related
 
 
 def test_the_lead_for_a_firewall_rule_is_its_file_and_not_a_link_to_its_unit():

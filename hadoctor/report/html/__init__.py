@@ -82,7 +82,7 @@ def document(
         else f"page written {written_at}"
     )
     about = (f"hadoctor {report.version}", describe_targets(report), when)
-    recent = report.account.recent if report.account.is_recent_related else ""
+    recent = report.related_incident
     step = next_command(diagnosis) if diagnosis else None
     header = tag(
         "header",
