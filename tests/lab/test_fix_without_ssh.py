@@ -52,7 +52,8 @@ def remove_two_node(cluster: Cluster) -> None:
 
 
 @pytest.mark.parametrize(
-    ("first", "second", "name"), [("n1", "n2", "secondary"), ("n2", "n1", "primary")]
+    ("first", "second", "name"),
+    [("n1", "n2", "secondary"), pytest.param("n2", "n1", "primary", marks=pytest.mark.exhaustive)],
 )
 def test_the_tutorial_works_after_one_run_on_each_node(
     lab: Lab, first: str, second: str, name: str
@@ -100,6 +101,7 @@ def test_two_node_is_added_while_the_other_node_is_stopped(pair: Cluster) -> Non
     assert_both_have_two_node(pair)
 
 
+@pytest.mark.exhaustive
 def test_the_node_with_the_old_key_reloads_it(pair: Cluster) -> None:
     starts_after(f"{NEW_KEY}; scp -p {KEY} n1:{KEY}")(pair, pair["n2"])
     daemons = pids(pair)
@@ -109,6 +111,7 @@ def test_the_node_with_the_old_key_reloads_it(pair: Cluster) -> None:
     assert pids(pair) == daemons
 
 
+@pytest.mark.exhaustive
 def test_a_node_corrects_its_own_address(pair: Cluster) -> None:
     starts_after(edit("s/10.10.0.2$/10.10.0.22/"))(pair, pair["n2"])
     fix(pair["n2"])
@@ -135,6 +138,7 @@ def test_the_last_node_is_not_restarted_while_the_other_is_away(pair: Cluster) -
     pair["n2"].sh(START, timeout=LIMIT, check=True)
 
 
+@pytest.mark.exhaustive
 def test_two_node_beside_a_quorum_device_is_removed(lab: Lab) -> None:
     with built(lab, Layout(quorum_device=True)) as cluster:
         cluster["n2"].sh(STOP, timeout=LIMIT, check=True)
