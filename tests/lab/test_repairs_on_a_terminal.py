@@ -158,5 +158,6 @@ def test_an_address_on_an_interface_that_no_node_has(lab: Lab) -> None:
         session = on_a_terminal(node, "diagnose", "--fix")
         print(session)
         assert "remove nic=eth7 from 'vip'" in session.text
+        assert "start vip" in session.text
         assert session.lines[-1].startswith("the cluster works")
         cluster.wait_sound(60)

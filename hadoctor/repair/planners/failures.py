@@ -137,7 +137,7 @@ def _chmod_lines(
 def _cleanup(
     context: Context, cib: bytes, rsc: Instances, nodes: list[str], cures: tuple[Reported, ...]
 ) -> Repairs:
-    prediction = predict_cib(cib, _without_failures(cib, rsc, nodes), context.world)
+    prediction = predict_cib(cib, without_failures(cib, rsc, nodes), context.world)
     if isinstance(prediction, str) or prediction.disruption is Disruption.FENCE_RISK:
         return
     yield context.repair(
@@ -153,7 +153,7 @@ def _cleanup(
     )
 
 
-def _without_failures(cib: bytes, resource: Instances, nodes: list[str]) -> bytes:
+def without_failures(cib: bytes, resource: Instances, nodes: list[str]) -> bytes:
     """Returns the CIB after the cleanup. Where the resource does not run, it will be probed again."""
     root = ET.fromstring(cib)
     counts = (f"fail-count-{resource.id}#", f"last-failure-{resource.id}#")

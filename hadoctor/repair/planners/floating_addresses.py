@@ -6,6 +6,7 @@ from hadoctor.edit import apply
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.instances import by_resource
 from hadoctor.model.pacemaker.edits import remove_pair
 from hadoctor.model.pacemaker.floating_addresses import FloatingAddress, floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -15,6 +16,7 @@ from hadoctor.repair.cib_prediction import predict_cib
 from hadoctor.repair.planners.cib import LIVE_SOURCE, NO_EFFECT
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.context import Context, Repairs, repairs
+from hadoctor.repair.planners.failures import without_failures
 from hadoctor.repair.planners.sound_peers import SoundPeers
 from hadoctor.repair.status import why_busy
 from hadoctor.repair.step import Disruption
@@ -43,7 +45,12 @@ def remove_missing_interface(
         if not (edit and source.name.startswith(LIVE_SOURCE)) or why_busy(context.world, state):
             continue
         after = apply(source.data, [edit])
-        prediction = predict_cib(source.data, after, context.world)
+        # crm_simulate does not forget the failures, and would predict no start.
+        cleared = after
+        for resource in by_resource(state):
+            if resource.id == address.resource.id:
+                cleared = without_failures(after, resource, sorted(state.online_names))
+        prediction = predict_cib(source.data, cleared, context.world)
         if isinstance(prediction, str) or prediction.disruption is Disruption.FENCE_RISK:
             continue
         yield context.repair(
