@@ -26,7 +26,8 @@ from hadoctor.repair.rollout.actions import (
 from hadoctor.repair.step import FILE_ARG, Argv
 from hadoctor.util.masks import Masks
 
-_KEY_PATH = re.compile(r"/etc/corosync/[\w.-]*key[\w.-]*", re.ASCII)
+_KEY_FILE = r"/etc/corosync/[\w.-]*key[\w.-]*"
+_KEY_PATH = re.compile(_KEY_FILE, re.ASCII)
 _CHECKS = (
     (),
     ("corosync", "-t", "-c", FILE_ARG),
@@ -42,7 +43,7 @@ _QUERIES = (
     rf"sbd -d {_DISK} dump",
     rf"ip (-[46] route show|-oneline address show to) {_ADDRESS}",
     r"systemctl show --property=MainPID pacemaker",
-    rf"sha256sum {_KEY_PATH.pattern}",
+    rf"sha256sum {_KEY_FILE}",
     r"iptables --version",
 )
 _COMMANDS = (
