@@ -253,7 +253,7 @@ def nodes_to_confirm(cause: Cause) -> list[str]:
     continues if a person confirms that they are off.
 
     A known defect of the network keeps its own advice: the node is then still running. So does the lack of
-    any fence device (FEN002): Pacemaker then starts nothing, even after the confirmation."""
+    any fence device: Pacemaker then starts nothing, even after the confirmation."""
     roles = [(reported, causal_role(reported)) for reported in cause.findings]
     lost = sorted(
         {
@@ -264,7 +264,11 @@ def nodes_to_confirm(cause: Cause) -> list[str]:
             if thing.kind is ThingKind.NODE
         }
     )
-    if not lost or not any(prevents_fencing(*pair) and pair[0].code != "FEN002" for pair in roles):
+    lacks_any_device = Condition.NO_FENCE_DEVICE | Condition.RESOURCE_STOPPED
+    if not lost or not any(
+        prevents_fencing(reported, role) and lacks_any_device not in role.causes
+        for reported, role in roles
+    ):
         return []
     if roles[0][1].causes & UNOBSERVABLE and not cause.finding.finding.by_exclusion:
         return []
