@@ -86,8 +86,8 @@ def test_packets_that_arrive_need_no_test_of_the_network() -> None:
     found = planned(world(), GONE, log, conf=CONF)
     (procedure,) = [one for one in found.procedures if COMPARE in one.lines]
     assert [cure.code for cure in procedure.cures] == ["RUN010"]
-    assert len(procedure.lines) == 4
-    assert procedure.lines[-1].endswith("hadoctor diagnose --fix-cluster")
+    (command,) = (line for line in procedure.lines if line.startswith("$ "))
+    assert "diff /etc/corosync/corosync.conf" in command
 
 
 @pytest.mark.parametrize(
