@@ -25,7 +25,7 @@ def masked_diff(
     is_own_edit: bool = False,
 ) -> list[str]:
     """Returns a unified diff without secrets. `is_own_edit` says that hadoctor has written the lines that
-    are inserted, so that they are no commands of an unknown program."""
+    are inserted, so they are not commands of an unknown program."""
     own_lines = _inserted_lines(before, after) if is_own_edit else ()
     hunks = list(unified_hunks(*_lines_to_show(before, after, old_name, own_lines), context))
     lines = [line for hunk in hunks for line in hunk.split("\n")]
@@ -33,7 +33,7 @@ def masked_diff(
 
 
 def _inserted_lines(before: bytes, after: bytes) -> list[int]:
-    """Returns the indexes of the lines of `after` that replace no line, and are no copy of one."""
+    """Returns the indexes of the lines of `after` that neither replace nor copy a line."""
     old, new = (decode_for_display(data).split("\n") for data in (before, after))
     known = {line.lstrip("# \t") for line in old}
     return [

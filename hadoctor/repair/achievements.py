@@ -72,7 +72,7 @@ def _causes_before(
         or (is_current_problem(cause.findings) and cause.finding.code not in remaining)
     ]
     yield from ((root.code, RepairedCause(root.finding.message, root.on)) for root in roots)
-    # An info finding is no cause, but a job may repair it.
+    # An info finding is not a cause, but a job may repair it.
     if not roots and first.job.cures:
         symptom, node = first.job.cures[0], first.job.node
         yield symptom.code, RepairedCause(symptom.message, (node,) if node else ())

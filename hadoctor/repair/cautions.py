@@ -1,4 +1,4 @@
-"""Finds what the user should know about a job before the answer, although it is no loss for the cluster."""
+"""Finds the side effects that a user should know of before accepting a job, other than outages."""
 
 from __future__ import annotations
 

@@ -139,7 +139,7 @@ class RepairPlan(NamedTuple):
     by_node: Mapping[str, Plan] = {}
     """The plan of each node, as it is shown to somebody who works there."""
     nodes_with_share: tuple[str, ...] = ()
-    """With Scope.OWN_SHARE, the other nodes that are no members, so that `diagnose --fix` must run there."""
+    """With Scope.OWN_SHARE, the other nodes that are not members. `diagnose --fix` must run there too."""
 
     @property
     def by_hand(self) -> dict[str, Plan]:

@@ -218,7 +218,7 @@ class RepairLoop:
         """Returns the plan without the jobs that can wait, if this run repairs or has repaired an outage."""
         report = self._planner.diagnosis.report
         self._repairs_outage |= any(repairs_outage(job, report) for job in plan.jobs)
-        # A setting that has helped to cause the outage is no mere advice, even when the outage is over.
+        # A setting that has helped to cause the outage must be repaired, even if the outage is over.
         self._outage_codes |= codes_of_outage(report)
         offered = {job.key for job in self._shown}
         self._postponed = tuple(

@@ -370,7 +370,7 @@ def _has_certain_fix(reported: Reported) -> bool:
 
 
 def _binds_to_loopback(reported: Reported) -> bool:
-    # A bindnetaddr that the nodelist overrides is no error.
+    # A bindnetaddr that the nodelist overrides is not an error.
     is_in_use = reported.code == _FOREIGN_BINDNETADDR and reported.severity is Severity.ERROR
     return is_in_use or reported.code == _ON_LOOPBACK
 

@@ -142,7 +142,7 @@ def _open_work(
     steps = _steps_to_follow(urgent, outcome, scope, referral)
     has_steps = any(work.procedure.lines for work in steps)
     return Remainder(
-        # A run on another node is no second next step beside the steps for this one.
+        # If there are steps for this node, the user is not sent to another node as well.
         None if has_steps and referral and referral.may_need_ssh else referral,
         steps,
         tuple(urgent[len(steps) :]),

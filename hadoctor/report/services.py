@@ -33,7 +33,7 @@ PHRASES = {
     ServiceState.UNMANAGED: ("runs unmanaged on {}", "run unmanaged on {}"),
     ServiceState.STOPPED: ("is stopped by the configuration", "are stopped by the configuration"),
 }
-"""What follows the name of one service, and the names of several. `{}` stands for the nodes."""
+"""The singular and plural phrase for each state. `{}` is replaced by the names of the nodes."""
 
 
 def services_line(overview: ServiceOverview) -> list[Piece]:

@@ -21,7 +21,7 @@ MAX_ADDRESSES = 8
 """Limits on the nodes and on the addresses of each, so that a hostile nodelist cannot make hadoctor open
 thousands of connections."""
 SAMPLE_NODE = {"name": "node1", "ring0_addr": "127.0.0.1"}
-"""The only node in the corosync.conf of Debian's package. It stands for whichever host has that file."""
+"""The only node in the corosync.conf of Debian's package. It means the host that has the file."""
 _PAIR = re.compile(r"\s*(name|ring\d_addr|cluster_name)\s*:\s*([^\s#}]+)")
 
 
