@@ -5,6 +5,11 @@
   result. `distribute` chooses among the `file_versions` and plans each `transfer`, `cluster_plan` plans
   for the whole cluster, and `jobs` orders it all. `planning` does this anew for each diagnosis, and
   `remote_plan` for another node. `cib_commands` shows a patch as commands.
+  `offer` tells a plain diagnosis which repairs exist.
+* Proposing, on a terminal only: `preferred_version` picks one of the nodes' files, and `proposed_files` and
+  `proposed_plan` write new ones. `lost_peers` finds the other nodes of a host without a nodelist.
+* Without ssh: `own_share` plans this node's share of a change, with the `peer_settings` that are seen on the
+  network, and `share_gate` judges it.
 * Predicting: every change passes `gate`, which asks `simulation`, `quorum_model` and `objections`, and
   returns a `prediction`. The simulation knows the `restored_attributes` and the `named_links` of a command.
   `cib_prediction` asks the scheduler, `status` polls the nodes, and `health` compares two states.
@@ -14,8 +19,8 @@
   `disk`, and keeps its `records` in the `journal`. `rollback` and `rollback_timer` undo it. `rollout`
   changes several nodes, and `install` puts another node's file in place. `unmask` puts the secrets back,
   and `signals` keeps a change from being interrupted.
-* Testing failover: `drill` puts a node on `standby`, with `drill_objections`, `drill_preview` and
-  `drill_wait`.
+* Testing failover: `drill` puts a node on `standby`, with `drill_permission`, `drill_wait` and
+  `drill_aftermath`.
 * Deciding: `course` chooses the nodes by what the run `needs`. `loop` shows the jobs with their `cautions`,
   and runs those that `consent` or `plan_consent` allows. `job_run` keeps each one or rolls it back
   (`verification`, `job_result`), and `remainder` says what is left.
