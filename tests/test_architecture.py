@@ -15,7 +15,7 @@ ROOT = Path(__file__).parent.parent
 PACKAGE = ROOT / "hadoctor"
 # Who may import whom: a package may only import from those before it.
 ORDER = (
-    "util host_name command phrase thing condition defect source spelling finding hint target"
+    "util host_name command phrase dropped thing condition defect source spelling finding hint target"
     " syntax edit model facts collect scheduler rule rules engine diagnosis generate repair"
 ).split()
 UPPER = ["report", "cli"]

@@ -179,9 +179,9 @@ def use_color(choice: str) -> bool:
 
 
 def print_gaps(report: Report, options: Options) -> None:
-    """Prints the upgrade verdict and the unchecked parts of each node on standard error, unless the format
-    is human or json. With a mere list of findings, the user could not tell why a node without findings does
-    not count as healthy, or whether it can be upgraded."""
+    """Prints the upgrade verdict and the unchecked parts of each node and input on standard error, unless the
+    format is human or json. With a mere list of findings, the user could not tell why a node without findings
+    does not count as healthy, or whether it can be upgraded."""
     if report.upgrade and options.format not in ("human", "json"):
         from hadoctor.report.upgrade import upgrade_verdict
 
@@ -190,6 +190,11 @@ def print_gaps(report: Report, options: Options) -> None:
         from hadoctor.report.gaps import unchecked_by_node
 
         for line in unchecked_by_node(report.unseen):
+            say(line)
+    if report.dropped and options.format not in ("human", "json"):
+        from hadoctor.report.gaps import dropped_sentences
+
+        for line in dropped_sentences(report.dropped, verbose=options.verbose):
             say(line)
     if report.coverage and options.format in LISTS_OF_FINDINGS:
         from hadoctor.diagnosis.health import judge_health

@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 
 ONLY_SOME_RULES = "only the selected rules ran"
 ONLY_AN_EXCERPT = "pasted text shows only a part of the cluster"
+PARTLY_CHECKED = "a part of the input was not checked"
 NO_NODE = "no node was examined"
 
 
@@ -64,6 +65,8 @@ def judge_health(report: Report) -> HealthVerdict:
     faults: list[str] = []
     unobserved: list[str] = []
     limits = list(coverage.caveats)
+    if report.dropped:
+        limits.append(PARTLY_CHECKED)
     if report.only_some_rules:
         # The user has asked about these rules, and not about the cluster as a whole.
         limits.append(ONLY_SOME_RULES)

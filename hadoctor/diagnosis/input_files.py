@@ -20,11 +20,12 @@ from hadoctor.collect.pasted.lines import FENCE, plain_lines, restored_lines
 from hadoctor.collect.pasted.part import LocatedPart, PastedPart
 from hadoctor.collect.pasted.prompts import Prompt, parse_prompt
 from hadoctor.collect.pasted.readers import READERS
-from hadoctor.collect.pasted.readers.log import STRAY_READER
-from hadoctor.collect.pasted.split import PREFIX_LENGTH, split, typed_command
+from hadoctor.collect.pasted.split import split
 from hadoctor.diagnosis import bundles
 from hadoctor.diagnosis.bundles import NodeCapture
 from hadoctor.diagnosis.pasted_parts import ParsedPart, parse_parts
+from hadoctor.diagnosis.stray_lines import with_stray_lines
+from hadoctor.dropped import Dropped
 from hadoctor.facts.subject import Input
 
 STDIN = "<stdin>"
@@ -37,9 +38,8 @@ ONLY_COMMANDS = (
     "commands, but no output to diagnose; 'hadoctor plan FILE' shows what they would do to a cluster,"
     " and 'hadoctor check FILE' finds mistakes in them"
 )
+UNKNOWN_FILE = "the file was not recognised"
 MAX_FILES = 200
-_WRAPPED_TAIL = 20_000
-"""How many characters at the end of a part are searched for lines that were joined to it."""
 _MODIFYING_COMMAND = re.compile(
     r"(?:pcs(?: -f \S+)?|crm) (?:resource|stonith|constraint|property|node|configure)"
     r" (?!status|show|config|list)\w"
@@ -104,42 +104,8 @@ def split_into_parts(path: str, lines: Sequence[str]) -> list[LocatedPart]:
     return [LocatedPart(path, reader, part) for reader, part in split(lines)]
 
 
-def _with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> list[ParsedPart]:
-    """Returns the parsed parts. Each is followed by an extra part with its stray lines: the lines in and
-    after it that its reader does not know. Of these, only the lines that look like trouble are kept."""
-    parsed: list[ParsedPart] = []
-    ends = [located.part.line - 1 for located in parts[1:]] + [len(lines)]
-    for located, end in zip(parts, ends, strict=False):
-        _, reader, part, _ = located
-        own = parse_parts([located])
-        after = lines[part.line - 1 + part.text.count("\n") : end]
-        before = lines[: part.line - 1] if located is parts[0] else ()
-        # Joining wrapped lines has shortened the part, so its last lines come again in `after`.
-        tail = part.text[-_WRAPPED_TAIL:]
-        stray = [
-            line
-            for line in (*before, *after)
-            if line.strip() not in tail and not typed_command(line)
-        ]
-        is_read_whole = reader.config_notation or any(
-            entry.extracted.log or entry.has_cib for entry in own
-        )
-        if not is_read_whole and not part.text.lstrip().startswith("<"):
-            patterns = re.compile(reader.first_line_pattern), re.compile(reader.later_line_pattern)
-            inside = (line[:PREFIX_LENGTH] for line in part.text.split("\n"))
-            stray += (
-                line
-                for line in inside
-                if not any(known.match(line) or known.match(line.lstrip()) for known in patterns)
-            )
-        # The stray lines are assigned to the node of their part, so that they do not add an unnamed node.
-        leftover = PastedPart("\n".join(stray), own[-1].node if own else part.node, line=part.line)
-        parsed += (*own, *parse_parts([LocatedPart(located.path, STRAY_READER, leftover)]))
-    return parsed
-
-
 def _read_folder(folder: str) -> Sequence[ParsedPart | Input]:
-    """Reads the files directly in a folder, and skips those that it does not recognise."""
+    """Reads the files directly in a folder, and records those that it cannot use."""
     try:
         paths = [os.path.join(folder, name) for name in sorted(os.listdir(folder))]
     except OSError as error:
@@ -147,11 +113,16 @@ def _read_folder(folder: str) -> Sequence[ParsedPart | Input]:
     paths = [path for path in paths if os.path.isfile(path) and not os.path.islink(path)]
     if len(paths) > MAX_FILES or sum(map(os.path.getsize, paths)) > SIZE_MAX:
         return [Input(folder, "unknown", "not a support bundle, and too large; name the files")]
-    results = (result for path in paths for result in _read_file(path, read_bytes(path)))
-    parts: list[ParsedPart | Input] = [
-        result for result in results if isinstance(result, ParsedPart)
-    ]
-    return parts or [Input(folder, "unknown", NOTHING_RECOGNISED)]
+    results = [result for path in paths for result in _read_file(path, read_bytes(path))]
+    parts = [result for result in results if isinstance(result, ParsedPart)]
+    if not parts:
+        return [Input(folder, "unknown", NOTHING_RECOGNISED)]
+    skipped = (
+        Dropped(result.path, UNKNOWN_FILE if result.error == NOTHING_RECOGNISED else result.error)
+        for result in results
+        if isinstance(result, Input)
+    )
+    return [parts[0]._replace(dropped=(*parts[0].dropped, *skipped)), *parts[1:]]
 
 
 def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
@@ -186,7 +157,7 @@ def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
         )
     restored = restored_lines(data)
     cut = lost_relevant_lines or Alteration.CUT in restored.alterations
-    parsed = _with_stray_lines(split_into_parts(path, restored.lines), restored.lines)
+    parsed = with_stray_lines(split_into_parts(path, restored.lines), restored.lines)
     parts: Sequence[ParsedPart | Input] = [part._replace(is_truncated=cut) for part in parsed]
     return parts or [
         Input(path, "unknown", ONLY_COMMANDS if _has_only_commands(data) else NOTHING_RECOGNISED)

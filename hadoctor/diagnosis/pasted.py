@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 
 from hadoctor.collect.inputs.restore import Alteration
 from hadoctor.collect.pasted.log_facts import has_understood_line
@@ -12,9 +12,10 @@ from hadoctor.collect.snapshots import Member, Pasted, RecognisedOutput, Snapsho
 from hadoctor.diagnosis import run
 from hadoctor.diagnosis.input_files import STDIN
 from hadoctor.diagnosis.pasted_nodes import pasted_logs, pasted_members
-from hadoctor.diagnosis.pasted_parts import ParsedPart
+from hadoctor.diagnosis.pasted_parts import MAX_NODES, ParsedPart, parts_by_node
 from hadoctor.diagnosis.urgency import is_current_problem, when_of
 from hadoctor.diagnosis.wanted_output import commands_to_request
+from hadoctor.dropped import Dropped, merge_dropped
 from hadoctor.engine import Cause, Coverage
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
@@ -28,6 +29,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.facts.subject import Input
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync
+from hadoctor.phrase import listed
 from hadoctor.rule import When
 from hadoctor.source import Evidence, Span
 from hadoctor.target import Targets
@@ -62,16 +64,26 @@ def diagnose(
     report = report._replace(
         causes=causes, findings=findings, unseen=(), coverage=Coverage(is_excerpt=True)
     )
+    nodes_read = parts_by_node(parts)
+    past_limit = {part.node for part in parts if part.node} - nodes_read.keys()
     recognised = tuple(
         dict.fromkeys(
             RecognisedOutput(part.source.reader.name, part.node)
             for part in parts
             # STRAY_READER takes the lines that no other reader recognised.
-            if part.source.reader is not STRAY_READER
+            if part.source.reader is not STRAY_READER and part.node not in past_limit
         )
     )
-    if not causes:
-        report = report._replace(inputs=(*report.inputs, *_reasons_for_doubt(parts)))
+    dropped = [*report.dropped, *(entry for part in parts for entry in part.dropped)]
+    losses = _losses(parts, past_limit)
+    if causes:
+        dropped += losses
+    else:
+        # Without a finding, the exit code must not pass such a text.
+        doubts = (*losses, *_without_meaning(parts))
+        errors = (Input(entry.path, "unknown", entry.why) for entry in doubts)
+        report = report._replace(inputs=(*report.inputs, *errors))
+    report = report._replace(dropped=merge_dropped(dropped))
     pasted = Pasted(recognised, commands_to_request(causes, parts))
     return run.Diagnosis(report, snapshots._replace(pasted=pasted), _unless_vague(history))
 
@@ -79,13 +91,20 @@ def diagnose(
 NOT_UNDERSTOOD = "no line was understood, so hadoctor cannot tell whether this is normal"
 
 
-def _reasons_for_doubt(parts: Sequence[ParsedPart]) -> Iterator[Input]:
-    """Yields an error for each file that has no finding but cannot be called healthy, because it was cut off
-    or none of its lines was understood."""
+def _losses(parts: Sequence[ParsedPart], past_limit: Collection[str]) -> Iterator[Dropped]:
+    """Yields an entry for each file that was cut off, and one for the nodes `past_limit`."""
     for path in dict.fromkeys(part.source.path for part in parts if part.is_truncated):
-        yield Input(path, "unknown", Alteration.CUT.value)
+        yield Dropped(path, Alteration.CUT.value)
+    if left_out := [part for part in parts if part.node in past_limit]:
+        names = listed(dict.fromkeys(part.node for part in left_out))
+        why = f"too many nodes: the limit is {MAX_NODES}, which leaves out {names}"
+        yield Dropped(left_out[0].source.path, why)
+
+
+def _without_meaning(parts: Sequence[ParsedPart]) -> Iterator[Dropped]:
+    """Yields an entry if the text is only a log, and none of its lines was understood."""
     if all(part.extracted.log and not has_understood_line(part.extracted.log) for part in parts):
-        yield Input(parts[0].source.path, "unknown", NOT_UNDERSTOOD)
+        yield Dropped(parts[0].source.path, NOT_UNDERSTOOD)
 
 
 def _pasted_history(

@@ -7,12 +7,13 @@ from typing import NamedTuple
 
 from hadoctor.collect.bundle.collected_node import command_name
 from hadoctor.collect.pasted.part import LocatedPart, PastedNodeData
+from hadoctor.dropped import Dropped
 from hadoctor.facts.logs.records import known_host
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.host_name import looks_like_address, short_name
 
 MAX_NODES = 32
-"""The largest size of a cluster. Further hosts in a log are ignored."""
+"""The largest size of a cluster. Further hosts in a text are not diagnosed, and the report says so."""
 _CIB_QUERIES = command_name("cibadmin --query"), command_name("cibadmin -Q")
 
 
@@ -25,6 +26,8 @@ class ParsedPart(NamedTuple):
     """The data that the reader has extracted from the text."""
     is_truncated: bool = False
     """Whether lines of its file were cut off or left out."""
+    dropped: tuple[Dropped, ...] = ()
+    """What was left out in and around the part."""
 
     @property
     def node(self) -> str:

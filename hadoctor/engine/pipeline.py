@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from hadoctor import __version__
 from hadoctor.collect.inputs.notations import CONF, NOTATIONS
 from hadoctor.engine.corosync_2 import read_for_their_releases
+from hadoctor.engine.dropped_input import dropped_from
 from hadoctor.engine.duplicates import deduplicate
 from hadoctor.engine.readings import run_on_readings
 from hadoctor.engine.registry import RuleSelection
@@ -97,6 +98,7 @@ def run(
         unseen=tuple(_unexamined_parts(subjects)),
         releases=releases,
         health=health,
+        dropped=dropped_from(subjects),
     )
 
 

@@ -12,6 +12,7 @@ from hadoctor.target import Target, Targets
 
 if TYPE_CHECKING:
     from hadoctor.collect.inputs.classify import Unread
+    from hadoctor.dropped import Dropped
     from hadoctor.facts import Missing
     from hadoctor.facts.invariants import Health
     from hadoctor.facts.node.cluster import Failure
@@ -186,6 +187,8 @@ class Report(NamedTuple):
     """Whether --select has limited the rules."""
     related_incident: str = ""
     """A line about a past incident that names the node or resource of a current problem."""
+    dropped: tuple[Dropped, ...] = ()
+    """The parts of the inputs that were left out. They do not affect the exit code."""
 
     def with_changes(self) -> Report:
         """Returns this report with the upgrade's findings added to the others.

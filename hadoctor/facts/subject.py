@@ -7,6 +7,7 @@ from collections.abc import Callable, Hashable, Mapping
 from enum import IntEnum
 from typing import NamedTuple
 
+from hadoctor.dropped import Dropped
 from hadoctor.facts import Facts
 from hadoctor.finding import Edit
 from hadoctor.source import Source, Span
@@ -105,6 +106,8 @@ class Subject(NamedTuple):
     """The folder in which a search has found the file; None if the user has named it."""
     reread: Callable[[Targets], Subject | Input] | None = None
     """Reads the whole file again for other releases. It is only set below `Certainty.WHOLE`."""
+    dropped: tuple[Dropped, ...] = ()
+    """What its reader has left out, other than what `PacemakerFile` lists."""
 
     @property
     def prefix(self) -> str:

@@ -30,7 +30,7 @@ from hadoctor.report.causes import (
 from hadoctor.report.detail import Detail
 from hadoctor.report.entry import finding_lines
 from hadoctor.report.fold import ShownFinding
-from hadoctor.report.gaps import skipped_lines, unchecked_sentences
+from hadoctor.report.gaps import dropped_lines, skipped_lines, unchecked_sentences
 from hadoctor.report.health import describe_verdict, verdict_line
 from hadoctor.report.layer_status import (
     BOARD_SIGNS,
@@ -139,8 +139,8 @@ def body_lines(
 
 
 def remaining_lines(report: Report, verbose: bool, columns: int) -> Lines:
-    """Yields lines for failed rules and unreadable inputs, and with `verbose` for info findings and skipped
-    checks."""
+    """Yields lines for failed rules and for input that was not read, and with `verbose` for info findings and
+    skipped checks."""
     if verbose:
         for reported in report.findings:
             if reported.severity is Severity.INFO:
@@ -151,6 +151,7 @@ def remaining_lines(report: Report, verbose: bool, columns: int) -> Lines:
         yield [("dim", "this is a bug in hadoctor; please report it")]
     for item in report.unreadable:
         yield [HANG, ("error", f"{printable(item.path)}: {printable(item.error)}")]
+    yield from dropped_lines(report, verbose=verbose)
     if verbose:
         yield from skipped_lines(report)
 

@@ -3,16 +3,19 @@ a passed one."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import groupby
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.gaps import ClusterPart, describe_reason
 from hadoctor.facts.node.processes import COROSYNC_CONF
+from hadoctor.phrase import listed
 from hadoctor.report.text import HANG, Piece, printable
 
 if TYPE_CHECKING:
     from hadoctor.collect.inputs.classify import Unread
+    from hadoctor.dropped import Dropped
     from hadoctor.engine import Report
     from hadoctor.facts.node.gaps import Unseen
 
@@ -46,6 +49,35 @@ def truncated_rule_gaps(report: Report) -> Iterator[CheckGap]:
     """Yields a gap for each rule that was stopped because it had too many findings to list."""
     for skip in report.cut_off:
         yield CheckGap(skip.input, skip.code, f"{skip.code} was {skip.why}")
+
+
+MAX_DROPPED = 5
+"""The maximum number of sentences about dropped input, and of ranges of lines in each, without -v."""
+
+
+def dropped_sentences(entries: Sequence[Dropped], *, verbose: bool = False) -> Iterator[str]:
+    """Yields sentences such as `setup.sh: not checked: lines 2 and 7-9 (not understood)`."""
+    shown = entries if verbose or len(entries) <= MAX_DROPPED else entries[: MAX_DROPPED - 1]
+    for path, why, lines in shown:
+        what = why
+        if lines:
+            ranges = listed(_ranges(lines), len(lines) if verbose else MAX_DROPPED)
+            what = f"{'line' if len(lines) == 1 else 'lines'} {ranges} ({why})"
+        yield printable(f"{path}: not checked: {what}" if path else f"not checked: {what}")
+    if len(shown) < len(entries):
+        yield f"not checked: {len(entries) - len(shown)} more parts of the input (-v)"
+
+
+def _ranges(numbers: Sequence[int]) -> Iterator[str]:
+    """Yields the runs of consecutive numbers, such as `2` and `7-9`."""
+    for _, run in groupby(enumerate(numbers), lambda pair: pair[1] - pair[0]):
+        first, *others = (number for _, number in run)
+        yield f"{first}-{others[-1]}" if others else str(first)
+
+
+def dropped_lines(report: Report, *, verbose: bool) -> Iterator[list[Piece]]:
+    for sentence in dropped_sentences(report.dropped, verbose=verbose):
+        yield [HANG, ("warning", sentence)]
 
 
 def unchecked_sentences(unseen: Iterable[Unseen]) -> Iterator[str]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hadoctor.diagnosis.health import ONLY_SOME_RULES, HealthStatus, HealthVerdict
+from hadoctor.diagnosis.health import ONLY_SOME_RULES, PARTLY_CHECKED, HealthStatus, HealthVerdict
 from hadoctor.phrase import listed
 from hadoctor.report.text import HANG, Piece, plural, printable
 
@@ -31,7 +31,7 @@ def describe_verdict(verdict: HealthVerdict, state: str = "") -> Piece:
         return style, describe_counts(verdict.errors, verdict.warnings)
     if verdict.faults:
         return "warning", f"no findings, but the cluster is {describe_ill_health(verdict)}"
-    subject = "no problems found"
+    subject = "no errors or warnings" if PARTLY_CHECKED in verdict.limits else "no problems found"
     if ONLY_SOME_RULES in verdict.limits:
         subject = "the selected rules found no problems"
         if len(verdict.limits) == 1 and not verdict.has_gaps:

@@ -14,7 +14,7 @@ from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.report.entry import full_entry_lines, has_lines, line_numbers
 from hadoctor.report.fold import ShownFinding, fold, merge_across_files, without_covered
-from hadoctor.report.gaps import skipped_lines
+from hadoctor.report.gaps import dropped_lines, skipped_lines
 from hadoctor.report.summary import fixable_files, summary
 from hadoctor.report.terminal import columns_of, write_terminal
 from hadoctor.report.text import HANG, Piece, printable
@@ -146,6 +146,7 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
 
         for line in unread_lines(report.unread, verbose=options.verbose):
             yield [HANG, ("plain", line)]
+    yield from dropped_lines(report, verbose=options.verbose)
     if options.verbose:
         yield from skipped_lines(report)
     has_chosen_release = report.upgrade or report.targets.corosync.origin == "chosen"

@@ -60,6 +60,7 @@ def document(report: Report, diagnosis: Diagnosis | None = None) -> dict[str, An
             {"path": i.path, "kind": i.kind, "error": i.error or None} for i in report.inputs
         ],
         **_unread_field(report),
+        **_dropped_field(report),
         **_unseen_field(report),
         **_health_field(report),
         **_invariants_field(report),
@@ -238,6 +239,12 @@ def _uncounted_field(report: Report) -> dict[str, Any]:
 def _unread_field(report: Report) -> dict[str, Any]:
     """Returns the `unread` field, if a folder has files that were not read."""
     return {"unread": [file._asdict() for file in report.unread]} if report.unread else {}
+
+
+def _dropped_field(report: Report) -> dict[str, Any]:
+    """Returns the `dropped` field, if a part of an input was left out."""
+    dropped = [{**entry._asdict(), "lines": list(entry.lines)} for entry in report.dropped]
+    return {"dropped": dropped} if dropped else {}
 
 
 def _unseen_field(report: Report) -> dict[str, Any]:

@@ -8,7 +8,7 @@ from typing import TextIO
 from hadoctor.diagnosis.health import judge_health
 from hadoctor.engine import Report
 from hadoctor.finding import Severity
-from hadoctor.report.gaps import gap_sentences
+from hadoctor.report.gaps import dropped_sentences, gap_sentences
 from hadoctor.report.health import (
     describe_counts,
     describe_ill_health,
@@ -74,7 +74,7 @@ def _status_text(report: Report, status: PluginState) -> str:
     counts = describe_counts(report.count(Severity.ERROR), report.count(Severity.WARNING))
     if not counts:
         summary = describe_verdict(verdict)[1] if verdict.faults else "no errors or warnings"
-        limits = verdict.limits if report.coverage else ()
+        limits = verdict.limits if report.coverage else dropped_sentences(report.dropped)
         parts = summary, planned, report.account.headline, *limits
         text = "; ".join(filter(None, (*parts, uncounted_total(report))))
         return _with_ending(text, unexamined)

@@ -106,6 +106,8 @@ def describe_pasted_verdict(diagnosis: Diagnosis) -> Piece:
         return describe_verdict(verdict)
     if diagnosis.history:
         return "warning", ONLY_PAST_INCIDENT
+    if diagnosis.report.dropped:
+        return describe_verdict(verdict)
     if _stopped_resources(diagnosis):
         return "good", "no problems found, if that is on purpose"
     if ONLY_AN_EXCERPT in verdict.limits:

@@ -177,6 +177,12 @@ def _counts(
     totals = ", ".join(words) or f"{no} {'errors or warnings' if hidden else 'problems found'}"
     if report.cut_off and not words:
         return [HANG, ("warning", f"the check of {checked} is incomplete")]
+    if report.dropped and not words:
+        return [
+            HANG,
+            ("warning", f"{no} errors or warnings in the checked part of {checked}"),
+            ("dim", f" (target: {describe_targets(report)})"),
+        ]
     clusters = f", {plural(len(report.clusters), 'cluster')}" if report.clusters else ""
     return [
         HANG,

@@ -20,7 +20,7 @@ from hadoctor.diagnosis.services import service_overview
 from hadoctor.engine import Report
 from hadoctor.finding import Severity
 from hadoctor.report.bundles import describe_collection_time, format_date, used_origins
-from hadoctor.report.gaps import skipped_lines, unchecked_by_node, unread_lines
+from hadoctor.report.gaps import dropped_sentences, skipped_lines, unchecked_by_node, unread_lines
 from hadoctor.report.html import findings
 from hadoctor.report.html.clusters import DrawnCluster, clusters_of
 from hadoctor.report.html.headline import as_sentence, statements
@@ -137,6 +137,7 @@ def _severity_by_resource(report: Report, cluster: DrawnCluster) -> dict[str, Se
 def _gaps(report: Report) -> Iterator[str]:
     yield from (f"{item.path}: not checked: {item.error}" for item in report.unreadable)
     yield from unchecked_by_node(report.unseen)
+    yield from dropped_sentences(report.dropped, verbose=True)
     if report.coverage:
         yield from report.coverage.caveats
     for broken in report.broken:

@@ -40,7 +40,7 @@ def statements(
         observed = [cluster.observed_nodes[0] for cluster in clusters if cluster.observed_nodes]
         state = describe_state(observed[0].facts) if len(observed) == 1 else ""
         style, words = as_sentence(describe_verdict(verdict, state))
-    elif verdict.has_gaps or not report.inputs:
+    elif verdict.has_gaps or report.dropped or not report.inputs:
         style, words = INCOMPLETE
     elif report.only_some_rules:
         style, words = as_sentence(describe_verdict(verdict))

@@ -1,0 +1,70 @@
+"""Accounts for the lines of a pasted text that no reader knows."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+
+from hadoctor.collect.pasted.lines import FENCE
+from hadoctor.collect.pasted.part import LocatedPart, PastedPart
+from hadoctor.collect.pasted.readers.log import STRAY_READER
+from hadoctor.collect.pasted.split import PREFIX_LENGTH, typed_command
+from hadoctor.diagnosis.pasted_parts import ParsedPart, parse_parts
+from hadoctor.dropped import NOT_UNDERSTOOD, Dropped
+
+_WRAPPED_TAIL = 20_000
+"""How many characters at the end of a part are searched for lines that were joined to it."""
+
+
+def with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> list[ParsedPart]:
+    """Returns the parsed parts, with the lines in and around each that its reader does not know in `dropped`.
+    Those that look like trouble also follow as an extra part."""
+    parsed: list[ParsedPart] = []
+    ends = [located.part.line - 1 for located in parts[1:]] + [len(lines)]
+    for located, end in zip(parts, ends, strict=False):
+        part, own = located.part, parse_parts([located])
+        stray = dict(_lines_around(part, lines, end, is_first=located is parts[0]))
+        is_read_whole = located.reader.config_notation or any(
+            entry.extracted.log or entry.has_cib for entry in own
+        )
+        if not is_read_whole and not part.text.lstrip().startswith("<"):
+            stray.update(_unknown_lines_in(located))
+        # The stray lines are assigned to the node of their part, so that they do not add an unnamed node.
+        node = own[-1].node if own else part.node
+        leftover = PastedPart("\n".join(stray.values()), node, line=part.line)
+        results = [*own, *parse_parts([LocatedPart(located.path, STRAY_READER, leftover)])]
+        if numbers := tuple(number for number, line in stray.items() if _has_content(line)):
+            entry = Dropped(located.path, NOT_UNDERSTOOD, numbers)
+            results[:1] = [first._replace(dropped=(entry,)) for first in results[:1]]
+        parsed += results
+    return parsed
+
+
+def _lines_around(
+    part: PastedPart, lines: Sequence[str], end: int, *, is_first: bool
+) -> Iterator[tuple[int, str]]:
+    """Yields the lines between a part and the index `end` with their numbers, except commands. The first part
+    also gets the lines before it."""
+    before = range(part.line - 1 if is_first else 0)
+    after = range(part.line - 1 + part.text.count("\n"), end)
+    # Joining wrapped lines has shortened the part, so its last lines come again in `after`.
+    tail = part.text[-_WRAPPED_TAIL:]
+    for index in (*before, *after):
+        line = lines[index]
+        if not (index in after and line.strip() in tail) and not typed_command(line):
+            yield index + 1, line
+
+
+def _unknown_lines_in(located: LocatedPart) -> Iterator[tuple[int, str]]:
+    """Yields the lines of a part that its reader does not know, with their numbers."""
+    reader, part = located.reader, located.part
+    patterns = re.compile(reader.first_line_pattern), re.compile(reader.later_line_pattern)
+    for number, whole in enumerate(part.text.split("\n"), part.line):
+        line = whole[:PREFIX_LENGTH]
+        if not any(known.match(line) or known.match(line.lstrip()) for known in patterns):
+            yield number, line
+
+
+def _has_content(line: str) -> bool:
+    """Returns whether a line is more than a blank, a code fence, a ruler or an empty prompt."""
+    return line != FENCE and re.search(r"\w|\.{3}|…", line) is not None
