@@ -131,6 +131,10 @@ class DifferingSettings(NamedTuple):
     """For each version, the names of the nodes that have it, in lower case."""
     with_own_lines: frozenset[str] = frozenset()
     """The nodes on which the service would start with a setting that another node does not have."""
+    is_tuning: bool = False
+    """Whether all differences only affect speed, capacity or logging."""
+    depends_on_client: bool = False
+    """Whether only some clients are affected, so that a request from a node shows nothing about them."""
 
     def separates(self, *nodes: str) -> bool:
         """Returns whether these nodes have more than one version."""

@@ -17,7 +17,7 @@ That covers the files that a configuration includes, and a unit's drop-ins and e
 
 If the file must differ in more than the host's own names and addresses, as for nodes with different amounts of
 memory, or if the service reads another file. Until you ignore the finding in hadoctor.toml, `plan --stop` does not
-say yes to a move of that service.
+say yes to a move of that service, unless a request has passed on the target, or the nodes differ only in tuning.
 
 ## Bad
 
@@ -45,7 +45,7 @@ say yes to a move of that service.
 """
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.command import sh
@@ -162,7 +162,7 @@ def service_config_differs(peers: Peers) -> Findings:
                 why=WHY,
                 fix=FIX,
                 about=minority_nodes(groups),
-                data=_difference(readers, groups, candidates),
+                data=_difference(readers, groups, candidates, () if missing else lines),
             )
     for name, lines in differing.items():
         if remaining := [line for line in lines if line.path not in reported]:
@@ -234,10 +234,14 @@ def _without(
 
 
 def _difference(
-    readers: Iterable[str], groups: tuple[ValueGroup, ...], with_own_lines: Iterable[Peer]
+    readers: Iterable[str],
+    groups: tuple[ValueGroup, ...],
+    with_own_lines: Iterable[Peer],
+    lines: Sequence[_Line],
 ) -> DifferingSettings:
     names = tuple(cib_names(group.peers) for group in groups)
-    return DifferingSettings(tuple(readers), names, cib_names(with_own_lines))
+    is_tuning = bool(lines) and all(line.setting.is_tuning for line in lines)
+    return DifferingSettings(tuple(readers), names, cib_names(with_own_lines), is_tuning)
 
 
 def _group_by_settings(peers: dict[Peer, ServiceSettings]) -> tuple[ValueGroup, ...]:
@@ -273,5 +277,7 @@ def _settings_finding(
             f"give all nodes the correct settings; to see the line, on {first.peer.name}: {show}"
         ),
         about=tuple(resources(resource)),
-        data=_difference([resource], _group_by_settings(peers), (line.peer for line in lines)),
+        data=_difference(
+            [resource], _group_by_settings(peers), (line.peer for line in lines), lines
+        ),
     )

@@ -9,6 +9,7 @@ from hadoctor.collect.probe import takeover
 from hadoctor.collect.probe.local_cluster import LocalCluster
 from hadoctor.collect.probe.system import System
 from hadoctor.collect.probe.tasks.setting_digests import digest_settings
+from hadoctor.collect.probe.tasks.tuning import is_tuning
 from hadoctor.facts import Unknown, serialize
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.readiness import Readiness
@@ -149,6 +150,58 @@ def test_a_backend_on_one_node(tmp_path, monkeypatch, text, needed):
     files = {"conf.d/a": text}
     findings = compare(tmp_path, monkeypatch, "nginx", files, files, service_needs_node)
     assert [name for finding in findings for name in finding.data.needed] == needed
+
+
+@pytest.mark.real
+@pytest.mark.parametrize(
+    ("first", "second", "only_tuning"),
+    [
+        ("", "work_mem = 8MB", True),
+        ("max_connections = 200", "max_connections = 100", True),
+        ("max_connections = 200", "max_connections = 4", False),
+        ("", "work_mem = 8MB\nport = 5433", False),
+    ],
+)
+def test_a_difference_in_tuning(tmp_path, monkeypatch, first, second, only_tuning):
+    (finding,) = compare(tmp_path, monkeypatch, "pgsql", {"main": first}, {"main": second})
+    assert finding.data.is_tuning is only_tuning
+
+
+@pytest.mark.parametrize(
+    ("name", "harmless", "harmful"),
+    [
+        ("worker_processes", "auto", "0"),
+        ("worker_processes", "1", "9999"),
+        ("worker_connections", "512", "2"),
+        ("max-connections", "32", "31"),
+        ("maxconn", "2000", "9000000"),
+        ("LimitNOFILE", "65536", "9"),
+        ("maxmemory", "256mb", "1mb"),
+        ("maxmemory", "1000000000", "1000"),
+        ("MemoryMax", "2G", "5M"),
+        ("shared_buffers", "64MB", "99999GB"),
+        ("innodb_buffer_pool_size", "64M", "64X"),
+        ("timeout", "server 30s", "server 30ms"),
+        ("statement_timeout", "5min", "1"),
+        ("KeepAliveTimeout", "5", "never"),
+    ],
+)
+def test_an_amount_is_tuning_unless_it_is_extreme(name, harmless, harmful):
+    assert (is_tuning(name, harmless), is_tuning(name, harmful)) == (True, False)
+
+
+def test_a_log_level_is_tuning_but_other_numbers_are_not():
+    assert is_tuning("LogLevel", "debug")
+    others = {
+        "listen": "8080",
+        "return": "503",
+        "innodb_page_size": "8m",
+        "client_max_body_size": "1m",
+        "superuser_reserved_connections": "99",
+        "min-replicas-to-write": "1",
+        "log_bin": "1",
+    }
+    assert [name for name, value in others.items() if is_tuning(name, value)] == []
 
 
 def test_the_environment_of_a_unit(tmp_path: Path) -> None:

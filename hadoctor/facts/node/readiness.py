@@ -104,6 +104,8 @@ class ComparedSetting(NamedTuple):
     """The digests of those addresses."""
     nodes: tuple[str, ...] = ()
     """The names of the nodes that it gives as the host of a URL, or with a port; in lower case."""
+    is_tuning: bool = False
+    """Whether it only affects speed, capacity or logging, and leaves room for ordinary requests."""
 
 
 @ignored_when_comparing_snapshots

@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 
 from hadoctor.collect.probe.tasks.config_settings import INCLUDE_KEYWORD, IP_ADDRESS, config_lines
 from hadoctor.collect.probe.tasks.redaction import redact_line
+from hadoctor.collect.probe.tasks.tuning import is_tuning
 from hadoctor.collect.probe.world import World
 
 COMPARED_MAX = 3000
@@ -46,6 +47,7 @@ class SettingDigest(NamedTuple):
     neutral_digest: str
     addresses: tuple[str, ...]
     nodes: tuple[str, ...]
+    is_tuning: bool
 
 
 def short_digest(text: str) -> str:
@@ -76,10 +78,9 @@ def digest_settings(
                 short_digest(address.lower()) for address in IP_ADDRESS.findall(plain)
             )
             nodes = tuple("".join(groups).lower() for groups in endpoint.findall(plain))
+            exact, neutral = short_digest(plain), short_digest(general)
             digests.append(
-                SettingDigest(
-                    name, place, short_digest(plain), short_digest(general), addresses, nodes
-                )
+                SettingDigest(name, place, exact, neutral, addresses, nodes, is_tuning(name, value))
             )
         unread = {path for path, is_read in files.items() if not is_read}
         unread.update(place.rpartition(":")[0] for _, _, place in lines[COMPARED_MAX:])
