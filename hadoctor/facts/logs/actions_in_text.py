@@ -6,6 +6,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 
+from hadoctor.facts.logs.denials import parse_denial
 from hadoctor.facts.logs.events import Event, NodeLog, shorten_and_mask
 from hadoctor.facts.logs.executions import Execution, executions
 from hadoctor.facts.logs.failed_actions import UNIT_STATES, ActionLog, FailedAction, LogRecords
@@ -28,7 +29,7 @@ def with_service(action: FailedAction, agent: str) -> FailedAction:
 
     entry, (class_, _, name) = catalogue_entry(agent), agent.partition(":")
     unit = unit_name(name) if class_ in ("systemd", "service") else ""
-    return action._replace(unit=unit, processes=entry.processes if entry else ())
+    return action._replace(agent=agent, unit=unit, processes=entry.processes if entry else ())
 
 
 def masked_log(log: ActionLog) -> ActionLog:
@@ -49,7 +50,10 @@ def read_action_in_text(
 ) -> ActionLog:
     """Returns why an action failed, from records in which the logs of one node are mixed. Without `agent`,
     the records tell which agent the resource has."""
-    action = with_service(action, agent or _agent_in_log(action, records))
+    action = with_service(action, agent or _agent_in_log(action, records))._replace(
+        is_zone_known=False
+    )
+    denials = [record for record in records if parse_denial(record.line)]
     stem = action.unit.removesuffix(".service")
     names = {stem.partition("@")[0], f"({stem})", action.resource, *action.processes}
     unit = re.compile(
@@ -69,10 +73,14 @@ def read_action_in_text(
             time=service_time(record.line, record.time or action.time, 0) or record.time
         )
         for record in records
-        if not (record.is_from_shared_log or _is_cluster_record(record))
+        if not (
+            record.is_from_shared_log or _is_cluster_record(record) or parse_denial(record.line)
+        )
     ]
     logs = LogRecords(origin, records), LogRecords(origin, journal)
-    return masked_log(read_action(action, *logs, [LogRecords(origin, files)]))
+    return masked_log(
+        read_action(action, *logs, [LogRecords(origin, files)], [LogRecords(origin, denials)])
+    )
 
 
 def _is_cluster_record(record: Record) -> bool:

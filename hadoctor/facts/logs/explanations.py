@@ -12,6 +12,8 @@ from typing import NamedTuple
 from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.facts.logs.catalogue import match_line, message_kinds
+from hadoctor.facts.logs.denial_advice import advice_for_denial, describe_denial
+from hadoctor.facts.logs.denials import parse_denial
 from hadoctor.facts.logs.failed_actions import CRASHED, STOPPED
 from hadoctor.facts.logs.records import LINE_MAX
 from hadoctor.phrase import listed
@@ -45,6 +47,14 @@ def explain_message(message: str, resource: str = "", node: str = "") -> Message
     """Explains a log line, or a message from the agent of `resource` on `node`. Returns None unless the
     message names a cause."""
     message = message[:LINE_MAX]
+    if denial := parse_denial(message):
+        # Only `blocking_denials` can tell that a denial is the reason for a failure.
+        if denial.is_permissive or not resource:
+            return None
+        sentence, down = describe_denial(denial), Condition.RESOURCE_DOWN
+        return MessageExplanation(
+            "selinux", sentence, advice_for_denial(denial), down, Condition.NONE
+        )
     # The messages that nodes are searched for describe the daemons, so they do not apply to an agent.
     # Otherwise an agent that cannot decrypt something would be taken for a problem with corosync's key.
     of_daemons = () if resource else match_line(message, "node")
@@ -167,6 +177,8 @@ def advice_for_service_error(line: str, ending: str, node: str, usual: str = "")
     catalogue of log messages, which is used unless the line names the file and line of the error."""
     if ending == STOPPED:
         return "put a resource into maintenance before you stop or restart its service by hand"
+    if denial := parse_denial(line):
+        return advice_for_denial(denial)
     path = r"(?P<path>/[\w./+-]{1,200})"
     forms = rf"{path}(?::|\"? line )(?P<line>\d{{1,6}})\b", rf"line (?P<line>\d{{1,6}}) of {path}"
     for place in filter(None, (re.search(form, line) for form in forms)):

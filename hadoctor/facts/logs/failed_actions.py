@@ -43,6 +43,10 @@ class FailedAction(NamedTuple):
     is_overwritten: bool = False
     """True to look for a failed monitor before `time`, from which the resource has not recovered. The status
     no longer shows it once an action of the recovery has failed too."""
+    agent: str = ""
+    """The agent of the resource, if it is known."""
+    is_zone_known: bool = True
+    """False if the times of the logs were read as UTC, although they may be local."""
 
 
 class LoggedLine(NamedTuple):

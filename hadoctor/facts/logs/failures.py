@@ -10,6 +10,7 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor.facts.logs.agent_output import telling_agent_lines
+from hadoctor.facts.logs.denials import blocking_denials
 from hadoctor.facts.logs.executions import Execution, executions, find_execution
 from hadoctor.facts.logs.failed_actions import (
     CRASHED,
@@ -36,10 +37,14 @@ _LASTING_SECONDS = 15.0
 
 
 def read_action(
-    action: FailedAction, cluster: LogRecords, journal: LogRecords, files: Sequence[LogRecords] = ()
+    action: FailedAction,
+    cluster: LogRecords,
+    journal: LogRecords,
+    files: Sequence[LogRecords] = (),
+    audit: Sequence[LogRecords] = (),
 ) -> ActionLog:
     """Returns why an action failed. `cluster` has the lines of Pacemaker and its agents, `journal` those of
-    systemd and the service, and `files` are the service's own logs."""
+    systemd and the service, and `files` are the service's own logs. `audit` may have denials of SELinux."""
     runs = list(executions(cluster.records, action.resource))
     run = find_execution(action, runs)
     if action.is_overwritten and not run:
@@ -88,6 +93,15 @@ def read_action(
     lines = (
         specific or last_words(by_unit, journal.origin, crashed=bool(ending)) or [*others, *errors]
     )
+    if run or ended:
+        # A running service survives many denials, so only the last ones explain a failed monitor.
+        period = max(began, ended - FINAL_SECONDS) if severe else began, until
+        denied = [
+            line
+            for log in audit
+            for line in blocking_denials(action, log, period, by_unit, specific)
+        ]
+        specific, lines = denied[:1] + specific, denied[:1] + lines
     if severe and not ending and any(CRASH.search(line.text) for line in errors):
         ending = CRASHED
     distinct = {line.text: line for line in reversed(lines)}

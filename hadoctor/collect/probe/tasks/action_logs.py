@@ -8,11 +8,18 @@ from collections.abc import Iterator
 from fnmatch import fnmatchcase
 from typing import Any, NamedTuple
 
-from hadoctor.collect.probe.tasks.recent_logs import LogExcerpt, read_journal, read_log_file
+from hadoctor.collect.probe.tasks.recent_logs import (
+    LogExcerpt,
+    read_audit_log,
+    read_journal,
+    read_log_file,
+)
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
+from hadoctor.facts.logs.denials import AUDIT_LOG, DENIAL_CLUES
 from hadoctor.facts.logs.executions import result_time
 from hadoctor.facts.logs.failed_actions import (
+    FINAL_SECONDS,
     MAX_FAILURE_DELAY,
     ActionLog,
     FailedAction,
@@ -56,6 +63,7 @@ def read_failed_actions(world: World, requests: list[Any]) -> tuple[ActionLog, .
         ["fence_", *(fields["resource"].lower() for fields, _, _ in requests)], 0
     )
     file = records_of_excerpt(PACEMAKER_LOG, read_log_file(world, PACEMAKER_LOG, 0, search_texts))
+    audit_log = records_of_excerpt(AUDIT_LOG, read_audit_log(world, 0))
     logs = []
     for fields, stamp, places in requests:
         action = FailedAction(**fields)._replace(time=line_time(stamp, now, None))
@@ -87,8 +95,19 @@ def read_failed_actions(world: World, requests: list[Any]) -> tuple[ActionLog, .
                 JOURNAL, read_journal(world, since, until, matches, UNIT_LINES_MAX, {"": 0})
             )
         files = list(read_service_logs(world, ServiceLogs(**places), ended - MAX_FAILURE_DELAY))
-        logs.append(read_action(action, cluster, journal, files))
+        audit = [audit_log, _denials_in_journal(world, ended)] if has_journal else [audit_log]
+        logs.append(read_action(action, cluster, journal, files, audit))
     return tuple(logs)
+
+
+def _denials_in_journal(world: World, ended: float) -> LogRecords:
+    """Returns the denials around the end of an action that the journal has, as it does without auditd."""
+    if not ended or isinstance(world.stat("/sys/fs/selinux/enforce"), Unknown):
+        return LogRecords(JOURNAL, ())
+    since, until = int(ended - MAX_FAILURE_DELAY), int(ended + 2 * FINAL_SECONDS)
+    matches = ["_TRANSPORT=audit", "_TRANSPORT=kernel"]
+    excerpt = read_journal(world, since, until, matches, PACEMAKER_LINES_MAX, DENIAL_CLUES)
+    return records_of_excerpt(JOURNAL, excerpt)
 
 
 def records_of_excerpt(origin: str, excerpt: LogExcerpt | Unknown) -> LogRecords:

@@ -9,10 +9,13 @@ from typing import NamedTuple
 
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
+from hadoctor.facts.logs.denials import AUDIT_LOG, audit_records
 from hadoctor.facts.logs.records import Record, find_clue_lines, read_json_log, read_text_log
 
 TAIL_BYTES = 1024 * 1024
 """Maximum number of bytes to read from the end of a log file."""
+AUDIT_TAIL_BYTES = 8 * TAIL_BYTES
+"""The same for audit.log, which is mostly about logins. By default, auditd rotates it at this size."""
 
 
 class LogExcerpt(NamedTuple):
@@ -57,3 +60,13 @@ def read_log_file(
     records = tuple(entry for entry in entries if not 0 < entry.time < since)
     # `tail` drops an incomplete first line, so a file that was cut gives a little less than TAIL_BYTES.
     return LogExcerpt(records, time.localtime(now).tm_gmtoff, len(data) > TAIL_BYTES - 4096)
+
+
+def read_audit_log(world: World, since: int) -> LogExcerpt | Unknown:
+    """Reads the end of audit.log, and returns the denials of SELinux since the time `since`."""
+    data, now = world.tail(AUDIT_LOG, AUDIT_TAIL_BYTES), world.now()
+    if isinstance(data, Unknown):
+        return data
+    denials = audit_records(data.decode("utf-8", "replace"), now, None)
+    records = tuple(record for record in denials if record.time >= since)
+    return LogExcerpt(records, time.localtime(now).tm_gmtoff)
