@@ -4,4 +4,5 @@
 * `safe_write`, `permissions`, `package_files` and `toml` are for files, and `formats` has the versions of
   the stored formats.
 * `processes`, `sandbox`, `signals` and `memory` are for processes.
+* `certificates` reads X.509 certificates.
 * `edit_distance` measures how much two words differ."""

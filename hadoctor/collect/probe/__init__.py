@@ -2,7 +2,8 @@
 
 * `world` defines `World`, the only way to a node. `machine` implements it for the local node, with
   `system` (files and the resolver), `programs` (commands), `process_list`, `psutil_queries` or else
-  `procfs` (the kernel), `packets` and `icmp` (test packets), and `capture` (counting packets).
+  `procfs` (the kernel), `packets` and `icmp` (test packets), `client` (requests to services), and
+  `capture` (counting packets).
 * `tasks/` has the functions that run on the node itself, even if it is remote.
 * `declarations` finds the probes, `gather` runs them in parallel, and `failed_queries` makes a fact Unknown
   if one of its queries got no answer. `node` runs all probes on a node, and asks further questions if

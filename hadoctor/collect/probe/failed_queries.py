@@ -107,6 +107,11 @@ class FailureRecordingWorld:
         self.idle.set()
         return self.record_if_failed(self._world.send(*arguments))
 
+    def request(self, *arguments: Any) -> Any:
+        if not self._sends:
+            raise ValueError("the probe does not declare that it sends")
+        return self.record_if_failed(self._world.request(*arguments))
+
     def pause(self, seconds: float) -> None:
         self.idle.set()
         self._world.pause(seconds)

@@ -7,7 +7,7 @@ from typing import TypeVar
 
 from hadoctor.collect.probe.process_list import ProcessList
 from hadoctor.collect.probe.system import System
-from hadoctor.collect.probe.world import PacketReplies, ProcessInfo
+from hadoctor.collect.probe.world import PacketReplies, ProcessInfo, Reply
 from hadoctor.facts import Unknown
 
 T = TypeVar("T")
@@ -44,3 +44,10 @@ class Machine(System):
         from hadoctor.collect.probe.packets import send
 
         return send(paths, addresses)
+
+    def request(
+        self, commands: Sequence[Sequence[str]], gets: Sequence[tuple[str, int, bool, str]]
+    ) -> tuple[tuple[Reply, ...], tuple[Reply, ...]] | Unknown:
+        from hadoctor.collect.probe.client import request
+
+        return request(commands, gets)

@@ -12,7 +12,7 @@ import signal
 import subprocess
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from typing import IO
 
 from hadoctor.collect.probe.world import ENVIRONMENT, PROGRAM_FOLDERS, SIZE_MAX, CommandResult
@@ -54,6 +54,7 @@ def run_program(
     limit: float,
     prepare: Callable[[], None] | None = None,
     stdin: bytes = b"",
+    environment: Mapping[str, str] = ENVIRONMENT,
 ) -> CommandResult | Unknown:
     """Runs `command`, which begins with a path, for at most `limit` seconds. The new process first calls
     `prepare`. `stdin` is its input, which must fit into a pipe.
@@ -64,7 +65,7 @@ def run_program(
     name = os.path.basename(command[0])
     with _open_output_file() as out, _open_output_file() as err:
         try:
-            process = _start(command, out, err, prepare, stdin)
+            process = _start(command, out, err, prepare, stdin, environment)
         except OSError as error:
             return Unknown(f"cannot run {name}: {(error.strerror or str(error)).lower()}")
         try:
@@ -149,6 +150,7 @@ def _start(
     err: IO[bytes],
     prepare: Callable[[], None] | None = None,
     stdin: bytes = b"",
+    environment: Mapping[str, str] = ENVIRONMENT,
 ) -> subprocess.Popen[bytes]:
     with _input(stdin) as source:
         return subprocess.Popen(
@@ -156,7 +158,7 @@ def _start(
             stdin=source,
             stdout=out,
             stderr=err,
-            env=ENVIRONMENT,
+            env=environment,
             cwd="/",
             start_new_session=True,
             preexec_fn=prepare,

@@ -20,6 +20,8 @@ SIZE_MAX = 16 * 1024 * 1024
 """Maximum number of bytes to read from a file or from the output of a command."""
 COMMAND_TIMEOUT = 5.0
 """Default time limit of a command, in seconds."""
+REQUEST_TIMEOUT = 10.0
+"""Seconds in which a service must answer the request of a client."""
 PROGRAM_FOLDERS = ("/usr/sbin", "/usr/bin", "/sbin", "/bin", "/usr/local/sbin", "/usr/local/bin")
 """The only folders in which programs are searched."""
 ENVIRONMENT = {
@@ -134,6 +136,20 @@ class PacketReplies(NamedTuple):
     """The interfaces on which ARP probes could be sent."""
 
 
+class Reply(NamedTuple):
+    """What came of the request of a client."""
+
+    text: str = ""
+    """What has happened, in hadoctor's words."""
+    is_conclusive: bool = True
+    """False if it shows nothing about the service, as when the command is not installed."""
+    is_refused: bool = False
+    lines: tuple[str, ...] = ()
+    """What a failed command has printed."""
+    status: int = 0
+    certificate_defects: tuple[str, ...] = ()
+
+
 class World(Protocol):
     """The queries that probes can make about a machine. Paths are absolute."""
 
@@ -170,6 +186,12 @@ class World(Protocol):
     ) -> PacketReplies | Unknown:
         """Pings on each path (link, own address, peer, MTU), and sends ARP probes for each address
         (interface, address). Takes less than 3 s. Only for intrusive probes."""
+
+    def request(
+        self, commands: Sequence[Sequence[str]], gets: Sequence[tuple[str, int, bool, str]]
+    ) -> tuple[tuple[Reply, ...], tuple[Reply, ...]] | Unknown:
+        """Runs the site's commands, and sends each GET (address, port, whether with TLS, server name).
+        Returns the replies to both within about REQUEST_TIMEOUT. Only for intrusive probes."""
 
     def listen(self, peers: list[str], ports: list[int], seconds: float) -> Capture | Unknown:
         """Counts the packets from and to these addresses, and to these ports. Sends nothing."""
@@ -237,6 +259,11 @@ class DirectWorld:
         self, paths: Sequence[tuple[int, str, str, int]], addresses: Sequence[tuple[str, str]]
     ) -> PacketReplies | Unknown:
         return Unknown("only a live node can send packets", Missing.NOT_GIVEN)
+
+    def request(
+        self, commands: Sequence[Sequence[str]], gets: Sequence[tuple[str, int, bool, str]]
+    ) -> tuple[tuple[Reply, ...], tuple[Reply, ...]] | Unknown:
+        return Unknown("only a live node can make requests", Missing.NOT_GIVEN)
 
 
 def is_absent(world: World, path: str) -> bool:

@@ -13,11 +13,13 @@ from hadoctor.collect.probe.pacemaker import CRM_MON, INITIAL_TIMEOUT
 from hadoctor.collect.probe.tasks.old_logs import OLD_LOGS_TIMEOUT, read_old_logs
 from hadoctor.collect.probe.world import (
     COMMAND_TIMEOUT,
+    REQUEST_TIMEOUT,
     SIZE_MAX,
     CommandResult,
     FileStat,
     PacketReplies,
     ProcessInfo,
+    Reply,
     Space,
 )
 from hadoctor.collect.remote.connection import Connection
@@ -141,6 +143,15 @@ class RemoteWorld:
         self, paths: Sequence[tuple[int, str, str, int]], addresses: Sequence[tuple[str, str]]
     ) -> PacketReplies | Unknown:
         return self._ask(PacketReplies, "send", paths, addresses)
+
+    def request(
+        self, commands: Sequence[Sequence[str]], gets: Sequence[tuple[str, int, bool, str]]
+    ) -> tuple[tuple[Reply, ...], tuple[Reply, ...]] | Unknown:
+        kind = tuple[tuple[Reply, ...], tuple[Reply, ...]]
+        replies = self._ask(kind, "request", commands, gets, limit=REQUEST_TIMEOUT)
+        if not isinstance(replies, Unknown) and [*map(len, replies)] != [len(commands), len(gets)]:
+            return self._reject()
+        return replies
 
     def listen(self, peers: list[str], ports: list[int], seconds: float) -> Capture | Unknown:
         return self._ask(Capture, "listen", peers, ports, seconds, limit=seconds)

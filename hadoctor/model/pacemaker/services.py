@@ -10,6 +10,8 @@ import re
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple
 
+from hadoctor.model.address import IpLiteral
+from hadoctor.model.pacemaker.agent_info import is_address
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import did_you_mean, either
@@ -24,6 +26,10 @@ SERVICE_PROVIDERS = ("heartbeat", "percona")
 CATALOGUE_NAME = "services.toml"
 REPLICATIONS = ("", "drbd", "hana", "mysql", "paf", "pgsql", "redis")
 """The allowed values of `ServiceEntry.replication`: how a service replicates its data, if it does."""
+WEB_SERVERS = ("", "apache", "haproxy", "nginx")
+"""The allowed values of `ServiceEntry.web_server`."""
+ADDRESS = "{address}"
+"""The only placeholder of a request. It becomes a parsed IP address, never any text from the CIB."""
 _UNIT_SUFFIXES = (".service", ".socket", ".timer", ".path", ".mount", ".target")
 _PLACEHOLDER = re.compile(r"\{(\w+)(?::(\w+))?\}")
 """Matches `{name}`, the value of a parameter, and `{name:modifier}`. The modifier is `lower`, `upper`, or the
@@ -77,6 +83,28 @@ class ServiceEntry(NamedTuple):
     from_cib: frozenset[str] = frozenset()
     """The values that were made from parameters. Whoever can write the CIB has chosen them, so root must
     not run or show such a file without checking it."""
+    web_server: str = ""
+    """The syntax of its configuration, if it is a web server or proxy. It is then sent a GET."""
+    request: tuple[str, ...] = ()
+    """The site's command that acts as a client. It is never filled in from the CIB: see `site_request`."""
+    replica_answers: tuple[str, ...] = ()
+    """Regular expressions for further ways in which a sound replica declines the request."""
+    resources: tuple[str, ...] = ()
+    """The IDs of the resources that the request is for, if not for all with its agents and units."""
+
+    @property
+    def has_only_request(self) -> bool:
+        """Returns whether the entry only adds a request, and so does not replace a built-in one."""
+        rest = self._replace(agents=(), units=(), request=(), replica_answers=(), resources=())
+        return bool(self.request) and rest == ServiceEntry(self.name)
+
+    def request_command(self, address: IpLiteral) -> tuple[str, ...]:
+        """Returns the site's request for an address. In a URL, an IPv6 address gets brackets."""
+        in_url = f"[{address}]" if address.family == 6 else str(address)
+        return tuple(
+            re.sub(r"(?<=[/@])\{address\}", in_url, word).replace(ADDRESS, str(address))
+            for word in self.request
+        )
 
     def test_command(self, tester: str, config: str = "", data: str = "") -> tuple[str, ...]:
         """Returns the command that tests the configuration, with the alternatives that exist on a node."""
@@ -108,19 +136,46 @@ def read_catalogue(text: str) -> tuple[ServiceEntry, ...]:
         fields: dict[str, Any] = {"name": name}
         fields |= {key: tuple(v) if isinstance(v, list) else v for key, v in table.items()}
         entry = ServiceEntry(**fields)
-        if not entry.agents and not entry.units:
-            raise ValueError(f"[{name}] needs agents or units")
+        if not (entry.agents or entry.units or (entry.resources and entry.has_only_request)):
+            or_resources = ", or resources" if entry.has_only_request else ""
+            raise ValueError(f"[{name}] needs agents or units{or_resources}")
+        if why := _why_request_invalid(entry, is_set="request" in table):
+            raise ValueError(f"[{name}]: {why}")
         if not re.fullmatch(r"[\w|-]*", entry.log_setting):
             raise ValueError(f"[{name}]: log_setting must be the name of a setting")
-        for pattern in (*entry.refuses, *entry.recovers, *entry.refusal_reasons):
+        for pattern in (
+            *entry.refuses,
+            *entry.recovers,
+            *entry.refusal_reasons,
+            *entry.replica_answers,
+        ):
             try:
                 re.compile(pattern)
             except re.error as error:
                 raise ValueError(f"[{name}]: {pattern!r} is not a regular expression") from error
         if entry.replication not in REPLICATIONS:
             raise ValueError(f"[{name}]: replication must be {either(REPLICATIONS[1:])}")
+        if entry.web_server not in WEB_SERVERS:
+            raise ValueError(f"[{name}]: web_server must be {either(WEB_SERVERS[1:])}")
         entries.append(entry)
     return tuple(entries)
+
+
+def _why_request_invalid(entry: ServiceEntry, *, is_set: bool) -> str:
+    if not is_set:
+        unused = entry.resources or entry.replica_answers
+        return "resources and replica_answers need a request" if unused else ""
+    program, *arguments = entry.request or ("",)
+    if not re.fullmatch(r"[\w.+-]+|/[^{\0]+", program):
+        return (
+            "request must begin with the name or the absolute path of a program, and nothing else"
+        )
+    if any("\0" in word for word in arguments):
+        return "request must not contain a NUL character"
+    # Without the address, it would ask the primary when it is meant to try a replica.
+    if not any(ADDRESS in word for word in arguments):
+        return f"request must contain {ADDRESS}"
+    return ""
 
 
 _BUILT_IN = read_catalogue(read_text(os.path.join(os.path.dirname(__file__), CATALOGUE_NAME)))
@@ -134,22 +189,43 @@ def set_site_services(entries: Iterable[ServiceEntry]) -> None:
 
 
 def catalogue() -> tuple[ServiceEntry, ...]:
-    """Returns all entries. Those of the site come first, and so take precedence."""
-    return (*_site_entries, *_BUILT_IN)
+    """Returns the entries that describe services. Those of the site come first, and so take precedence."""
+    return (*(entry for entry in _site_entries if not entry.has_only_request), *_BUILT_IN)
 
 
 def catalogue_entry(agent: str) -> ServiceEntry | None:
     """Returns the entry for an agent such as `ocf:heartbeat:nginx` or `systemd:nginx`, with its
     placeholders."""
+    return _first_match(agent, catalogue())
+
+
+def _first_match(agent: str, entries: Iterable[ServiceEntry]) -> ServiceEntry | None:
     class_, _, name = agent.replace("::", ":").partition(":")
     if class_ in UNIT_CLASSES:
         # `booth@a.service` becomes `booth`.
         stem = unit_name(name).rpartition(".")[0].partition("@")[0]
-        return next((entry for entry in catalogue() if stem in entry.units), None)
+        return next((entry for entry in entries if stem in entry.units), None)
     provider, _, type_ = name.partition(":")
     names = {name, type_} if provider in SERVICE_PROVIDERS else {name}
-    matching = (entry for entry in catalogue() if not names.isdisjoint(entry.agents))
+    matching = (entry for entry in entries if not names.isdisjoint(entry.agents))
     return next(matching, None) if class_ == "ocf" else None
+
+
+def site_request(resource: Resource) -> ServiceEntry | None:
+    """Returns the site's entry with the request for a primitive. One that names the resource takes precedence
+    over one for its agent. A group or clone stands for its last primitive that is not an address."""
+    entries = [entry for entry in _site_entries if entry.request]
+    for owner in resource.self_and_ancestors:
+        named = next((entry for entry in entries if owner.id in entry.resources), None)
+        if named and max(reversed([*owner.primitives()]), key=_is_not_address) is resource:
+            return named
+    general = [entry for entry in entries if not entry.resources]
+    names = (resource.agent.name, resource.agent.original_name) if resource.agent else ()
+    return next(filter(None, (_first_match(name, general) for name in names)), None)
+
+
+def _is_not_address(resource: Resource) -> bool:
+    return not is_address(resource)
 
 
 def unit_name(type_: str) -> str:
@@ -231,6 +307,12 @@ def fill_in(entry: ServiceEntry, resource: str, parameter: Callable[[str], str])
         tester=expand(entry.tester) or binary if entry.test else (),
         attributes=expand(entry.attributes, alternatives=False),
     )._replace(from_cib=frozenset(from_cib))
+
+
+def unknown_request_resources(pacemaker: Pacemaker) -> list[str]:
+    """Returns the resources that the site's requests name, but that a cluster does not have."""
+    named = (name for entry in _site_entries for name in entry.resources)
+    return [name for name in named if name not in pacemaker.resources]
 
 
 def agent_attributes(pacemaker: Pacemaker) -> list[str]:

@@ -6,6 +6,7 @@ against the return type of the task. This package also runs under Python 3.6.
   a service that refuses its clients.
 * `changed_files`, `change_times` and `cib_backups` find what has changed. `redaction` hides secrets in any
   line.
+* `web_ports` finds where a web server or proxy speaks HTTP.
 * `digests` and `excerpts` reduce files to what may leave the node.
 * `redis`, `mysql`, `sudo`, `resolver`, `units` and `processes` each ask one program, or the kernel.
 * `paths`, `config_settings`, `setting_digests` and `sandbox` find out whether a service could start."""
@@ -31,6 +32,7 @@ from hadoctor.collect.probe.tasks.sandbox import run_isolated
 from hadoctor.collect.probe.tasks.setting_digests import digest_settings
 from hadoctor.collect.probe.tasks.sudo import refused_by_sudo
 from hadoctor.collect.probe.tasks.units import possible_units, read_units
+from hadoctor.collect.probe.tasks.web_ports import web_ports
 
 TASKS = (
     key_summary,
@@ -72,5 +74,6 @@ SERVICE_TASKS = (
     redis_refusal,
     service_processes,
     mysql_replica_status,
+    web_ports,
 )
 """The tasks about the services that the cluster runs."""

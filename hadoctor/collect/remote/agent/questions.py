@@ -7,10 +7,11 @@ import os
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from typing import Any
 
+from hadoctor.collect.probe.client import request
 from hadoctor.collect.probe.packets import send
 from hadoctor.collect.probe.process_list import ProcessList
 from hadoctor.collect.probe.procfs import add_process_details, measure
@@ -25,7 +26,7 @@ from hadoctor.collect.probe.tasks.old_logs import OldLogs
 from hadoctor.collect.probe.tasks.recent_logs import LogExcerpt
 from hadoctor.collect.probe.tasks.refusals import read_refusal
 from hadoctor.collect.probe.tasks.sandbox import ConfigTest
-from hadoctor.collect.probe.world import ProcessInfo
+from hadoctor.collect.probe.world import ProcessInfo, Reply
 from hadoctor.facts import Missing, Unknown
 from hadoctor.util.masks import Masks
 
@@ -89,6 +90,12 @@ class Node:
             self._masks.text(result.out.encode()),
             self._masks.messages(result.err.encode()),
         )
+
+    def request(self, commands: list[Any], gets: list[Any]) -> list[Sequence[Reply]]:
+        with self._running():
+            ran, sent = request(commands, gets)
+        masked = [reply._replace(lines=tuple(map(self._masks.line, reply.lines))) for reply in ran]
+        return [masked, sent]
 
     def processes(self, names: list[str]) -> list[ProcessInfo] | Unknown:
         matches = self._processes.named(names)
@@ -184,6 +191,7 @@ QUESTIONS = {
     "task": _node.task,
     "measure": measure,
     "send": send,
+    "request": _node.request,
     "stat": _node.system.stat,
     "stats": _node.system.stats,
     "listings": _node.system.listings,
