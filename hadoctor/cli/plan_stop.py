@@ -86,9 +86,11 @@ def answer_stop(
                 )
             ]
             source = ("--on", ",".join(on)) if on else ("--all",)
+            # The settings name the site's requests.
+            settings = ("--config", options.config) if options.config else ()
             facts = cluster.facts.with_({ClusterState: state})
             examined = ExaminedCluster(
-                situation, state, facts, nodes, cluster.shell, cluster.live, source
+                situation, state, facts, nodes, cluster.shell, cluster.live, (*source, *settings)
             )
             plan = plan_stop(scheduler, examined, leaving)
     except SchedulerError as error:

@@ -6,21 +6,24 @@ import pytest
 
 from hadoctor.collect.inputs.pacemaker import from_crm
 from hadoctor.condition import Condition
-from hadoctor.defect import ShortStopTimeout
+from hadoctor.defect import DifferingSettings, ShortStopTimeout
 from hadoctor.diagnosis.examined_nodes import ExaminedNode
 from hadoctor.diagnosis.stop import ExaminedCluster, ResourceChange, StopAnswer, StopPlan
 from hadoctor.diagnosis.stop import plan as stop
-from hadoctor.diagnosis.stop.plan import plan_stop
+from hadoctor.diagnosis.stop.plan import may_be_printed, plan_stop
 from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import ResourceState
 from hadoctor.facts.node.drbd_status import Drbd, DrbdPeer, DrbdResource
 from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.readiness import Readiness
 from hadoctor.facts.node.replication import CopyState, ReplicaReport, ReplicaReports
+from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
 from hadoctor.facts.node.sbd import SbdDisk, SbdDisks
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.shell import Shell
 from hadoctor.finding import Finding, Reported, Severity
+from hadoctor.model.pacemaker.services import read_catalogue, set_site_services
+from hadoctor.report.forecast.stop import document, lines
 from hadoctor.scheduler.moves import ActiveNodes
 from hadoctor.scheduler.plan import PlanOutcome
 from hadoctor.scheduler.plan.stop import Handover
@@ -413,6 +416,140 @@ def test_a_move_begins_with_a_standby_that_a_staying_node_ends(ask):
     assert plan.stop_commands[0] == ("crm node standby n1", "")
     assert ("crm node online n1", "n2") in plan.return_commands
     assert "--wait" in plan.return_commands[-1].command
+
+
+ANSWERED, REFUSED, NOT_TRIED = Outcome
+DATABASE = """\
+primitive db ocf:pacemaker:Stateful
+clone dbs db meta promotable=true
+primitive ip IPaddr2 params ip=192.0.2.7
+colocation together inf: ip dbs:Master
+"""
+ON_N1, ON_N2 = ActiveNodes(("n1",)), ActiveNodes(("n2",))
+PROMOTION = IDLE._replace(
+    before={"db": ActiveNodes(("n1", "n2"), ("n1",)), "ip": ON_N1},
+    after={"db": ActiveNodes(("n2",), ("n2",)), "ip": ON_N2},
+)
+AFTER_THE_STANDBY = IDLE._replace(before=PROMOTION.after, after=PROMOTION.after)
+
+
+def asked(outcome, node="n2", is_standby=True):
+    return Requests((RequestResult("db", outcome, "why", node, "192.0.2.7", True, is_standby),))
+
+
+def printed(plan):
+    return ["".join(text for _, text in row) for row in lines(plan, verbose=False)]
+
+
+TRIED, UNTRIED = "yes, tried with 'db': ", "no obstacle found; not tried: "
+
+
+@table(
+    {
+        "no request": (MOVES, UNTRIED, PROMOTION, Requests()),
+        "the replica answers": (MOVES, TRIED, PROMOTION, asked(ANSWERED)),
+        "it refuses": (NO, "no: ", PROMOTION, asked(REFUSED)),
+        "it cannot be asked": (MOVES, UNTRIED, PROMOTION, asked(NOT_TRIED)),
+        "only the primary answers": (MOVES, UNTRIED, PROMOTION, asked(ANSWERED, "n1", False)),
+        "the primary refuses": (MOVES, UNTRIED, PROMOTION, asked(REFUSED, "n1", False)),
+        "another replica refuses": (MOVES, UNTRIED, PROMOTION, asked(REFUSED, "n3")),
+        "it answers after the standby": (
+            YES,
+            TRIED,
+            AFTER_THE_STANDBY,
+            asked(ANSWERED, "n2", False),
+        ),
+        "it refuses after the standby": (
+            NO,
+            "no: ",
+            AFTER_THE_STANDBY,
+            asked(REFUSED, "n2", False),
+        ),
+        "nothing moves or is asked": (YES, UNTRIED, AFTER_THE_STANDBY, Requests()),
+    }
+)
+def test_the_first_line_says_what_was_shown(ask, row):
+    answer, start, handover, requests = row
+    plan = ask(cluster(3), "n1", crm=DATABASE, handover=handover, on={"n2": [requests]})
+    assert (plan.answer, document(plan)["tried"]) == (answer, start == TRIED)
+    assert printed(plan)[0].startswith(start)
+
+
+@pytest.mark.parametrize("status", [200, 404])
+def test_a_get_is_printed_and_counts_if_it_got_a_page(ask, status):
+    get = RequestResult("web", ANSWERED, "", "n1", "192.0.2.7", port=80, status=status)
+    crm = "primitive web nginx\nprimitive ip IPaddr2 params ip=192.0.2.7\ngroup site ip web\n"
+    agents = {"web": "ocf:heartbeat:nginx", "ip": "ocf:heartbeat:IPaddr2"}
+    state = cluster(3)._replace(
+        resources=tuple(ResourceState(id_, agents[id_], "Started", ("n1",)) for id_ in agents)
+    )
+    moves = IDLE._replace(before=dict.fromkeys(agents, ON_N1), after=dict.fromkeys(agents, ON_N2))
+    plan = ask(state, "n1", Requests((get,)), crm=crm, handover=moves)
+    assert ("http://192.0.2.7:80/" in plan.request_commands[0].command) is (status == 200)
+    stays = moves._replace(after=moves.before)
+    plan = ask(state, "n2", Requests((get,)), crm=crm, handover=stays)
+    assert (plan.answer, plan.is_tried) == (YES, status == 200)
+
+
+def test_one_service_does_not_answer_for_another(ask):
+    both = IDLE._replace(
+        before=PROMOTION.before | WEB_MOVES.before, after=PROMOTION.after | WEB_MOVES.after
+    )
+    plan = ask(cluster(3), "n1", asked(ANSWERED), crm=DATABASE + WEB, handover=both)
+    assert printed(plan)[0].startswith("no obstacle found; not tried with 'web': ")
+    assert (document(plan)["tried"], document(plan)["not_tried"]) == (False, ("web",))
+
+
+@table(
+    {
+        "nothing is known": (UNKNOWN, Requests(), {}),
+        "a request has passed there": (MOVES, asked(ANSWERED), {}),
+        "it has passed elsewhere": (UNKNOWN, asked(ANSWERED, "n1", False), {}),
+        "it was not tried": (UNKNOWN, asked(NOT_TRIED), {}),
+        "other clients may be blocked": (UNKNOWN, asked(ANSWERED), {"depends_on_client": True}),
+        "it is only tuning": (MOVES, Requests(), {"is_tuning": True}),
+    }
+)
+def test_differing_settings_are_a_doubt_or_a_note(ask, row):
+    answer, requests, fields = row
+    difference = DifferingSettings(("db",), (frozenset({"n1"}), frozenset({"n2"})), **fields)
+    on = {"n2": [requests, finding(Severity.WARNING, data=difference)]}
+    plan = ask(cluster(3), "n1", crm=DATABASE, handover=PROMOTION, on=on)
+    assert plan.answer is answer
+    assert ("what was found" in str(plan.notes)) is (answer is MOVES)
+
+
+@pytest.mark.parametrize(("option", "is_shown"), [("-p", True), ("-a", False)])
+def test_the_request_comes_between_the_standby_and_the_stop(ask, option, is_shown):
+    request = f'["redis-cli", "-h", "{{address}}", "{option}", "4711", "ping"]'
+    set_site_services(read_catalogue(f'[db]\nresources = ["db"]\nrequest = {request}\n'))
+    resources = (
+        ResourceState("db", "ocf:pacemaker:Stateful", "Promoted", ("n1",)),
+        ResourceState("ip", "ocf:heartbeat:IPaddr2", "Started", ("n1",)),
+    )
+    plan = ask(cluster(3)._replace(resources=resources), "n1", crm=DATABASE, handover=PROMOTION)
+    standby, wait, *site, again, shutdown = (step.command for step in plan.stop_commands)
+    assert ("standby n1" in standby, "--wait" in wait, shutdown) == (True, True, "crm cluster stop")
+    assert site == (["redis-cli -h 192.0.2.7 -p 4711 ping"] if is_shown else [])
+    assert again.startswith("hadoctor plan --stop=n1 --all --fail-on unsafe")
+    assert ("4711" in str(printed(plan))) is is_shown
+    assert document(plan)["if_refused"][0]["command"] == "crm node online n1"
+
+
+@pytest.mark.parametrize(
+    ("harmless", "secret"),
+    [
+        ("mariadb -h {address} -u app -e SELECT", "mariadb -h {address} -pMedlar"),
+        ("psql -w -h {address} -c SELECT", "psql postgresql://app:Medlar@{address}/shop"),
+        ("psql host={address}", "psql host={address},password=Medlar"),
+        ("curl -fsS http://{address}/up", "curl -fsS http://{address}/up?k=Medlar"),
+        ("curl -f http://{address}/", "curl -fu app:Medlar http://{address}/"),
+        ("redis-cli -h {address} ping", "redis-cli -h {address} AUTH Medlar"),
+        ("/usr/local/bin/try-shop {address}", "/usr/local/bin/try-shop {address} Medlar"),
+    ],
+)
+def test_a_request_is_only_printed_without_a_password(harmless, secret):
+    assert (may_be_printed(harmless.split()), may_be_printed(secret.split())) == (True, False)
 
 
 CONTINUES, MOVE = ResourceChange("a", "continue"), ResourceChange("b", "move")

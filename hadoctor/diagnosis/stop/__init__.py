@@ -3,6 +3,7 @@
 * `judge` is the one function that answers, for `plan --stop`, the verdict, the gauges, drills and the gate.
 * `preconditions` says whether the state of the cluster allows an answer, and a drill.
 * `takeover` says whether the remaining nodes can serve the resources.
+* `requests` says which services were tried where they would serve.
 * `fencing` says whether the remaining nodes can still fence.
 * `loss` asks for the verdict, which knows only a configuration.
 * `plan` adds the commands that `plan --stop` prints."""
@@ -18,6 +19,7 @@ from hadoctor.diagnosis.examined_nodes import ExaminedNode
 from hadoctor.diagnosis.reboot import Reboot
 from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.requests import Requests
 from hadoctor.facts.node.shell import Shell
 from hadoctor.finding import Reported
 from hadoctor.scheduler.moves import Move
@@ -45,6 +47,10 @@ class ResourceChange(NamedTuple):
     replica_current: bool | None = None
     doubts: tuple[str, ...] = ()
     """Signs that the move may fail."""
+    notes: tuple[str, ...] = ()
+    """The differences between the nodes that are no reason for a doubt."""
+    is_tried: bool = False
+    """Whether it has answered a request there."""
 
     @property
     def can_take_over(self) -> bool | None:
@@ -86,7 +92,17 @@ class StopPlan(NamedTuple):
     notes: tuple[str, ...] = ()
     unchecked: tuple[str, ...] = ()
     assumed: tuple[str, ...] = ()
-    stop_commands: tuple[StopCommand, ...] = ()
+    requests: Requests = Requests()
+    tried: tuple[str, ...] = ()
+    """The services that have answered a request where they would serve after the stop."""
+    untried: tuple[str, ...] = ()
+    """The other services."""
+    standby_commands: tuple[StopCommand, ...] = ()
+    request_commands: tuple[StopCommand, ...] = ()
+    """The commands that must succeed between the standby and the shutdown."""
+    retreat_commands: tuple[StopCommand, ...] = ()
+    """The commands that bring the services back if they do not work after the standby."""
+    shutdown_commands: tuple[StopCommand, ...] = ()
     return_commands: tuple[StopCommand, ...] = ()
     next_command: str = ""
     """The command that helps if the answer is not yes."""
@@ -99,6 +115,15 @@ class StopPlan(NamedTuple):
             return StopAnswer.UNSAFE if self.objections else StopAnswer.UNKNOWN
         moves = any(change.action != "continue" for change in self.changes)
         return StopAnswer.MOVES if moves else StopAnswer.YES
+
+    @property
+    def is_tried(self) -> bool:
+        """Returns whether requests support a yes, and not only the lack of obstacles."""
+        return self.answer <= StopAnswer.MOVES and bool(self.tried) and not self.untried
+
+    @property
+    def stop_commands(self) -> tuple[StopCommand, ...]:
+        return (*self.standby_commands, *self.request_commands, *self.shutdown_commands)
 
     @property
     def outcome(self) -> PlanOutcome:

@@ -101,6 +101,7 @@ class _StopJudge:
         fencing_lost = [*lost_fencing(self.pacemaker, self.online, self.staying)]
         # hadoctor's own changes do not wait for what an agent may decide.
         elections = [*self._elections()] if self.kind is StopKind.SHUTDOWN else []
+        requests = self.takeover.requests
         found = (
             *self._cluster_objections(),
             *self._daemon_objections(loses_quorum=self._loses_quorum()),
@@ -108,6 +109,7 @@ class _StopJudge:
             *(() if elections else self._outages()),
             *self._unmoved(changes),
             *(obstacle for change in changes for obstacle in change.obstacles),
+            *(requests.lasting_refusals() if self.kind is StopKind.SHUTDOWN else ()),
             *(objection for name in self.online for objection in self._node_objections(name)),
             *self._lost_primaries(),
             *(Objection(Risk.REBOOT, boot.node, why) for boot in reboots for why in boot.dangers),
@@ -115,7 +117,7 @@ class _StopJudge:
         objections = (objection for objection in found if objection.risk in self.kind.risks)
         unseen = [why for change in changes for why in change.unknown]
         unchecked = [why for change in changes for why in change.unchecked]
-        unchecked += self._unasked_replicas(changes)
+        unchecked += (*self._unasked_replicas(changes), *requests.why_untried())
         if names := self.handover.unpredicted_attributes:
             unchecked.append(
                 f"whether the moves change the node attribute {quoted(names)}, which a rule reads"
@@ -143,6 +145,8 @@ class _StopJudge:
         # Files cannot show what a node has, so the answer for them rests on assumptions, and says so.
         if self.cluster.live:
             unknown += unseen
+        interrupted = {change.resource for change in changes if change.action != "continue"}
+        services = list(requests.services(interrupted))
         return StopPlan(
             self.leaving,
             self.cluster.live,
@@ -157,6 +161,9 @@ class _StopJudge:
             tuple(dict.fromkeys(self._notes(changes))),
             tuple(why for why in dict.fromkeys((*unseen, *unchecked)) if why not in unknown),
             tuple(self._assumptions()),
+            requests.requests,
+            tuple(id_ for id_ in services if requests.is_tried(id_)),
+            tuple(id_ for id_ in services if not requests.is_tried(id_)),
             handover=self.handover,
         )
 
@@ -361,6 +368,7 @@ class _StopJudge:
                 state = "on standby" if node.standby else "in maintenance"
                 yield f"{node.name} is {state}, and takes no resources"
         for change in changes:
+            yield from change.notes
             replication = self.replications.get(change.resource)
             if replication and len({*replication.current} & {*self.staying}) == 1:
                 yield f"'{change.resource}' has no current replica meanwhile"

@@ -2,18 +2,37 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import posixpath
+import re
+from collections.abc import Iterator, Sequence
 from functools import partial
 
-from hadoctor.command import sh
+from hadoctor.command import Command, joined, sh
 from hadoctor.diagnosis.stop import ExaminedCluster, StopAnswer, StopCommand, StopPlan
 from hadoctor.diagnosis.stop.judge import judge_stop
+from hadoctor.diagnosis.stop.requests import has_served
+from hadoctor.facts.node.request_targets import request_targets
+from hadoctor.facts.node.requests import RequestResult
+from hadoctor.model.pacemaker.services import ADDRESS
 from hadoctor.scheduler.objection import StopKind
 from hadoctor.scheduler.plan.stop import predict_handover, with_stopped_offline
 from hadoctor.scheduler.simulate import Scheduler
 
 WAIT_SECONDS = 600
 """The limit of the waits among the printed commands."""
+_WAIT_UNTIL_IDLE = sh("crm_resource --wait --timeout={}", f"{WAIT_SECONDS}s")
+_HARMLESS_OPTIONS = {
+    "psql": r"-[AXqtw]*[hpUdcv]?",
+    "mariadb": r"-[BNs]*[hPuDe]?|--(?:defaults-[\w-]+|connect-timeout|login-path)=.*",
+    "redis-cli": r"-[ehpn]|--(?:user|tls)",
+    "curl": r"-[fsSkLn]*[mo]?|--(?:fail|silent|insecure|max-time|netrc)",
+}
+_HARMLESS_OPTIONS |= {
+    "mysql": _HARMLESS_OPTIONS["mariadb"],
+    "valkey-cli": _HARMLESS_OPTIONS["redis-cli"],
+}
+"""The options of the usual clients that take no password."""
+_MAY_BE_SECRET = re.compile(r"(?i)pass|pwd|auth|secret|token|identified|://.*[@?]")
 
 
 def plan_stop(scheduler: Scheduler, cluster: ExaminedCluster, nodes: Sequence[str]) -> StopPlan:
@@ -25,14 +44,12 @@ def plan_stop(scheduler: Scheduler, cluster: ExaminedCluster, nodes: Sequence[st
     if plan.answer > StopAnswer.MOVES:
         command = sh("hadoctor diagnose {}", cluster.source_options) if plan.handover else wait
         return plan._replace(next_command=command if cluster.live else "")
-    before, after = _commands(plan, cluster)
-    return plan._replace(stop_commands=tuple(before), return_commands=(*after, StopCommand(wait)))
+    plan = _with_commands(plan, cluster)
+    return plan._replace(return_commands=(*plan.return_commands, StopCommand(wait)))
 
 
-def _commands(
-    plan: StopPlan, cluster: ExaminedCluster
-) -> tuple[list[StopCommand], list[StopCommand]]:
-    """Returns the commands that stop the nodes, and those that bring them back."""
+def _with_commands(plan: StopPlan, cluster: ExaminedCluster) -> StopPlan:
+    """Returns the plan with the commands that stop the nodes, and those that bring them back."""
     shell, state = cluster.shell, cluster.state
     members = (node.name for node in state.nodes if node.type == "member" and node.online)
     peer = next(name for name in members if name not in plan.nodes)
@@ -41,10 +58,74 @@ def _commands(
     emptied = [node.name for node in online if plan.answer is StopAnswer.MOVES and not node.standby]
     # The idlest node comes first, so that no resource moves twice.
     emptied.sort(key=lambda name: sum(name in resource.nodes for resource in state.resources))
-    before = [StopCommand(shell.standby(name)) for name in emptied]
     if emptied:
-        before.append(StopCommand(sh("crm_resource --wait --timeout={}", f"{WAIT_SECONDS}s")))
-    before += (StopCommand(shell.stop_here, name) for name in plan.nodes)
-    after = [StopCommand(shell.start_here, name) for name in plan.nodes]
-    # On a node that has only just started, `crm node online` reports success but has no effect.
-    return before, [*after, *(StopCommand(shell.online(name), peer) for name in emptied)]
+        standby = (*map(shell.standby, emptied), _WAIT_UNTIL_IDLE)
+        plan = plan._replace(
+            standby_commands=tuple(map(StopCommand, standby)),
+            request_commands=tuple(map(StopCommand, _requests(plan, cluster))),
+            retreat_commands=tuple(map(StopCommand, _retreat(plan, cluster, emptied))),
+        )
+    starts = [StopCommand(shell.start_here, name) for name in plan.nodes]
+    return plan._replace(
+        shutdown_commands=tuple(StopCommand(shell.stop_here, name) for name in plan.nodes),
+        # On a node that has only just started, `crm node online` reports success but has no effect.
+        return_commands=(*starts, *(StopCommand(shell.online(name), peer) for name in emptied)),
+    )
+
+
+def _requests(plan: StopPlan, cluster: ExaminedCluster) -> list[Command]:
+    """Returns the commands that try the services after the standby. The last one has hadoctor make all
+    requests, also those that cannot be printed as they may have a password or no fixed address."""
+    targets = list(request_targets(cluster.situation.pacemaker, cluster.state))
+    floating = {str(target.floating) for target in targets if target.floating}
+    commands = [
+        sh("{}", target.site_entry.request_command(target.floating))
+        for target in targets
+        if target.site_entry and target.floating and may_be_printed(target.site_entry.request)
+    ]
+    commands += (
+        _curl(result)
+        for result in plan.requests.of_clients
+        if result.url and has_served(result) and result.address in floating
+    )
+    if plan.requests.results or any(target.site_entry for target in targets):
+        commands.append(sh("{}    # makes all requests", _ask_again(plan.nodes, cluster)))
+    return list(dict.fromkeys(commands))
+
+
+def may_be_printed(request: Sequence[str]) -> bool:
+    """Returns whether the site's request plainly has no password. Any argument of an unknown program may be
+    one."""
+    program, *arguments = request
+    harmless = _HARMLESS_OPTIONS.get(posixpath.basename(program))
+    if harmless is None:
+        return arguments == [ADDRESS]
+    options = (word for word in arguments if word.startswith("-"))
+    has_unknown_option = not all(re.fullmatch(harmless, option) for option in options)
+    return not (has_unknown_option or any(map(_MAY_BE_SECRET.search, arguments)))
+
+
+def _curl(get: RequestResult) -> Command:
+    """Returns a GET as a command that fails for any status from 400 on. It does not check the certificate,
+    which hadoctor does."""
+    options = ["-fsS", *(["-k"] if get.is_tls else []), "-m10", "-o/dev/null"]
+    return sh("curl {} {}", options, get.url)
+
+
+def _ask_again(nodes: Sequence[str], cluster: ExaminedCluster) -> Command:
+    stops = [f"--stop={name}" for name in nodes]
+    return sh("hadoctor plan {} {} --fail-on unsafe", stops, cluster.source_options)
+
+
+def _retreat(plan: StopPlan, cluster: ExaminedCluster, emptied: list[str]) -> Iterator[Command]:
+    """Yields the commands that bring the services back if they do not work after the standby."""
+    shell = cluster.shell
+    yield from map(shell.online, emptied)
+    yield _WAIT_UNTIL_IDLE
+    moved = (change for change in plan.changes if change.action in ("move", "promote"))
+    members = {node.name for node in cluster.state.nodes if node.type == "member"}
+    targets = sorted(members.intersection(name for change in moved for name in change.nodes))
+    if targets:
+        # The question keeps a replica that has not caught up yet from being promoted.
+        yield joined(" && ", (_ask_again(targets, cluster), *map(shell.standby, targets)))
+        yield joined("; ", (_WAIT_UNTIL_IDLE, *map(shell.online, targets)))

@@ -12,6 +12,7 @@ from hadoctor.condition import Condition
 from hadoctor.defect import DifferingSettings, NeedsNode, ShortStopTimeout
 from hadoctor.diagnosis.examined_nodes import ExaminedNode, conditions_of
 from hadoctor.diagnosis.stop import ExaminedCluster, ResourceChange
+from hadoctor.diagnosis.stop.requests import RequestJudge
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState
@@ -26,6 +27,7 @@ from hadoctor.finding import Reported, Severity
 from hadoctor.model.address import IpLiteral
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.model.pacemaker.settings import setting_text
+from hadoctor.phrase import listed
 from hadoctor.scheduler.moves import ActiveNodes, active_nodes
 from hadoctor.scheduler.objection import Objection, Risk
 from hadoctor.scheduler.plan.stop import Handover
@@ -51,6 +53,7 @@ class TakeoverJudge:
         self.pacemaker, self.nodes = cluster.situation.pacemaker, cluster.nodes
         self.leaving, self.is_broken = leaving, is_broken
         self.before, self.after = handover.before, handover.after
+        self.requests = RequestJudge(cluster, handover)
         state, facts = cluster.state, cluster.facts
         seen = facts.get(ClusterState)
         self.examined_on = active_nodes(
@@ -72,7 +75,14 @@ class TakeoverJudge:
         """Returns what happens to a resource that goes on running; None if it is not affected. `restarts`
         says that it is interrupted on the nodes that stay."""
         change = self._check_placement(id_, restarts)
-        return change and self._check_writes(change)
+        return change and self._check_request(self._check_writes(change))
+
+    def _check_request(self, change: ResourceChange) -> ResourceChange:
+        refusals = tuple(self.requests.refusing_standbys(change.resource))
+        return change._replace(
+            obstacles=(*refusals, *change.obstacles),
+            is_tried=self.requests.is_tried(change.resource),
+        )
 
     def _check_placement(self, id_: str, restarts: bool) -> ResourceChange | None:
         old, new = self.before[id_], self.after.get(id_, ActiveNodes())
@@ -91,7 +101,7 @@ class TakeoverJudge:
         # Its clients follow the addresses that move, and then reach another instance.
         reached = [name for name in new.nodes if self._gains_resources(name) and not new.promoted]
         compared = (*added_nodes(new.nodes, old.nodes), *reached)
-        return change._replace(doubts=tuple(self._differences(id_, *compared) if reached else ()))
+        return self._check_settings(change, compared) if reached else change
 
     def _gains_resources(self, name: str) -> bool:
         return any(
@@ -136,12 +146,13 @@ class TakeoverJudge:
                         break
             obstacles = obstacles or [*self._faults(id_, name)]
             doubts += self._dead_networks(id_, name)
-        return change._replace(
+        change = change._replace(
             obstacles=tuple(obstacles),
             unknown=tuple(unknown),
             unchecked=tuple(unchecked),
-            doubts=(*doubts, *self._differences(id_, *working, *change.nodes)),
+            doubts=tuple(doubts),
         )
+        return self._check_settings(change, (*working, *change.nodes))
 
     def _floating_address(self, id_: str) -> IpLiteral | None:
         addresses = floating_addresses(self.pacemaker)
@@ -207,11 +218,21 @@ class TakeoverJudge:
                 if isinstance(reported.finding.data, kind):
                     yield reported, reported.finding.data
 
-    def _differences(self, id_: str, *names: str) -> Iterator[str]:
-        """Yields how the configuration of a resource differs between these nodes."""
+    def _check_settings(self, change: ResourceChange, names: Sequence[str]) -> ResourceChange:
+        """Returns a change with the differences in its configuration between these nodes. Each is a doubt,
+        unless something shows that the service works despite it."""
+        doubts, notes = [*change.doubts], []
         for reported, difference in self.findings_with(DifferingSettings):
-            if id_ in difference.resources and difference.separates(*names):
-                yield message_with_ignore_hint(reported)
+            if not (change.resource in difference.resources and difference.separates(*names)):
+                continue
+            message = reported.finding.message
+            if not difference.depends_on_client and self.requests.is_tried(change.resource):
+                notes.append(f"{message}; but a request has passed on {listed(change.nodes)}")
+            elif difference.is_tuning:
+                notes.append(f"{message}; that only affects speed, capacity or logging")
+            else:
+                doubts.append(message_with_ignore_hint(reported))
+        return change._replace(doubts=tuple(doubts), notes=tuple(notes))
 
     def _faults(self, id_: str, name: str) -> Iterator[Objection]:
         """Yields the findings that keep a resource from working on a node. A finding that the stopping

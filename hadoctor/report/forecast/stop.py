@@ -39,7 +39,7 @@ def lines(plan: StopPlan, verbose: bool) -> Iterator[list[Piece]]:
     for label, style, text in rows:
         yield [(style, f"  {label:13}"), HANG, ("", printable(text))]
     for title, commands in _procedures(plan):
-        yield from ([], [("path", printable(title))])
+        yield from ([], [HANG, ("path", printable(title))])
         for command in commands:
             yield [("", f"  $ {printable(_command_line(command))}")]
 
@@ -50,7 +50,7 @@ def markdown(plan: StopPlan) -> Iterator[str]:
     if rows := [(label, code_span(text)) for label, _, text in _rows(plan, verbose=True)]:
         yield from ("", *table(("", "prediction"), rows))
     for title, commands in _procedures(plan):
-        yield from ("", title.capitalize(), "")
+        yield from ("", title[0].upper() + title[1:], "")
         yield from (f"1. {code_span(_command_line(command))}" for command in commands)
 
 
@@ -58,6 +58,8 @@ def document(plan: StopPlan) -> dict[str, object]:
     return {
         "outcome": plan.outcome.word,
         "answer": plan.answer.name.lower(),
+        "tried": plan.is_tried,
+        "not_tried": plan.untried,
         "nodes": plan.nodes,
         "live": plan.live,
         "objections": [objection.text for objection in plan.objections],
@@ -71,8 +73,18 @@ def document(plan: StopPlan) -> dict[str, object]:
                 "nodes": change.nodes,
                 "can_take_over": change.can_take_over,
                 "replica_current": change.replica_current,
+                "tried": change.is_tried,
             }
             for change in plan.changes
+        ],
+        "requests": [
+            {
+                "resource": result.resource,
+                "node": result.node or None,
+                "outcome": result.outcome.value,
+                "status": result.status or None,
+            }
+            for result in plan.requests.of_clients
         ],
         "reboot": [
             {
@@ -90,10 +102,15 @@ def document(plan: StopPlan) -> dict[str, object]:
         "not_checked": plan.unchecked,
         "assumed": plan.assumed,
         "commands": {
-            name: [{"command": command, "node": node or None} for command, node in commands]
-            for name, commands in (("stop", plan.stop_commands), ("return", plan.return_commands))
+            "stop": _command_objects(plan.stop_commands),
+            "return": _command_objects(plan.return_commands),
         },
+        "if_refused": _command_objects(plan.retreat_commands),
     }
+
+
+def _command_objects(commands: Sequence[StopCommand]) -> list[dict[str, str | None]]:
+    return [{"command": command, "node": node or None} for command, node in commands]
 
 
 def _reasons(plan: StopPlan) -> Sequence[str]:
@@ -106,8 +123,9 @@ def _headline(plan: StopPlan) -> str:
         return f"no: do not stop {nodes} now"
     if plan.answer is StopAnswer.UNKNOWN:
         return f"cannot tell whether {nodes} may be stopped"
-    text = "yes, with these moves" if plan.answer is StopAnswer.MOVES else "yes"
-    text += f": {nodes} may be stopped" + ("" if plan.live else ", as far as the input shows")
+    moves = "with these moves" if plan.answer is StopAnswer.MOVES else "without any move"
+    text = f"{_what_was_shown(plan)}: {nodes} may be stopped, {moves}"
+    text += "" if plan.live else ", as far as the input shows"
     unseen = {node for change in plan.changes if change.unknown for node in change.nodes}
     if unseen:
         text += f" ({listed(sorted(unseen))} not examined)"
@@ -119,6 +137,13 @@ def _headline(plan: StopPlan) -> str:
     if plan.restarted_on_return:
         return f"{text}; but resources will restart when you bring {nodes} back"
     return text
+
+
+def _what_was_shown(plan: StopPlan) -> str:
+    if plan.is_tried:
+        return f"yes, tried with {quoted(plan.tried, MAX_LISTED)}"
+    partly = f" with {quoted(plan.untried, MAX_LISTED)}" if plan.tried else ""
+    return f"no obstacle found; not tried{partly}"
 
 
 def _rows(plan: StopPlan, verbose: bool) -> Iterator[Row]:
@@ -159,7 +184,7 @@ def _resource_rows(changes: Sequence[ResourceChange], most: int) -> Iterator[Row
     """Yields one row for all resources to which the same happens."""
     alike: dict[object, list[ResourceChange]] = {}
     for change in changes:
-        key = change.action, change.nodes, change.can_take_over, change.replica_current
+        key = change.action, change.nodes, change.can_take_over, _evidence(change)
         alike.setdefault(key, []).append(change)
     for group in alike.values():
         first = group[0]
@@ -177,12 +202,15 @@ def _evidence(change: ResourceChange) -> str:
         return ", but would not work" if change.action == "continue" else ", which cannot take over"
     if change.doubts:
         return ", where it may not work"
+    if change.is_tried and not change.unknown:
+        current = "whose replica is current and" if change.replica_current else "where it"
+        return f", {current} has answered a request"
     if change.action in ("down", "unmanaged", "continue"):
         return ""
     # What restarts in a guest is never checked.
     if change.unknown or (change.action == "restart" and change.unchecked):
         return " (not checked)"
-    return ", whose replica is current" if change.replica_current else ", which passes the checks"
+    return ", whose replica is current; not tried" if change.replica_current else "; not tried"
 
 
 def _reboot_rows(reboot: Reboot) -> Iterator[Row]:
@@ -199,11 +227,26 @@ def _reboot_rows(reboot: Reboot) -> Iterator[Row]:
 
 
 def _procedures(plan: StopPlan) -> Iterator[tuple[str, Sequence[StopCommand]]]:
-    if plan.stop_commands:
-        yield "before the work:", plan.stop_commands
-        yield "afterwards:", plan.return_commands
+    if plan.standby_commands:
+        yield "before the work:", plan.standby_commands
+        yield _request_title(plan), plan.request_commands
+        yield "if the services work:", plan.shutdown_commands
+        yield "if not, bring them back instead:", plan.retreat_commands
+        yield "after the work:", plan.return_commands
+    elif plan.shutdown_commands:
+        yield "before the work:", plan.shutdown_commands
+        yield "after the work:", plan.return_commands
     elif plan.next_command:
         yield "next:", [StopCommand(plan.next_command)]
+
+
+def _request_title(plan: StopPlan) -> str:
+    asked = {result.resource for result in plan.requests.results}
+    if not plan.request_commands:
+        return "then try the services as a client (no request is set in services.toml)"
+    if plan.live and (others := [id_ for id_ in plan.untried if id_ not in asked]):
+        return f"then try {quoted(others, MAX_LISTED)} as a client, and the other services with:"
+    return "then try the services:"
 
 
 def _command_line(command: StopCommand) -> str:
