@@ -112,6 +112,14 @@ class AbsenceCase(NamedTuple):
         return bool(self.absence.first("watchdog-reset") or awaited or probably_reset)
 
     @property
+    def is_only_requested(self) -> bool:
+        """Returns whether somebody has asked for a fencing, as in a test, and nothing shows that it took
+        place or that the node has left."""
+        kinds = {mark.kind for mark in self.absence.marks}
+        is_asked = kinds <= {"fence-requested", "fence-device-result", "not fenced"}
+        return is_asked and bool(self.fencing.client) and not self.fencing.success
+
+    @property
     def missing_logs(self) -> tuple[str, ...]:
         """Returns `(node,)` if the node's log is missing for the onset, or else an empty tuple."""
         index, node, time = self.events, self.node, self.onset

@@ -88,12 +88,12 @@ def explain_absence(index: EventIndex, absence: Absence) -> ExplainedAbsence:
         open_questions=cause.open_questions,
         logs_wanted_from=cause.logs_wanted_from,
         advice=(
-            *failure_advice(record),
+            *failure_advice(record, is_lost=not case.is_only_requested),
             *_fencing_setup_advice(case, cause),
             *cause.advice,
         ),
         fenced=(node,) if _is_fenced(case, cause) else (),
-        lost=(node,),
+        lost=() if case.is_only_requested else (node,),
         absent=(node,) if _stays_out(case, cause) else (),
     )
     return ExplainedAbsence(
@@ -138,6 +138,8 @@ def _stays_out(case: AbsenceCase, cause: AbsenceCause) -> bool:
     """Returns whether the absence lasts to the end of the logs, without any attempt to start the node's
     cluster software again."""
     absence = case.absence
+    if case.is_only_requested:
+        return False
     # Pacemaker starts its other daemons again by itself.
     if all(
         mark.kind == "daemon-died"

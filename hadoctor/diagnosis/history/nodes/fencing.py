@@ -55,9 +55,14 @@ class FencingRecord(NamedTuple):
         return self.device_success or self.announcement
 
     @property
+    def refusal(self) -> NodeEvent | None:
+        """Returns the first announcement that the fencing failed."""
+        return next((failure for failure in self.failures if failure.kind == "not fenced"), None)
+
+    @property
     def client(self) -> str:
         """Returns the program that requested the fencing, or an empty string if that was the scheduler."""
-        first = self.request or self.announcement
+        first = self.request or self.announcement or self.refusal
         client = first.get("client") if first else ""
         return "" if client in CONTROLLER_CLIENTS else client
 
@@ -65,7 +70,8 @@ class FencingRecord(NamedTuple):
     def requester(self) -> str:
         """Returns the node on which the fencing was requested, or an empty string."""
         first = self.request or self.decision
-        return first.node if first else self.announcement.get("asker") if self.announcement else ""
+        result = self.announcement or self.refusal
+        return first.node if first else result.get("asker") if result else ""
 
     def reason_field(self, field: str) -> str:
         """Returns a field of the scheduler's reason for the fencing. It is empty unless the reason is of that
@@ -192,15 +198,15 @@ def failure_clause(record: FencingRecord) -> str:
     return ""
 
 
-def failure_advice(record: FencingRecord) -> Iterator[str]:
-    """Yields advice for a fencing that failed."""
+def failure_advice(record: FencingRecord, *, is_lost: bool) -> Iterator[str]:
+    """Yields advice for a fencing that failed. Recovery only waits for it if the node `is_lost`."""
     # The field `missing` is set if the fencer has found no device for the node.
     if any(failure.get("missing") for failure in record.failures):
         listing = sh("stonith_admin --list {}", record.target)
         yield f"make sure that a working fence device covers {record.target}: {listing}"
     elif record.failures:
         yield "check the fence device, and add a second fencing level"
-    if record.failures and not record.success:
+    if is_lost and record.failures and not record.success:
         confirm = sh("stonith_admin --confirm {}", record.target)
         yield f"if recovery is still blocked, switch {record.target} off, and only then run: {confirm}"
 

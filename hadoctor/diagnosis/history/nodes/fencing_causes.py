@@ -40,7 +40,8 @@ def explain_ordered_fencing(case: AbsenceCase) -> AbsenceCause | None:
         )
         if time <= latest and not (split and fencing.request and time >= split.time):
             where = fencing.requester and f" on {fencing.requester}"
-            return _describe_request(case, time, f"{fencing.client}{where} requested it")
+            what = "it" if case.name_or_it != node else f"the fencing of {node}"
+            return _describe_request(case, time, f"{fencing.client}{where} requested {what}")
     return None
 
 
