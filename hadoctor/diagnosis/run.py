@@ -23,6 +23,7 @@ from hadoctor.diagnosis.hints.changes import with_changes
 from hadoctor.diagnosis.incident_causes import with_incidents
 from hadoctor.diagnosis.planned_states import planned_states
 from hadoctor.diagnosis.recent_incidents import find_history
+from hadoctor.diagnosis.rejected_files import with_rejections_as_evidence
 from hadoctor.diagnosis.related_incidents import related_incident
 from hadoctor.diagnosis.root_causes.grouping import group_by_cause
 from hadoctor.diagnosis.root_causes.located import finding_key
@@ -163,6 +164,7 @@ def explain_report(report: Report, snapshots: Snapshots, history: History | None
     """Returns the report with its findings arranged as causes, including incidents, advice and hints."""
     roster = Roster(snapshots.members, [host.name for host in snapshots.unreachable])
     causes, infos = group_by_cause(report.findings, roster)
+    causes = with_rejections_as_evidence(causes, snapshots)
     causes = [with_advice(cause, snapshots) for cause in causes]
     causes, account = with_incidents(causes, history or find_history(snapshots), snapshots, roster)
     causes = with_differences(with_changes(causes, snapshots), snapshots)

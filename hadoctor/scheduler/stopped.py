@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple
 
 from hadoctor.facts.down_explainer import DownExplainer
-from hadoctor.facts.logs.agent_output import informative_reason
+from hadoctor.facts.node.action_failures import headline_of
 from hadoctor.facts.node.cluster import ClusterState, Failure, without_instance_number
 from hadoctor.facts.reasons import NOT_SEARCHED, Reasons, WhyDownQuestion
 from hadoctor.facts.waits import WaitFinder
@@ -73,10 +73,10 @@ def explain_stopped(
 
 def failure_reason(failure: Failure) -> str:
     """Returns why an action failed: what its node has logged, or else what Pacemaker knows."""
-    reason = informative_reason(failure.reason)
-    if failure.logged and (failure.by_service or not reason):
-        return f'it logged "{failure.logged[0]}"'
-    return reason or failure.meaning
+    headline = headline_of(failure)
+    if headline and headline.is_logged:
+        return f'it logged "{headline.line}"'
+    return headline.line if headline else failure.meaning
 
 
 def explain_by_failures(

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.failed_actions import STOPPED
 from hadoctor.facts.logs.quoting import quote_line
+from hadoctor.facts.node.action_failures import headline_of, leading_failure
 from hadoctor.facts.node.cluster import Failure, without_instance_number
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence
@@ -20,24 +21,23 @@ def with_agent_error(
     action, also in the message. `mentioned_nodes` is as for `describe_failure`.
 
     Many agents give Pacemaker no reason for a failure, or only a symptom."""
-    # Failures for which the service itself logged an error come first: a failed stop often only follows from
-    # a failed start, whose log has the cause.
-    for failure in sorted(failures, key=lambda failure: not failure.by_service):
-        if failure.logged:
-            at = evidence(failure.log, " | ".join(failure.logged))
-            note = Note(at, f"logged by the failed {failure.task} on {failure.node}")
-            if failure.ending:
-                note = Note(at, f"logged on {failure.node} before the monitor failed")
-            if failure.ending == STOPPED:
-                message = f"{finding.message}; someone had stopped it outside the cluster"
-                finding = finding._replace(message=message, common=finding.message)
-            else:
-                program = "the service" if failure.by_service else "its agent"
-                source = program if failure.node == mentioned_nodes else failure.node
-                common = finding.common or finding.message
-                quoted = finding.quoting(source, quote_line(failure.logged[0]))
-                finding = quoted._replace(common=common)
-            return finding._replace(notes=(note, *finding.notes))
+    failure = leading_failure(failures)
+    if failure and failure.logged:
+        at = evidence(failure.log, " | ".join(failure.logged))
+        note = Note(at, f"logged by the failed {failure.task} on {failure.node}")
+        if failure.ending:
+            note = Note(at, f"logged on {failure.node} before the monitor failed")
+        headline = headline_of(failure)
+        if failure.ending == STOPPED:
+            message = f"{finding.message}; someone had stopped it outside the cluster"
+            finding = finding._replace(message=message, common=finding.message)
+        # The message already has the exit reason.
+        elif headline and headline.is_logged:
+            program = "the service" if failure.by_service else "its agent"
+            source = program if failure.node == mentioned_nodes else failure.node
+            common = finding.common or finding.message
+            finding = finding.quoting(source, quote_line(headline.line))._replace(common=common)
+        return finding._replace(notes=(note, *finding.notes))
     unexplained = {
         (without_instance_number(failure.resource), failure.task.replace("probe", "monitor"))
         for failure in failures

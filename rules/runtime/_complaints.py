@@ -6,15 +6,20 @@ such as the name of a resource."""
 import time
 from collections.abc import Iterator, Mapping
 
-from hadoctor.facts.logs.complaints import UNKNOWN_AGENT_ERROR, Complaint
-from hadoctor.facts.logs.explanations import (
-    MessageExplanation,
-    advice_for_service_error,
-    explain_kind,
-    explain_message,
+from hadoctor.facts.logs.catalogue import message_kinds
+from hadoctor.facts.logs.complaints import (
+    RELATED_SECONDS,
+    UNKNOWN_AGENT_ERROR,
+    UNKNOWN_ERROR,
+    Complaint,
+    RejectedFile,
 )
+from hadoctor.facts.logs.explanations import NODE_PLACEHOLDER, MessageExplanation, explain_kind
 from hadoctor.facts.logs.failed_actions import STOPPED
-from hadoctor.facts.logs.quoting import quote_line
+from hadoctor.facts.logs.headline import choose_headline, is_general
+from hadoctor.facts.logs.quoting import strip_log_prefix
+from hadoctor.facts.logs.remedies import system_error_in
+from hadoctor.facts.logs.trouble import Trouble, trouble_in
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
@@ -34,11 +39,58 @@ LAYERS = (
 
 
 def known_complaints(log: Log) -> Iterator[tuple[Complaint, MessageExplanation]]:
-    """Yields the error messages that hadoctor knows, each with its explanation. Skips mere hints."""
-    for complaint in log.complaints:
-        meaning = explain_kind(complaint.kind, complaint.values, log.names)
-        if meaning:
+    """Yields the error messages that hadoctor knows, each with its explanation. Skips mere hints.
+
+    A general message gives no reason if a specific error does: it then only shows what it would cause."""
+    meanings = (
+        (entry, explain_kind(entry.kind, entry.values, log.names)) for entry in log.complaints
+    )
+    known = [(complaint, meaning) for complaint, meaning in meanings if meaning]
+    specific: dict[str, Condition] = {}
+    for complaint, meaning in known:
+        resource = complaint.values.get("resource", "")
+        causes = Condition.NONE if _is_general(complaint) else meaning.causes
+        if complaint.values.get("logged"):
+            causes = Condition.RESOURCE_DOWN
+        specific[resource] = specific.get(resource, Condition.NONE) | causes
+    leads = [complaint for complaint in log.complaints if complaint.kind == UNKNOWN_ERROR]
+    for complaint, meaning in known:
+        if not _is_general(complaint):
             yield complaint, meaning
+            continue
+        resource = complaint.values.get("resource", "")
+        explained = specific[resource] | specific.get("", Condition.NONE)
+        if any(precedes(lead, complaint) for lead in leads):
+            explained = meaning.causes
+        shown = meaning.causes & explained
+        yield (
+            complaint,
+            meaning._replace(causes=meaning.causes & ~shown, shows=meaning.shows | shown),
+        )
+
+
+def _is_general(complaint: Complaint) -> bool:
+    """Returns whether a message only says that something has failed, and has no headline."""
+    kind = message_kinds().get(complaint.kind)
+    return bool(
+        kind
+        and kind.is_general
+        and not complaint.values.get("logged")
+        and not system_error_in(complaint.line)
+    )
+
+
+def precedes(lead: Complaint, complaint: Complaint) -> bool:
+    """Returns whether an error that hadoctor does not know is the reason for a general message of a daemon:
+    the same program, or the agent of the failed fencing, has logged it just before."""
+    if "resource" in complaint.values or not _is_general(complaint):
+        return False
+    if not 0 <= complaint.first - lead.last <= RELATED_SECONDS or is_general(lead.values["text"]):
+        return False
+    if "target" in complaint.values:
+        return "fence_" in lead.line
+    program = lead.line.partition(": ")[0]
+    return trouble_in(lead.line) >= Trouble.FAILURE and complaint.line.startswith(f"{program}: ")
 
 
 def complaint_finding(complaint: Complaint, meaning: MessageExplanation, log: Log) -> Finding:
@@ -52,7 +104,8 @@ def complaint_finding(complaint: Complaint, meaning: MessageExplanation, log: Lo
         event for event in log.events if event.kind == "started" and event.time > complaint.last
     )
     recovered = any(event.values.get("resource") == resource for event in started)
-    finding = Finding(
+    scope = message_kinds()[complaint.kind].rejected_scope
+    return Finding(
         # The message of a resource or fencing target gets no count, which would mislead: several nodes log
         # the same failure, and the scheduler repeats it.
         meaning.sentence + ("" if resource or target else _describe_repeats(complaint)),
@@ -60,44 +113,53 @@ def complaint_finding(complaint: Complaint, meaning: MessageExplanation, log: Lo
         notes=tuple(_last_messages(resource, meaning, log)),
         why=f"'{resource}' has started again since" if recovered else "",
         severity=Severity.ERROR if meaning.causes and not recovered else Severity.WARNING,
-        fix=guided(meaning.next_step),
+        fix=guided(meaning.next_step) if meaning.next_step else None,
         about=(*(resources(resource) if resource else ()), *((node(target),) if target else ())),
+        data=RejectedFile(scope) if scope else None,
         layer=next((layer for mask, layer in LAYERS if mask & conditions), "corosync"),
         causes=meaning.causes,
         shows=conditions,
     )
-    return _with_service_error(finding, complaint.values)
 
 
-def _with_service_error(finding: Finding, values: Mapping[str, str]) -> Finding:
-    """Returns the finding about a failed action with what its service has logged, which outranks the exit
-    code and the exit reason.
+def with_headline(
+    meaning: MessageExplanation, values: Mapping[str, str], *, is_in_status: bool
+) -> MessageExplanation:
+    """Returns the explanation of a failed action by its headline, which `values` has as "logged".
 
-    In `values`, "logged" is the line of the service, "where" the node, and "ending" says whether the service
-    was stopped or has crashed."""
-    if not values.get("logged") or explain_message(values["logged"], values["resource"]):
-        return finding
-    resource, where, line = values["resource"], values["where"], values["logged"]
-    message = f"the {values['task']} of '{resource}' failed on {where}: {quote_line(line)}"
-    if values["ending"] == STOPPED:
-        message = (
-            f"someone stopped '{resource}' on {where} outside the cluster at {values['logged_at']};"
-            " it did not crash"
+    If the status lists the failure, the finding about the status quotes the same line, so a mere result
+    stays its consequence."""
+    resource, line, ending = values["resource"], values["logged"], values["ending"]
+    where = values["where"] or values.get(NODE_PLACEHOLDER, "")
+    place = f" on {where}" if where else ""
+    action = f"the {values['task']} of '{resource}'" if values["task"] else f"'{resource}'"
+    outcome = "timed out" if values.get("timed_out") else "failed"
+    sentence = f'{action} {outcome}{place}: "{strip_log_prefix(line)}"'
+    causes = meaning.causes
+    if ending == STOPPED:
+        when = values["logged_at"] and f" at {values['logged_at']}"
+        sentence = (
+            f"someone stopped '{resource}'{place} outside the cluster{when}; it did not crash"
         )
-    return finding._replace(
-        message=message,
-        at=evidence(f"the log at {values['logged_at']}", line),
-        notes=(Note(finding.at, "the result"),),
-        fix=guided(advice_for_service_error(line, values["ending"], where)),
+    elif not is_in_status:
+        causes |= Condition.RESOURCE_DOWN
+    headline = choose_headline((line,), "", resource, where, by_service=True, ending=ending)
+    return meaning._replace(
+        sentence=sentence,
+        next_step=headline.advice if headline else "",
+        causes=causes,
+        shows=meaning.shows | Condition.RESOURCE_FAULTY,
     )
 
 
 def quote_complaint(complaint: Complaint) -> Span:
     """Returns the log line of a message as evidence."""
-    when = (
-        time.strftime(" at %b %d %H:%M:%S", time.gmtime(complaint.last)) if complaint.last else ""
-    )
-    return evidence(f"the log{when}", complaint.line)
+    return evidence(origin_of(complaint), complaint.line)
+
+
+def origin_of(complaint: Complaint) -> str:
+    when = time.strftime(" at %b %d %H:%M:%S", time.gmtime(complaint.last))
+    return f"the log{when}" if complaint.last else "the log"
 
 
 def _last_messages(resource: str | None, meaning: MessageExplanation, log: Log) -> Iterator[Note]:
@@ -112,7 +174,7 @@ def _last_messages(resource: str | None, meaning: MessageExplanation, log: Log) 
             and resource
             and logged.values.get("resource") == resource
         ):
-            yield Note(quote_complaint(logged), f"its agent logged: {logged.values.get('text')}")
+            yield Note(quote_complaint(logged), "logged by its agent")
     if meaning.shows & Condition.FENCING_BROKEN:
         for symptom in log.symptoms:
             if symptom.kind == "fence-agent":

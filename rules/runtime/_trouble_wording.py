@@ -6,18 +6,16 @@ from collections.abc import Callable
 
 from hadoctor.command import sh
 from hadoctor.facts.logs.agent_output import informative_reason
-from hadoctor.facts.logs.explanations import (
-    MessageExplanation,
-    advice_for_service_error,
-    explain_message,
-)
 from hadoctor.facts.logs.failed_actions import CRASHED, STOPPED
+from hadoctor.facts.logs.headline import Headline
 from hadoctor.facts.logs.quoting import quote_line
 from hadoctor.facts.node.action_failures import (
     FailedOn,
     effective_exit_code,
     explain_exit_code,
+    headline_of,
     lacks_agent,
+    leading_failure,
     merge_failures,
     summarize_failure,
 )
@@ -31,6 +29,7 @@ from hadoctor.thing import resources
 from ._status_evidence import crm_mon_evidence
 from ._trouble import NO_PERMISSION, ResourceTrouble
 
+NOT_INSTALLED = 5
 PACKAGES = {
     "ocf:heartbeat": "resource-agents",
     "ocf:linbit": "drbd-pacemaker or drbd-utils",
@@ -85,15 +84,16 @@ def trouble_finding(
         for record in records
     )
     cleanup = sh("crm_resource --cleanup --resource={}", trouble.instances.id)
-    explanation = _explanation(trouble)
-    cause = (
-        explanation.sentence if explanation else explain_exit_code(failures[0]) if failures else ""
-    )
+    lead = leading_failure(trouble.failures)
+    headline = _headline(trouble)
+    explanation = headline.meaning if headline else None
+    cause = explain_exit_code(failures[0]) if failures else ""
+    if explanation:
+        cause = explanation.sentence
+    elif lead and headline and _outranks_exit_code(headline, lead):
+        cause = _CAUSE_BY_SERVICE_ENDING.get(lead.ending, "")
     explains_stop = not trouble.instances.nodes and (explanation or any(map(lacks_agent, failures)))
     shown_failures = failures if trouble.pasted else failures[:1]
-    # An error that the service itself logged outranks the exit code.
-    if shown_failures and shown_failures[0].by_service and not explanation:
-        cause = _CAUSE_BY_SERVICE_ENDING.get(shown_failures[0].ending, "")
     clauses = "; ".join(map(describe, shown_failures))
     finding = Finding(
         f"{message}: {clauses}" if shown_failures else message,
@@ -129,44 +129,43 @@ def trouble_finding(
     return finding
 
 
-def _explanation(trouble: ResourceTrouble) -> MessageExplanation | None:
-    """Returns the explanation of the first failure, if hadoctor knows its message.
+def _headline(trouble: ResourceTrouble) -> Headline | None:
+    """Returns the headline of the leading failure. An exit reason applies to all nodes that gave it."""
+    lead = leading_failure(trouble.failures)
+    return lead and headline_of(lead if lead.logged else merge_failures(trouble.failures)[0])
 
-    What the agent logged comes before its exit reason, because it is closer to the cause. An error of the
-    service itself outranks both."""
-    explanations = (
-        explain_message(line, trouble.instances.id, failure.node)
-        for failure in merge_failures(trouble.failures)[:1]
-        for line in (
-            failure.logged[:1] if failure.by_service else (*failure.logged, failure.reason)
-        )
-        if line
-    )
-    return next(filter(None, explanations), None)
+
+def _outranks_exit_code(headline: Headline, failure: Failure) -> bool:
+    """Returns whether a headline makes the usual meaning of the exit code pointless. Agents return "not
+    installed" for many other reasons."""
+    is_vague = failure.code == NOT_INSTALLED and not lacks_agent(failure)
+    return failure.by_service or (headline.is_specific and is_vague)
 
 
 def _correction(trouble: ResourceTrouble) -> str:
-    """Returns what to do before the cleanup."""
+    """Returns what to do before the cleanup. It follows from the headline, and from the exit code only if no
+    line says more."""
     name = trouble.instances.first.agent or trouble.agent
     agent = name.split(":")
-    usual_advice = explanation.next_step if (explanation := _explanation(trouble)) else ""
-    for failure in (failure for failure in trouble.failures if failure.by_service):
-        advice = advice_for_service_error(
-            failure.logged[0], failure.ending, failure.node, usual_advice
-        )
+    lead = leading_failure(trouble.failures)
+    headline = _headline(trouble)
+    if lead and headline and headline.advice:
         # This node cannot read the logs of the others, so their cause may differ.
         nodes_failing_alike = dict.fromkeys(
             other.node
             for other in trouble.failures
-            if other.node != failure.node and other.task == failure.task != "monitor"
+            if other.node != lead.node and other.task == lead.task != "monitor"
         )
-        return (
-            f"{advice}, and check the same on {listed(nodes_failing_alike)}"
-            if nodes_failing_alike
-            else advice
-        )
-    if usual_advice:
-        return usual_advice
+        if nodes_failing_alike and lead.logged:
+            return f"{headline.advice}, and check the same on {listed(nodes_failing_alike)}"
+        return headline.advice
+    if (
+        headline
+        and headline.is_specific
+        and headline.is_logged
+        and not trouble.instances.is_fencing
+    ):
+        return "correct the cause"
     if nodes_without_agent := [
         failure.node for failure in trouble.failures if lacks_agent(failure)
     ]:

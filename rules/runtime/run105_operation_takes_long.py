@@ -31,8 +31,8 @@ If the service always needs that long, as large databases and virtual machines d
 * crm_mon of 2.1.5, with the agent Delay
 """
 
-from hadoctor.facts.logs.explanations import advice_for_service_error
 from hadoctor.facts.logs.quoting import quote_line
+from hadoctor.facts.logs.remedies import advice_for_service_error
 from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.wording import evidence
@@ -60,7 +60,7 @@ def operation_takes_long(cluster: ClusterState) -> Findings:
             if operation.logged:
                 message += f"; it logged {quote_line(operation.logged[0])}"
                 # The empty string stands for how the service ended, which does not apply here.
-                step = advice_for_service_error(operation.logged[0], "", operation.node)
+                step = advice_for_service_error(operation.logged[0], "", operation.node) or step
                 at = evidence(operation.log, " | ".join(operation.logged))
                 notes.append(Note(at, f"logged on {operation.node} since then"))
             yield Finding(

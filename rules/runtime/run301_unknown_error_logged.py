@@ -6,7 +6,8 @@ Pasted text has lines that look like trouble and that hadoctor does not know, an
 
 Such a text cannot be called normal. A line looks like trouble if its level is warning or above, or if it has a word of
 failure, whichever program wrote it. The best lead is the earliest of the most severe lines, as later ones tend to follow
-from it. For a resource's agent, the best lead is its exit reason, or else its first error.
+from it. Lines that only say that something has failed come last. For a resource's agent, the best lead is its first
+specific error. There is a fix only if the line itself says what is wrong, such as a full disk.
 
 ## When to ignore it
 
@@ -32,21 +33,25 @@ If the cluster works. Many warnings, and some errors, are harmless.
 * the log levels of corosync, Pacemaker, sbd and the resource agents
 """
 
-from hadoctor.command import sh
 from hadoctor.facts import Unknown
+from hadoctor.facts.logs.agent_output import EXIT_REASON
 from hadoctor.facts.logs.catalogue import match_line
 from hadoctor.facts.logs.complaints import (
     MAX_UNRECOGNISED_LINES,
     UNKNOWN_AGENT_ERROR,
     is_unrecognised,
 )
+from hadoctor.facts.logs.explanations import NODE_PLACEHOLDER
+from hadoctor.facts.logs.remedies import advice_for_service_error
 from hadoctor.facts.logs.trouble import Trouble, is_from_cluster, trouble_in
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
+from hadoctor.thing import resources
 
-from ._complaints import known_complaints, quote_complaint
+from ._complaints import known_complaints, origin_of, precedes, quote_complaint
 
 DAEMON_DOWN = Condition.COROSYNC_DOWN | Condition.PACEMAKER_DOWN | Condition.SBD_DOWN
 EXIT_WINDOW_SECONDS = 10.0
@@ -78,35 +83,42 @@ def unknown_error_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
     ]
     if not unrecognised:
         return
+    # An error that explains a general message is a better lead than any other.
+    unrecognised.sort(key=lambda lead: not any(precedes(lead, later) for later, _ in known))
     lead, *others = unrecognised[:MAX_UNRECOGNISED_LINES]
     text, resource = lead.values.get("text", ""), lead.values.get("resource", "")
-    # If a daemon went down right after the message, the message counts as the cause of that, unless it
-    # comes from systemd, which only reports the same exit.
-    conditions = (
-        later.shows
-        for complaint, later in known
-        if 0 <= complaint.first - lead.last <= EXIT_WINDOW_SECONDS
-        and not lead.line.startswith("systemd")
-    )
-    daemon_down = next(filter(None, (shows & DAEMON_DOWN for shows in conditions)), Condition.NONE)
+    effects = Condition.NONE
+    for complaint, later in known:
+        # If a daemon went down right after the message, the message counts as the cause of that, unless it
+        # comes from systemd, which only reports the same exit.
+        is_before = 0 <= complaint.first - lead.last <= EXIT_WINDOW_SECONDS
+        if precedes(lead, complaint):
+            effects |= later.shows
+        elif is_before and not lead.line.startswith("systemd"):
+            effects |= later.shows & DAEMON_DOWN
+    trouble = trouble_in(lead.line)
+    what = "this error" if trouble >= Trouble.ERROR else "this line"
     if resource:
         what = f"an error of the agent of '{resource}'"
-        command = sh("crm_resource --resource={} --force-check -V", resource)
-        advice = f"run the action by hand to see more: {command}"
-    else:
-        what = "this error" if trouble_in(lead.line) >= Trouble.ERROR else "this line"
-        advice = "read the lines before and after it, and search for the message"
+    is_error = any(
+        trouble_in(quoted.line) >= Trouble.FAILURE or EXIT_REASON in quoted.line
+        for quoted in (lead, *others)
+    )
+    why = ""
+    # `hadoctor history` may know one of the lines, as an event without a reason.
+    if not resource and any(any(match_line(quoted.line, "history")) for quoted in (lead, *others)):
+        why = "the text does not show whether this was intended, or what led to it"
+    elif not is_error and trouble:
+        why = "hadoctor does not know this warning, so it may be harmless"
+    advice = advice_for_service_error(text, "", lead.values.get(NODE_PLACEHOLDER, ""))
     yield Finding(
         f"the best lead is {what}: {text}",
-        at=quote_complaint(lead),
+        at=evidence(origin_of(lead)),
         notes=tuple(Note(quote_complaint(other), "also not understood") for other in others),
-        # `hadoctor history` may know one of the lines, as an event without a reason.
-        why="the text does not show whether this was intended, or what led to it"
-        if not resource
-        and any(any(match_line(quoted.line, "history")) for quoted in (lead, *others))
-        else "hadoctor does not know this message, so it may be harmless",
-        fix=guided(advice),
+        why=why,
+        fix=guided(advice) if advice else None,
+        about=resources(resource) if resource else (),
         layer="resources" if resource else "",
-        causes=daemon_down,
-        shows=daemon_down,
+        causes=effects,
+        shows=effects,
     )

@@ -146,14 +146,14 @@ def test_the_first_unknown_error_is_the_lead(diagnosed):
     assert "hunter2" not in json.dumps(found)
 
 
-def test_a_failed_action_quotes_the_last_error_of_its_agent(diagnosed):
+def test_a_failed_action_quotes_the_first_specific_error_of_its_agent(diagnosed):
     (found,) = diagnosed(
         "00:01 a Shop(app)[9]: ERROR: retrying",
         "00:02 a Shop(app)[9]: ERROR: the licence has expired",
         "00:02 a crmd[7]: notice: Result of start operation for app on a: 1 (unknown error)",
     )
-    assert found["message"] == "the start of 'app' failed on a: unknown error"
-    assert "the licence has expired" in json.dumps(found)
+    assert found["message"] == "the start of 'app' failed on a: \"the licence has expired\""
+    assert found["severity"] == "error"
 
 
 def test_three_copies_of_an_exit_reason_are_one_finding(diagnosed):

@@ -3,23 +3,20 @@
 from __future__ import annotations
 
 import re
-import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping
 from functools import lru_cache
 
+from hadoctor.collect.pasted.headlines import with_headlines
 from hadoctor.collect.pasted.readers.log import AGENT_LOG_TAG, CLUSTER_PROGRAMS
 from hadoctor.facts.logs.actions_in_text import (
     failed_executions,
-    logged_values,
     read_action_in_text,
     with_action_logs,
 )
 from hadoctor.facts.logs.catalogue import clues
 from hadoctor.facts.logs.complaints import (
-    Complaint,
     find_complaints,
     is_understood,
-    is_unrecognised,
 )
 from hadoctor.facts.logs.events import NodeLog, read_events
 from hadoctor.facts.logs.executions import FAILED_RESULT, Execution
@@ -27,7 +24,7 @@ from hadoctor.facts.logs.explanations import NODE_PLACEHOLDER
 from hadoctor.facts.logs.failed_actions import MAX_FAILURE_DELAY, ActionLog
 from hadoctor.facts.logs.records import Record, read_text_log
 from hadoctor.facts.logs.service_logs import service_time
-from hadoctor.facts.logs.trouble import TROUBLE_CLUES, is_from_cluster
+from hadoctor.facts.logs.trouble import TROUBLE_CLUES
 from hadoctor.facts.node.action_failures import failed_action, with_action_log
 from hadoctor.facts.node.cluster import ClusterState, Failure, without_instance_number
 from hadoctor.facts.node.log import Log
@@ -37,7 +34,9 @@ ORIGIN = "the pasted log"
 MAX_EXPLAINED_FAILURES = 20
 _RELEVANT_PROGRAM = re.compile(
     rf"/?(?:{CLUSTER_PROGRAMS})|chronyd|audit|httpd|apache|nginx|rpc\.idmapd|{AGENT_LOG_TAG}: "
+    "|haproxy: .{0,40}Server "
     "|emerg:|crit:|error:|warning:|notice:|Error:|ERROR:|Warning: Agent '"
+    "|.{1,450}: (?:bad interpreter|cannot execute): "
     r"|\S+: (?:Failure|State change failed): \("
     rf"|\S+: (?:(?:{CLUSTER_PROGRAMS})[\w-]*\.service: |Failed to start|Dependency failed)"
     "|systemd: Stopping (?:corosync-qdevice|Corosync Qdevice)"
@@ -57,11 +56,16 @@ def pasted_log(text: str, now: float, node: str = "") -> Log:
     log_events = tuple(read_events(ORIGIN, records, 0))
     end = max((record.time for record in records), default=0) or now
     log = Log(origins=(ORIGIN,), now=end, events=log_events, corosync_running=False, pasted=True)
+    complaints = with_headlines(
+        find_complaints(records, other_programs),
+        _action_logs(text, now),
+        lambda action: read_action_in_text(action, ORIGIN, _all_records(text, now)),
+    )
     node_complaints = (
         complaint._replace(
             values={**complaint.values, NODE_PLACEHOLDER: _affected_node(complaint.line) or node}
         )
-        for complaint in _with_service_errors(find_complaints(records, other_programs), text, now)
+        for complaint in complaints
     )
     return log.summarized()._replace(complaints=tuple(node_complaints))
 
@@ -99,47 +103,6 @@ def _action_logs(text: str, now: float) -> list[tuple[Execution, ActionLog]]:
         (run, read_action_in_text(run.action(), ORIGIN, records))
         for run in failed_executions(records)
     ]
-
-
-_RESULT_KINDS = (
-    "action-failed",
-    "agent-not-installed",
-    "action-timed-out",
-    "mysql-not-started",
-    "paf-not-started",
-    "postgres-not-started",
-)
-"""The kinds of messages that only say that an action failed."""
-
-
-def _with_service_errors(
-    complaints: Sequence[Complaint], text: str, now: float
-) -> Iterator[Complaint]:
-    """Yields the complaints. If a service has logged why an action on it failed, that error is added to the
-    `values` of the first complaint about the action, and the service's other lines of that time are left
-    out."""
-    explained = [(run, log) for run, log in _action_logs(text, now) if log.by_service]
-    unused = {
-        run.resource: (run, log) for run, log in reversed(_action_logs(text, now)) if log.lines
-    }
-    unused |= {run.resource: (run, log) for run, log in reversed(explained)}
-    for complaint in complaints:
-        resource = complaint.values.get("resource", "")
-        # Agents also return "not installed" for other reasons, so any message outranks that code.
-        if resource in unused and complaint.kind in (
-            _RESULT_KINDS if unused[resource][1].by_service else ("agent-not-installed",)
-        ):
-            run, log = unused.pop(resource)
-            when = time.strftime("%b %d %H:%M:%S", time.gmtime(log.lines[0].time or log.time))
-            action = {"task": run.task, "where": run.node, "logged_at": when}
-            yield complaint._replace(values={**complaint.values, **action, **logged_values(log)})
-        # An "unread" complaint only quotes a line that looks like trouble, but whose meaning is not known.
-        elif not (
-            is_unrecognised(complaint)
-            and not is_from_cluster(complaint.line)
-            and any(log.lines[0].time <= complaint.last <= run.ended for run, log in explained)
-        ):
-            yield complaint
 
 
 def with_logged_lines(state: ClusterState, node: str, text: str, now: float) -> ClusterState:

@@ -49,6 +49,9 @@ def _find_incidents(logs: Sequence[NodeLog], complete: bool) -> list[Incident]:
         ChangeIndex(logs, user_commands),
         FailureEvidence(logs, user_commands),
     )
+    for operation in resource_operations:
+        if operation.failure_text:
+            operation.agent_messages = evidence.agent_errors(operation)
     names = {action.resource for plan in scheduler_plans for action in plan.actions}
     devices = {name for name in names if any(part in name.lower() for part in _FENCE_DEVICE_WORDS)}
     devices |= {

@@ -12,9 +12,10 @@ These modules parse and search, on the node that has the log:
 These interpret the lines:
 
 * `catalogue` loads the known messages from `messages/`, and matches lines against them. `explanations`
-  says what a message means and what to do.
+  says what a message means, and `remedies` what to do about any line.
+* `headline` chooses the one line that says why an action failed, for all commands.
 * `events` turns records into events, which the fact `Log` keeps.
 * `complaints` finds what went wrong according to pasted lines, and `actions_in_text` why their actions
   failed.
-* `quoting` picks the line that a finding quotes, and `incidents` defines the results of `hadoctor
+* `quoting` picks the line of a daemon that a finding quotes, and `incidents` defines the results of `hadoctor
   history`."""

@@ -9,11 +9,18 @@ from collections.abc import Iterable, Sequence
 from hadoctor.facts.logs.denials import parse_denial
 from hadoctor.facts.logs.events import Event, NodeLog, shorten_and_mask
 from hadoctor.facts.logs.executions import Execution, executions
-from hadoctor.facts.logs.failed_actions import UNIT_STATES, ActionLog, FailedAction, LogRecords
+from hadoctor.facts.logs.failed_actions import (
+    FINAL_SECONDS,
+    UNIT_STATES,
+    ActionLog,
+    FailedAction,
+    LogRecords,
+)
 from hadoctor.facts.logs.failures import read_action
 from hadoctor.facts.logs.records import Record
 from hadoctor.facts.logs.service_logs import service_time
 from hadoctor.facts.logs.timestamps import DAY, QUARTER_HOUR
+from hadoctor.facts.logs.unit_runs import UNIT_FAILS, UNIT_STARTS
 from hadoctor.host_name import short_name
 
 MAX_EXPLAINED_ACTIONS = 20
@@ -59,12 +66,14 @@ def read_action_in_text(
     unit = re.compile(
         rf"(?<![\w@.-])(?:{re.escape(action.unit)}|Controlled {re.escape(stem)})(?![\w@-])"
     )
+    processes = _processes_of_unit(records, unit) if stem else set()
     journal = [
         record
         for record in records
         if record.is_from_shared_log
         and (
             record.program in names
+            or (record.program, record.pid) in processes
             or (stem and record.program == "systemd" and unit.search(record.line))
         )
     ]
@@ -81,6 +90,48 @@ def read_action_in_text(
     return masked_log(
         read_action(action, *logs, [LogRecords(origin, files)], [LogRecords(origin, denials)])
     )
+
+
+def _processes_of_unit(records: Sequence[Record], unit: re.Pattern[str]) -> set[tuple[str, str]]:
+    """Returns the program and process ID of each process that probably belongs to a unit, which `unit`
+    matches. The text of a journal names the program, such as python3, and not its unit.
+
+    Such a process logs last just before the unit fails, and not before it was started."""
+    first_line: dict[tuple[str, str], int] = {}
+    last_line: dict[tuple[str, str], int] = {}
+    runs: list[tuple[int, int]] = []
+    other_units, began = set(), -1
+    for number, record in enumerate(records):
+        if record.program != "systemd":
+            if record.is_from_shared_log and not (
+                _is_cluster_record(record) or _HOST_PROGRAM.match(record.program)
+            ):
+                first_line.setdefault((record.program, record.pid), number)
+                last_line[record.program, record.pid] = number
+        elif not unit.search(record.line):
+            other_units.update(_UNIT_NAME.findall(record.line))
+        elif UNIT_FAILS.search(record.line):
+            runs.append((began, number))
+            began = number
+        elif UNIT_STARTS.search(record.line) and (
+            began < 0 or "Starting " not in records[began].line
+        ):
+            began = number
+    return {
+        process
+        for process, last in last_line.items()
+        for began, ended in runs[-MAX_EXPLAINED_ACTIONS:]
+        if began < first_line[process] <= last < ended
+        and records[ended].time - records[last].time <= FINAL_SECONDS
+        and process[0] not in other_units
+    }
+
+
+_HOST_PROGRAM = re.compile(
+    r"(?i)systemd|sshd|sudo|su$|runuser|cron|audit|dbus|polkit|rsyslog|chronyd|ntpd|NetworkManager|pcsd"
+)
+"""Matches the programs that log on any host, whatever its resources are."""
+_UNIT_NAME = re.compile(r"(?<![\w.-])([\w.-]{1,100})(?:@[\w.-]{0,100})?\.service")
 
 
 def _is_cluster_record(record: Record) -> bool:
@@ -104,6 +155,8 @@ def _agent_in_log(action: FailedAction, records: Sequence[Record]) -> str:
             return f"ocf:heartbeat:{tag[1]}"
         if record.program == "systemd" and (named := _UNIT_OF_CLUSTER.match(record.line)):
             units[named[1]] = record.time
+        elif record.line.startswith(f"systemd: {action.resource}.service: Failed with result"):
+            units[action.resource] = record.time
     # The logs do not say which unit a resource manages: it has a similar name, or is the only one.
     alike = [unit for unit in units if unit.partition("@")[0].lower() in action.resource.lower()]
     # Without a similar name, a unit is only guessed if the exit reason is the state of a unit.
@@ -114,12 +167,14 @@ def _agent_in_log(action: FailedAction, records: Sequence[Record]) -> str:
 
 
 def logged_values(log: ActionLog) -> dict[str, str]:
-    """Returns the best line about an action as values for an event or a complaint. `logged` is its text,
-    `log` its origin, and `logged_before` the seconds until the result. `by_service` is "yes" if the service
-    itself wrote it. `ending` is "stopped" or "crashed" if the logs show how the service ended."""
+    """Returns the lines about an action as values for an event. `logged` is the text of the first, `log` its
+    origin, and `logged_before` the seconds until the result. `logged_later` has the further lines.
+    `by_service` is "yes" if the service itself wrote the first. `ending` is "stopped" or "crashed" if the
+    logs show how the service ended."""
     line = log.lines[0]
     return {
         "logged": line.text,
+        "logged_later": "\n".join(later.text for later in log.lines[1:]),
         "log": line.origin,
         "logged_before": f"{max(log.time - line.time, 0) if line.time else 0:.3f}",
         "by_service": "yes" if log.by_service else "",

@@ -74,6 +74,8 @@ class Wording(NamedTuple):
     has_own_rule="owned",
     quotes_other_program="quotes",
     context_lines="context",
+    is_general="general",
+    rejected_scope="rejects",
 )
 class MessageKind(NamedTuple):
     """An entry of the catalogue: one kind of log message.
@@ -131,6 +133,10 @@ class MessageKind(NamedTuple):
     """Whether a specific rule of the family RUN009 reports it, instead of the general rule RUN300."""
     retest: str = ""
     """What the daemon lacked: a value of `start_needs.Lack`, and a template for its subject."""
+    is_general: bool = False
+    """Whether it only says that something has failed, so that a specific error is its cause."""
+    rejected_scope: str = ""
+    """The kind of file that it reports as rejected: `corosync` or `pacemaker`."""
 
     @property
     def pattern(self) -> str:

@@ -26,9 +26,18 @@ from hadoctor.facts.logs.events import (
     shorten_and_mask,
 )
 from hadoctor.facts.logs.failed_actions import MAX_QUOTED_LINES
+from hadoctor.facts.logs.headline import choose_headline, is_general
 from hadoctor.facts.logs.quoting import strip_log_prefix
 from hadoctor.facts.logs.records import Record
-from hadoctor.facts.logs.trouble import Trouble, after_level, states_level, trouble_in
+from hadoctor.facts.logs.service_errors import SYSTEM_ERROR
+from hadoctor.facts.logs.service_logs import message_of, without_program
+from hadoctor.facts.logs.trouble import (
+    Trouble,
+    after_level,
+    is_from_cluster,
+    states_level,
+    trouble_in,
+)
 
 RELATED_SECONDS = 60.0
 """Seconds within which two messages belong together."""
@@ -63,6 +72,13 @@ class Complaint(NamedTuple):
     first: float = 0.0
     last: float = 0.0
     """Seconds since the epoch, as if the log were in UTC; 0 if it has no times."""
+
+
+class RejectedFile(NamedTuple):
+    """The data of a finding about a message which says that a configuration was rejected."""
+
+    scope: str
+    """The scope of the rules that check such a file."""
 
 
 def find_complaints(
@@ -158,7 +174,7 @@ def _is_expected(event: Event, kind: MessageKind) -> bool:
 
 def _unrecognised_complaints(records: Sequence[Record]) -> list[Complaint]:
     """Returns the lines that look like trouble, the earliest of the most severe first. The lines of a
-    resource's agent stay together, in the order of `rank_agent_lines`."""
+    resource's agent stay together, with their headline first."""
     distinct: dict[str, Record] = {}
     for record in sorted(records, key=lambda record: record.time or float("inf")):
         distinct.setdefault(re.sub(r"\d+", "", record.line), record)
@@ -184,12 +200,13 @@ def _unrecognised_complaints(records: Sequence[Record]) -> list[Complaint]:
         if resource not in worst_runs or trouble > worst_runs[resource][0]:
             quotes = [
                 _quote(UNKNOWN_AGENT_ERROR, run[output], output.text, resource)
-                for output in rank_agent_lines(list(run))
+                for output in _headline_first(rank_agent_lines(list(run)))
             ]
             worst_runs[resource] = trouble, next(iter(run.values())), quotes
     order = {id(record): position for position, record in enumerate(distinct.values())}
     suspects = sorted(
-        (*suspects, *worst_runs.values()), key=lambda suspect: (-suspect[0], order[id(suspect[1])])
+        (*suspects, *worst_runs.values()),
+        key=lambda suspect: (-_weight(*suspect), order[id(suspect[1])]),
     )
     quoted: Counter[str] = Counter()
     complaints: list[Complaint] = []
@@ -205,6 +222,29 @@ def _unrecognised_complaints(records: Sequence[Record]) -> list[Complaint]:
                 _quote(UNKNOWN_ERROR, record, strip_log_prefix(after_level(record.line)))
             )
     return complaints[: MAX_UNRECOGNISED_LINES * MAX_QUOTED_LINES]
+
+
+def _headline_first(lines: Sequence[AgentLine]) -> list[AgentLine]:
+    reason = next((line.text for line in lines if line.is_reason), "")
+    logged = [line.text for line in lines if line.text != reason]
+    headline = choose_headline(logged, reason, lines[0].resource, "")
+    return sorted(lines, key=lambda line: not headline or line.text != headline.line)
+
+
+def _weight(trouble: Trouble, record: Record, quotes: Sequence[Complaint]) -> float:
+    """Returns how good a lead a line is. One that names an error of the system counts as an error, whatever
+    its level. One that only says that something has failed comes after all other errors."""
+    if quotes or trouble < Trouble.WARNING:
+        return trouble
+    if is_general(_message(record)):
+        return min(trouble, Trouble.FAILURE - 0.5)
+    return max(trouble, Trouble.ERROR) if SYSTEM_ERROR.search(record.line) else trouble
+
+
+def _message(record: Record) -> str:
+    if record.is_from_shared_log and not is_from_cluster(record.line):
+        return message_of(without_program(record))
+    return strip_log_prefix(after_level(record.line))
 
 
 def _quote(kind: str, record: Record, text: str, resource: str = "") -> Complaint:

@@ -14,8 +14,8 @@ from hadoctor.condition import Condition
 from hadoctor.facts.logs.catalogue import match_line, message_kinds
 from hadoctor.facts.logs.denial_advice import advice_for_denial, describe_denial
 from hadoctor.facts.logs.denials import parse_denial
-from hadoctor.facts.logs.failed_actions import CRASHED, STOPPED
 from hadoctor.facts.logs.records import LINE_MAX
+from hadoctor.facts.logs.remedies import SYSTEM_ERRORS, system_error_in
 from hadoctor.phrase import listed
 
 _PLACEHOLDER = re.compile(r"\{(\w+)(?::(\w+))?\}")
@@ -92,23 +92,12 @@ def reports_loss_of_quorum(name: str) -> bool:
     )
 
 
-SYSTEM_ERRORS = {
-    "Read-only file system": "find out why it is read-only (dmesg; findmnt), and mount it writable",
-    "No space left on device": "free space or inodes: df -h; df -i",
-    "Disk quota exceeded": "free space, or raise the quota",
-    "Input/output error": "check the disk and its paths: dmesg",
-    "Too many open files": "raise the limit of open files, or find what keeps them open",
-    "Cannot allocate memory": "free memory, or raise the memory limit",
-}
-"""The errors of the kernel that have the same remedy whichever program logs them, with that remedy."""
-
-
 def with_system_error(meaning: MessageExplanation, name: str, line: str) -> MessageExplanation:
     """Returns the explanation of a line of the kind `name`, corrected by the kernel's error in that line.
 
     The advice of a kind is written for the usual reason of the message, so the remedy for the kernel's error
     replaces it. Nothing changes if the kind itself is about that error."""
-    error = next((text for text in SYSTEM_ERRORS if text in line), "")
+    error = system_error_in(line)
     if not error or error.lower() in f"{meaning.sentence} {message_kinds()[name].pattern}".lower():
         return meaning
     return meaning._replace(sentence=f"{meaning.sentence}: {error}", next_step=SYSTEM_ERRORS[error])
@@ -168,28 +157,3 @@ _FORMATTERS: dict[str, Callable[[str], str]] = {
     "links": partial(_format_numbers, "link", "links"),
 }
 """The formats of placeholders. `s` shows milliseconds as seconds, and `twice` also doubles them."""
-
-
-def advice_for_service_error(line: str, ending: str, node: str, usual: str = "") -> str:
-    """Returns what to do about a line that a service has logged on a node.
-
-    `ending` is STOPPED or CRASHED if it is known how the service ended. `usual` is the advice from the
-    catalogue of log messages, which is used unless the line names the file and line of the error."""
-    if ending == STOPPED:
-        return "put a resource into maintenance before you stop or restart its service by hand"
-    if denial := parse_denial(line):
-        return advice_for_denial(denial)
-    path = r"(?P<path>/[\w./+-]{1,200})"
-    forms = rf"{path}(?::|\"? line )(?P<line>\d{{1,6}})\b", rf"line (?P<line>\d{{1,6}}) of {path}"
-    for place in filter(None, (re.search(form, line) for form in forms)):
-        if not place["path"].endswith((".c", ".cc", ".py")):
-            setting = f"line {place['line']} of {place['path']}"
-            # If the error names a second file, such as a key, the setting itself may be right.
-            if set(re.findall(rf"[\"']{path}", line)) - {place["path"]}:
-                return f"on {node}, check the file that {setting} refers to, or correct that line"
-            return f"on {node}, correct {setting}"
-    if usual:
-        return usual
-    if ending == CRASHED:
-        return f"find out why the service died on {node}"
-    return f"on {node}, correct the error that the service has logged"

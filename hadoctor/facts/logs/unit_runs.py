@@ -19,8 +19,8 @@ from hadoctor.facts.logs.records import Record
 from hadoctor.facts.logs.service_errors import CRASH
 from hadoctor.facts.logs.service_logs import message_of, without_program
 
-_UNIT_FAILS = re.compile(r"Failed with result|Failed to start|Dependency failed")
-_UNIT_STARTS = re.compile(r"Start(?:ing|ed) (?!request)")
+UNIT_FAILS = re.compile(r"Failed with result|Failed to start|Dependency failed")
+UNIT_STARTS = re.compile(r"Start(?:ing|ed) (?!request)")
 _UNIT_ENDS = re.compile(r"Stopped |Deactivated successfully|Succeeded\.")
 _UNIT_STOPS = re.compile(r"Stopping ")
 
@@ -37,7 +37,7 @@ def unit_run(
     ends = [
         number
         for number, record in enumerate(records)
-        if _is_from_systemd(record, _UNIT_FAILS)
+        if _is_from_systemd(record, UNIT_FAILS)
         or (monitor and _is_from_systemd(record, _UNIT_ENDS))
     ]
     if action.timed_out or not ends:
@@ -51,7 +51,7 @@ def unit_run(
         end = ends[-1]
     if end is None or (when and abs(records[end].time - when) > MAX_FAILURE_DELAY):
         return [], ""
-    starts = [n for n in range(end) if _is_from_systemd(records[n], _UNIT_STARTS)]
+    starts = [n for n in range(end) if _is_from_systemd(records[n], UNIT_STARTS)]
     # A unit that systemd considers started at once logs "Starting", its first lines, and "Started".
     begin = starts[-1] if starts else 0
     if action.task == "start" and starts[1:] and "Starting " in records[starts[-2]].line:
@@ -62,7 +62,7 @@ def unit_run(
         stops = [record.time for record in run if _is_from_systemd(record, _UNIT_STOPS)]
         earliest = min([records[end].time - FINAL_SECONDS, *stops])
         run = [record for record in run if record.time >= earliest]
-    died = any(_is_from_systemd(record, _UNIT_FAILS) for record in run)
+    died = any(_is_from_systemd(record, UNIT_FAILS) for record in run)
     stopped = any(_is_from_systemd(record, _UNIT_STOPS) for record in run)
     return run, CRASHED if monitor and died and not stopped else ""
 
@@ -72,7 +72,7 @@ def last_words(run: Sequence[Record], origin: str, *, crashed: bool) -> list[Log
     end. If a running service was killed, only systemd's lines about the kill are returned."""
     own = [record for record in run if record.program != "systemd"]
     ends = [record for record in run if record.program == "systemd"]
-    ends = [record for record in ends if not _UNIT_STARTS.search(record.line)]
+    ends = [record for record in ends if not UNIT_STARTS.search(record.line)]
     killed = [record for record in ends if crashed and CRASH.search(record.line)]
     # `[:-3:-1]` is the last two lines, the last one first.
     chosen = killed or own[:-3:-1] or ends[:MAX_QUOTED_LINES]

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from hadoctor.facts.logs.failed_actions import ActionLog, FailedAction
+from hadoctor.facts.logs.headline import Headline, choose_headline
 from hadoctor.facts.logs.timestamps import wall_time
 from hadoctor.facts.node.cluster import Failure, without_instance_number
 from hadoctor.phrase import listed
@@ -73,6 +74,27 @@ def with_action_log(failure: Failure, log: ActionLog) -> Failure:
         log=log.lines[0].origin,
         by_service=log.by_service,
         ending=log.ending,
+    )
+
+
+def headline_of(failure: Failure) -> Headline | None:
+    """Returns the line that best says why an action failed; None if nothing was said about it."""
+    return choose_headline(
+        failure.logged,
+        failure.reason,
+        without_instance_number(failure.resource),
+        failure.node,
+        by_service=failure.by_service,
+        ending=failure.ending,
+    )
+
+
+def leading_failure(failures: Iterable[Failure]) -> Failure | None:
+    """Returns the failure of a resource whose headline explains the others: the first for which the service
+    has logged an error, or else the first with log lines, or else the first. A failed stop often only follows
+    from a failed start, whose log has the cause."""
+    return min(
+        failures, key=lambda failure: (not failure.by_service, not failure.logged), default=None
     )
 
 

@@ -7,6 +7,7 @@ from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.reasons import NOT_SEARCHED, WhyDownQuestion
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.scheduler.outcome import idle_outcome
+from hadoctor.scheduler.stopped import failure_reason
 from hadoctor.scheduler.why.answer import Aim, Goal, WhyAnswer
 from hadoctor.scheduler.why.goals import describe_placement, is_available, is_placed, primitive_ids
 from hadoctor.scheduler.why.node import unavailable_state
@@ -38,7 +39,7 @@ def explain_resource_without_scheduler(
         text += f": {DownExplainer(pacemaker, state, NOT_SEARCHED).why(down[0])}"
     failures = (
         f"the {failure.task} of '{failure.resource}' failed on {failure.node}"
-        f" ({failure.meaning or failure.status})"
+        f" ({failure_reason(failure) or failure.status})"
         for failure in state.failures
         if without_instance_number(failure.resource) in primitive_ids(resource)
     )

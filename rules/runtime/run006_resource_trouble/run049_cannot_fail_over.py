@@ -51,8 +51,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.explanations import advice_for_service_error
-from hadoctor.facts.node.action_failures import explain_exit_code
+from hadoctor.facts.node.action_failures import explain_exit_code, headline_of
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.facts.node.log import Log
@@ -103,10 +102,7 @@ def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker, log: Log | Unk
                 or "a failover to that node does not work",
                 about=resources(name),
             )
-            if failure.by_service:
-                correction = advice_for_service_error(
-                    failure.logged[0], failure.ending, failure.node
-                )
+            if (headline := headline_of(failure)) and (correction := headline.advice):
                 cleanup = sh("crm_resource --cleanup --resource={} --node={}", name, failure.node)
                 finding = finding._replace(fix=guided(f"{correction}; then: {cleanup}"))
             yield with_agent_error(finding, (failure,), log, failure.node)

@@ -4,10 +4,10 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.facts.logs.explanations import advice_for_service_error
 from hadoctor.facts.logs.failed_actions import CRASHED, STOPPED, FailedAction, LogRecords
 from hadoctor.facts.logs.failures import read_action
 from hadoctor.facts.logs.records import Record, read_text_log
+from hadoctor.facts.logs.remedies import advice_for_service_error
 from hadoctor.facts.logs.service_errors import first_errors
 from hadoctor.facts.logs.service_logs import message_of, service_records, service_time
 

@@ -19,7 +19,6 @@ from hadoctor.diagnosis.history.resources.evidence import FailureEvidence
 from hadoctor.diagnosis.history.resources.operations import NOT_RUNNING, TIMED_OUT, LoggedOperation
 from hadoctor.diagnosis.history.resources.outages import may_have_hung
 from hadoctor.diagnosis.history.resources.steps import find_threshold_ban
-from hadoctor.facts.logs.explanations import advice_for_service_error, explain_message
 
 _STICKINESS_ADVICE = (
     "to keep resources where they are, set resource-stickiness above their location scores"
@@ -69,9 +68,7 @@ class Adviser:
         """Yields what the logs cannot show about the trigger of a chain."""
         root = chain.root
         if isinstance(root, LoggedOperation):
-            agent_message = (
-                root.reason or root.explaining_line or self.failure_evidence.agent_error(root)
-            )
+            agent_message = root.reason or root.explaining_line or root.agent_messages
             if any(clue.cause_text for clue in self.failure_evidence.preceding_events(root)):
                 yield "only the timing links the failure to what happened just before it"
             elif root.stopped_by_hand:
@@ -99,21 +96,9 @@ class Adviser:
             yield f"who made the change: no sudo line matches it{remark}"
 
     def _advice_on_failure(self, failure: LoggedOperation) -> Iterator[str]:
-        agent_message = self.failure_evidence.agent_error(failure)
-        logged = failure.explaining_line
-        service_error = logged.get("logged") if logged and logged.get("by_service") else ""
-        said = (
-            failure.reason,
-            logged and logged.get("logged"),
-            agent_message and agent_message.get("text"),
-        )
-        texts = [service_error] if service_error else filter(None, said)
-        explanation = next(
-            filter(None, (explain_message(text, failure.resource, failure.node) for text in texts)),
-            None,
-        )
-        if explanation and explanation.next_step:
-            yield advice_for_service_error(service_error, "", failure.node, explanation.next_step)
+        headline = failure.headline
+        if headline and headline.advice and not (failure.stopped_by_hand or failure.has_crashed):
+            yield headline.advice
         elif any(
             clue.step.kind == "oom-kill" for clue in self.failure_evidence.preceding_events(failure)
         ):
@@ -122,9 +107,11 @@ class Adviser:
             clue.by_person for clue in self.failure_evidence.preceding_events(failure)
         ):
             yield f"put '{failure.resource}' into maintenance before you stop or change it by hand"
-        elif logged and service_error:
-            # "ending" is how the service's process ended: "stopped", "crashed", or empty if unknown.
-            yield advice_for_service_error(service_error, logged.get("ending"), failure.node)
+        elif headline and headline.advice:
+            yield headline.advice
+        elif headline and headline.is_specific and failure.best_reason:
+            # The quoted line says more than any general advice could.
+            return
         elif failure.failure_text == TIMED_OUT and failure.task != "monitor":
             limit = f" (now {failure.timeout:g} s)" if failure.timeout else ""
             warning = "; a failed stop gets the node fenced" if failure.task == "stop" else ""

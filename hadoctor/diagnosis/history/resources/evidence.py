@@ -46,10 +46,9 @@ class FailureEvidence:
         )
         self._commands = commands
 
-    def agent_error(self, failure: LoggedOperation) -> NodeEvent | None:
-        """Returns the agent's last error message during the failed operation, or else its last line on
-        standard error. Messages from other times are ignored, because agents also log errors when they
-        succeed."""
+    def agent_errors(self, failure: LoggedOperation) -> list[NodeEvent]:
+        """Returns the agent's error messages during the failed operation, and then its lines on standard
+        error. Messages from other times are ignored, because agents also log errors when they succeed."""
         # If neither the start nor a timeout was logged, the operation is assumed to have taken about 3
         # seconds.
         began = failure.began_at or failure.end_time - (failure.timeout or 3 * ROUNDING_ERROR)
@@ -62,7 +61,7 @@ class FailureEvidence:
             if (event.node, event.get("resource")) == (failure.node, failure.resource)
             and event.get("action") in actions
         ]
-        return max(reversed(said), key=lambda event: event.kind == "agent-logged", default=None)
+        return sorted(said, key=lambda event: event.kind != "agent-logged")
 
     def preceding_events(self, failure: LoggedOperation) -> list[PrecedingEvent]:
         """Returns what happened on the node during the failed operation, or since the monitor last

@@ -121,6 +121,11 @@ class IncidentFormatter:
             )
         cause += f" ({count_on_node} times)" if count_on_node > 1 else ""
         cause += f", and then on {listed(other_nodes)}" if other_nodes else ""
+        # The input may only have the log of a node on which it failed later.
+        if not first.best_reason and (
+            later := next((op for op in repeats if op.best_reason), None)
+        ):
+            cause += f" ({later.node}: {quote_line(shorten_and_mask(later.best_reason))})"
         clues = [clue for clue in self.failure_evidence.preceding_events(first) if clue.cause_text]
         if clues:
             cause += f", probably because {clues[0].cause_text}"

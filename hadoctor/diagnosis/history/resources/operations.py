@@ -16,7 +16,8 @@ from dataclasses import dataclass, field
 from hadoctor.diagnosis.history.merged_events import ROUNDING_ERROR, NodeEvent, merge_events
 from hadoctor.facts.logs.agent_output import informative_reason
 from hadoctor.facts.logs.events import Event, NodeLog
-from hadoctor.facts.logs.failed_actions import STOPPED, UNIT_STATES
+from hadoctor.facts.logs.failed_actions import CRASHED, STOPPED, UNIT_STATES
+from hadoctor.facts.logs.headline import Headline, choose_headline
 
 TIMED_OUT, NOT_RUNNING = "timed out", "not running"
 _TASKS = ("start", "stop", "monitor", "probe", "promote", "demote", "migrate_to", "migrate_from")
@@ -61,6 +62,8 @@ class LoggedOperation:
     plan_event: NodeEvent | None = None
     """The log line that announced the operation's transition."""
     events: list[NodeEvent] = field(default_factory=list)
+    agent_messages: Sequence[NodeEvent] = ()
+    """The errors of its agent while it ran, if it failed. They stand in for `explaining_line`."""
 
     @property
     def time(self) -> float:
@@ -79,7 +82,8 @@ class LoggedOperation:
         """Returns the line of the service or its agent that best explains the failure, if one was found.
 
         It comes from values that `facts.logs.actions_in_text.with_action_logs` has added to the result's
-        event: "logged" is the text of the line, "log" its file or command, and "logged_before" the seconds
+        event: "logged" is the text of the line, "logged_later" has the further lines,
+        "log" its file or command, and "logged_before" the seconds
         from it to the result. "by_service" is set if the service wrote it, and "ending" says whether the
         service was stopped or crashed."""
         for event in self.events:
@@ -95,17 +99,35 @@ class LoggedOperation:
         return any(event.get("ending") == STOPPED for event in self.events)
 
     @property
-    def best_reason(self) -> str:
-        """Returns the service's own error, or else the exit reason, or else what the agent logged."""
-        logged = self.explaining_line
-        if self.stopped_by_hand:
-            return ""
-        if logged and logged.get("by_service"):
-            return logged.get("logged")
-        # For a resource that was found not running, the agent's log message only says how it noticed that.
-        return informative_reason(self.reason) or (
-            logged.get("logged") if logged and self.failure_text != NOT_RUNNING else ""
+    def has_crashed(self) -> bool:
+        return any(event.get("ending") == CRASHED for event in self.events)
+
+    @property
+    def headline(self) -> Headline | None:
+        """Returns the line that best says why the operation failed, as `diagnose` chooses it."""
+        lines = [message.get("text") for message in self.agent_messages]
+        by_service, ending = False, ""
+        if logged := self.explaining_line:
+            lines = [logged.get("logged"), *logged.get("logged_later").splitlines()]
+            by_service, ending = bool(logged.get("by_service")), logged.get("ending")
+        return choose_headline(
+            lines, self.reason, self.resource, self.node, by_service=by_service, ending=ending
         )
+
+    @property
+    def best_reason(self) -> str:
+        """Returns the text of the headline, if it adds something to the result."""
+        headline, logged = self.headline, self.explaining_line
+        if self.stopped_by_hand or headline is None:
+            return ""
+        # For a resource that was found not running, the agent's log message only says how it noticed that.
+        if (
+            self.failure_text == NOT_RUNNING
+            and self.task == "monitor"
+            and not (logged and logged.get("by_service"))
+        ):
+            return informative_reason(self.reason)
+        return headline.line
 
     @property
     def best_event(self) -> NodeEvent:

@@ -9,7 +9,7 @@ from hadoctor.diagnosis.history.merged_events import NodeEvent
 from hadoctor.diagnosis.history.resources.chains import CausalChain
 from hadoctor.diagnosis.history.resources.changes import LoggedChange, LoggedChangeKind
 from hadoctor.diagnosis.history.resources.evidence import FailureEvidence
-from hadoctor.diagnosis.history.resources.operations import NOT_RUNNING, LoggedOperation
+from hadoctor.diagnosis.history.resources.operations import LoggedOperation
 from hadoctor.diagnosis.history.resources.outages import ServiceTimeline
 from hadoctor.diagnosis.history.resources.phrases import (
     describe_failure,
@@ -139,7 +139,7 @@ def _failure_steps(
     """Yields the step for a failed operation, after those for what happened on its node just before."""
     yield from (clue.step for clue in evidence.preceding_events(operation))
     text, lines = describe_failure(operation, names_node=False), [operation.best_event.line]
-    logged, agent_message = operation.explaining_line, evidence.agent_error(operation)
+    logged = operation.explaining_line
     if logged and logged.get("by_service"):
         said = f'the service logged "{logged.get("logged")}"'
         by_hand = f"'{operation.resource}' was stopped outside the cluster"
@@ -147,20 +147,14 @@ def _failure_steps(
     # 1000000 is Pacemaker's INFINITY, which is no real count.
     if operation.fail_count.isdigit() and 1 < int(operation.fail_count) < 1000000:
         text += f" (fail count {operation.fail_count})"
-    # For a resource that was found not running, the agent's log message only says how it noticed that.
-    if logged:
-        reason = operation.reason if logged.get("by_service") else operation.best_reason
-    else:
-        is_telling = agent_message and operation.failure_text != NOT_RUNNING
-        reason = operation.reason or (
-            agent_message.get("text") if agent_message and is_telling else ""
-        )
+    reason = operation.reason if logged and logged.get("by_service") else operation.best_reason
     if reason:
         text += f'; the agent said "{reason}"'
     if logged and not logged.get("by_service"):
         lines.append(logged.line)
-    elif agent_message and not logged:
-        lines.append(agent_message.line)
+    elif operation.agent_messages and not logged:
+        quoted = (message for message in operation.agent_messages if message.get("text") == reason)
+        lines.append(next(quoted, operation.agent_messages[0]).line)
     yield Step(operation.end_time, operation.node, "failed", text, tuple(lines), decisive)
 
 

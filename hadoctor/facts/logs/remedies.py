@@ -1,0 +1,127 @@
+"""Says what to do about a line that a program has logged, from that line alone. A line that does not say
+what is wrong gets no advice."""
+
+from __future__ import annotations
+
+import posixpath
+import re
+
+from hadoctor.command import sh
+from hadoctor.facts.logs.denial_advice import advice_for_denial
+from hadoctor.facts.logs.denials import parse_denial
+from hadoctor.facts.logs.failed_actions import CRASHED, STOPPED
+
+SYSTEM_ERRORS = {
+    "Read-only file system": "find out why it is read-only (dmesg; findmnt), and mount it writable",
+    "No space left on device": "free space or inodes: df -h; df -i",
+    "Disk quota exceeded": "free space, or raise the quota",
+    "Input/output error": "check the disk and its paths: dmesg",
+    "Too many open files": "raise the limit of open files, or find what keeps them open",
+    "Cannot allocate memory": "free memory, or raise the memory limit",
+}
+"""The errors of the kernel that have the same remedy whichever program logs them, with that remedy."""
+_OTHER_WORDINGS = {
+    "Read-only file system": r"\bEROFS\b",
+    "No space left on device": (
+        r"no space left|out of disk space|disk (?:is )?full|\bENOSPC\b"
+        r"|\b(?:errno|errcode|error(?: number)?)[:=]? ?28\b(?!\.\d)"
+    ),
+    "Too many open files": r"\bEMFILE\b",
+    "Cannot allocate memory": r"\bENOMEM\b",
+}
+_DISK_ACCESS = re.compile(
+    r"(?i)(?<![\w:/])/\w|\b(?:p?read|p?writ|f?sync|flush|sector|superblock|disk|mount)"
+)
+_NO_DISK_ACCESS = re.compile(r"(?i)meta-?data|socket|\btty|/dev/pts|terminal|connect|semget|shmget")
+"""Matches a line in which an error of disks has another meaning. Pacemaker's tools call any failure of an
+agent an input/output error, and the kernel has no space left when its semaphores are used up."""
+_PATH = r"(?<![\w:/.])/[\w.+@-][\w./+@-]{0,200}(?<!\.)"
+_SETTINGS = (
+    rf"(?P<path>{_PATH})(?::|\"? line )(?P<line>\d{{1,6}})\b",
+    rf"line (?P<line>\d{{1,6}}) of (?P<path>{_PATH})",
+)
+_NETWORK_REMEDIES = {
+    r"(?i)address (?:already|is) in use": (
+        "find the process that uses the port with ss -tlnp;"
+        " a service that the cluster manages must be stopped and disabled in systemd"
+    ),
+    r"(?i)cannot assign requested address": (
+        "check that the address is up before the service starts: ip addr"
+    ),
+    r"(?i)network is unreachable|no route to host": (
+        "check the route to that address, and the firewalls on the way: ip route"
+    ),
+    r"(?i)name or service not known|failure in name resolution|(?:not|n't|to) resolve (?:host|addr)": (
+        "check that the name resolves: getent hosts NAME"
+    ),
+}
+_MISSING = re.compile(r"(?i)no such file|(?:does not|doesn't) exist|(?:errno|errcode):? 2\b")
+_DENIED = re.compile(r"(?i)permission denied|(?:errno|errcode):? 13\b")
+_CREATES = re.compile(r"(?i)\b(?:bind|creat|writ|mkdir|touch)|\.(?:pid|sock|lock|log)\b")
+
+
+def system_error_in(line: str) -> str:
+    """Returns the key of SYSTEM_ERRORS that a line reports, in any wording; empty if there is none."""
+    for error in SYSTEM_ERRORS:
+        wording = _OTHER_WORDINGS.get(error)
+        if error.lower() not in line.lower() and not (wording and re.search(wording, line, re.I)):
+            continue
+        if error == "Input/output error":
+            is_meant = _DISK_ACCESS.search(line) and not _NO_DISK_ACCESS.search(line)
+        else:
+            is_meant = error != "No space left on device" or not re.search("semget|shmget", line)
+        if is_meant:
+            return error
+    return ""
+
+
+def advice_for_service_error(line: str, ending: str, node: str, usual: str = "") -> str:
+    """Returns what to do about a line that was logged on a node; empty if the line does not say.
+
+    `ending` is STOPPED or CRASHED if it is known how the service ended. `usual` is the advice that the
+    catalogue of log messages has for this same line."""
+    if ending == STOPPED:
+        return "put a resource into maintenance before you stop or restart its service by hand"
+    if denial := parse_denial(line):
+        return advice_for_denial(denial)
+    place = f"on {node}, " if node else ""
+    if error := system_error_in(line):
+        return place + SYSTEM_ERRORS[error]
+    settings = (re.search(form, line) for form in _SETTINGS)
+    setting = next(
+        (match for match in settings if match and not match["path"].endswith((".c", ".cc", ".py"))),
+        None,
+    )
+    # A program names the setting that it was applying, even if the fault is in the host.
+    paths = [path for path in re.findall(_PATH, line) if not setting or path != setting["path"]]
+    remedy = _remedy_on_host(line, paths)
+    if usual and not setting:
+        return usual
+    if remedy:
+        return place + remedy
+    if setting:
+        where = f"line {setting['line']} of {setting['path']}"
+        if any(re.search(rf"[\"']{re.escape(path)}", line) for path in paths):
+            return f"{place}check the file that {where} refers to, or correct that line"
+        return f"{place}correct {where}"
+    return f"find out why the service died on {node}" if ending == CRASHED else ""
+
+
+def _remedy_on_host(line: str, paths: list[str]) -> str:
+    """Returns the remedy for something that the host lacks according to a line, which names `paths`."""
+    if module := re.search(r"No module named '?([\w.]{1,100})", line):
+        return f"install the Python module {module[1]} for the interpreter that the service uses"
+    if paths and _MISSING.search(line):
+        path = paths[-1]
+        if not _CREATES.search(line):
+            return sh("check why {} is missing", path)
+        if path.startswith(("/run/", "/var/run/")):
+            return sh(
+                "check that the folder {} exists; /run is emptied at boot, so let tmpfiles.d create it",
+                posixpath.dirname(path),
+            )
+        return sh("check that the folder {} exists", posixpath.dirname(path))
+    if _DENIED.search(line):
+        listing = sh(": namei -l {}", paths[-1]) if paths else ""
+        return f"look for denials of SELinux or AppArmor, and check the permissions{listing}"
+    return next((text for words, text in _NETWORK_REMEDIES.items() if re.search(words, line)), "")
