@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from hadoctor.collect.remote.survey import NodeResult
     from hadoctor.collect.remote.world import RemoteWorld
     from hadoctor.collect.snapshots import Snapshots
+    from hadoctor.diagnosis.input_files import DiagnoseInput
 
 
 class Collector:
@@ -187,17 +188,22 @@ class Collector:
 
     def _diagnose_files(self) -> Diagnosis:
         from hadoctor.collect.inputs.file_content import read_stdin
-        from hadoctor.diagnosis.bundles import UnrelatedError, snapshots_of_captures
         from hadoctor.diagnosis.input_files import read_inputs
 
         if "-" in self.bundles and sys.stdin.isatty():
             say("paste, then Ctrl-D")
         stdin = read_stdin() if "-" in self.bundles else b""
-        targets = partial(targets_for_node, self.options.target)
         with showing_progress("reading the input"):
             inputs = read_inputs(list(dict.fromkeys(self.bundles)), stdin)
         if not inputs.captures and not inputs.parts:
             fail([f"{entry.path}: {entry.error}" for entry in inputs.unreadable], Exit.INPUT)
+        return self.diagnose_inputs(inputs)
+
+    def diagnose_inputs(self, inputs: DiagnoseInput) -> Diagnosis:
+        """Returns the diagnosis of files that have been read, and have bundles or pasted text."""
+        from hadoctor.diagnosis.bundles import UnrelatedError, snapshots_of_captures
+
+        targets = partial(targets_for_node, self.options.target)
         if not inputs.captures:
             from hadoctor.diagnosis.pasted import diagnose
 

@@ -23,17 +23,19 @@ from hadoctor.cli.options import (
 )
 from hadoctor.cli.output import use_color
 from hadoctor.cli.progress import showing_progress
+from hadoctor.collect.inputs.file_content import read_stdin
 from hadoctor.command import sh
 from hadoctor.diagnosis.next_command import NextCommand
 from hadoctor.diagnosis.recent_incidents import latest_incident
 from hadoctor.diagnosis.related_incidents import is_still_relevant
-from hadoctor.diagnosis.services import overview_of_status
+from hadoctor.diagnosis.services import overview_of_status, service_overview
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.host_name import comparable_name
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.phrase import did_you_mean, listed
 from hadoctor.report import why as report
+from hadoctor.report.gaps import dropped_lines
 from hadoctor.report.services import services_line
 from hadoctor.report.terminal import write_terminal
 from hadoctor.report.text import Lines
@@ -46,6 +48,7 @@ from hadoctor.scheduler.why.search import Search
 from hadoctor.spelling import suggest
 
 if TYPE_CHECKING:
+    from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.facts.logs.incidents import History
 
 FORMATS = ("human", "json")
@@ -66,7 +69,7 @@ def why(
             metavar="[FILE]...",
             show_default=False,
             help="Ask about these instead of the live cluster: a CIB, a scheduler input, a"
-            " configuration, saved facts, bundles, logs, or - to paste them.",
+            " configuration, saved facts, bundles, logs, a status, or - to paste them.",
         ),
     ] = None,
     not_on: Annotated[
@@ -125,7 +128,11 @@ def run_why(query: WhyArguments, format_: str, color: str, verbose: bool = False
     cluster = read_cluster(query.inputs, query.on, query.target)
     answer = cluster if isinstance(cluster, Unknown) else _answer(cluster, query)
     explanation = answer if isinstance(answer, WhyAnswer) else None
-    if (
+    diagnosis = _diagnose(query, cluster) if explanation is None and query.inputs else None
+    by_findings = _answer_from_findings(diagnosis, query) if diagnosis else None
+    if by_findings and by_findings.state != "unknown":
+        explanation = by_findings
+    elif (
         explanation
         and isinstance(cluster, ClusterInput)
         and not (cluster.live or cluster.only_file)
@@ -134,18 +141,22 @@ def run_why(query: WhyArguments, format_: str, color: str, verbose: bool = False
     if explanation and isinstance(cluster, ClusterInput):
         explanation = _with_dead_services(explanation, cluster)
     if explanation and format_ == "human":
-        lines = (*_services_lines(cluster), *report.cause_lines(explanation))
-        write_terminal(lines, sys.stdout, color=use_color(color))
-        sys.stdout.flush()
+        _write_cause(explanation, cluster, diagnosis, color)
     history = (
         None if isinstance(cluster, ClusterInput) and cluster.only_file else _read_history(query)
     )
     past = history and _latest_incident(
         history, explanation.name if explanation else query.name, cluster
     )
+    # If the input does not show the present state, an incident says more than the findings.
+    if by_findings and not explanation and not (past and past.incident):
+        explanation = by_findings
+        if format_ == "human":
+            _write_cause(explanation, cluster, diagnosis, color)
     # Without an answer about the present, the logs must at least mention the name.
-    if isinstance(answer, Unknown) and not (past and (past.incident or past.is_mentioned)):
-        _give_up(answer, cluster, history, query)
+    is_mentioned = past and (past.incident or past.is_mentioned)
+    if isinstance(answer, Unknown) and not (explanation or is_mentioned):
+        _give_up(answer, cluster, history, query, diagnosis)
     if isinstance(answer, Unknown) and not query.inputs:
         say(answer.why)
     if format_ == "json":
@@ -161,9 +172,61 @@ def run_why(query: WhyArguments, format_: str, color: str, verbose: bool = False
     sys.exit(Exit.CLEAN if healthy else Exit.FINDINGS)
 
 
-def _services_lines(cluster: ClusterInput | Unknown) -> Lines:
+def _diagnose(query: WhyArguments, cluster: ClusterInput | Unknown) -> Diagnosis | None:
+    """Returns what `hadoctor diagnose` finds in the input; None if it is a whole configuration, or cannot be
+    read."""
+    from hadoctor.cli.collector import Collector
+    from hadoctor.diagnosis.input_files import read_inputs
+
+    if isinstance(cluster, ClusterInput) and (cluster.only_file or has_status(cluster.file)):
+        return None
+    stdin = b""
+    if "-" in query.inputs:
+        sys.stdin.seek(0)
+        stdin = read_stdin()
+    inputs = read_inputs(list(dict.fromkeys(query.inputs)), stdin)
+    if not (inputs.captures or inputs.parts):
+        return None
+    options = DEFAULT_OPTIONS._replace(paths=(), target=tuple(query.target))
+    return Collector(options, None, query.inputs).diagnose_inputs(inputs)
+
+
+def _answer_from_findings(diagnosis: Diagnosis, query: WhyArguments) -> WhyAnswer | None:
+    """Returns the answer that the findings give; None if neither they nor the status mention the name."""
+    from hadoctor.diagnosis.answer_from_findings import (
+        explain_node_by_findings,
+        explain_resource_by_findings,
+        known_names,
+    )
+
+    nodes, resources = known_names(diagnosis)
+    name = _resolve_name(query.name, resources if query.not_on else [*nodes, *resources])
+    if not name:
+        return None
+    if name in nodes and not query.not_on:
+        return explain_node_by_findings(diagnosis, name)
+    not_on = query.not_on and (
+        _resolve_name(query.not_on, nodes) or _fail_unknown_name(query.not_on, nodes, "node")
+    )
+    return explain_resource_by_findings(diagnosis, name, not_on)
+
+
+def _write_cause(
+    answer: WhyAnswer, cluster: ClusterInput | Unknown, diagnosis: Diagnosis | None, color: str
+) -> None:
+    lines = [*_services_lines(cluster, diagnosis), *report.cause_lines(answer)]
+    if diagnosis:
+        lines += dropped_lines(diagnosis.report, verbose=False)
+    write_terminal(lines, sys.stdout, color=use_color(color))
+    sys.stdout.flush()
+
+
+def _services_lines(cluster: ClusterInput | Unknown, diagnosis: Diagnosis | None) -> Lines:
     """Yields the services and an empty line, unless the input has no status."""
-    if isinstance(cluster, ClusterInput) and (state := cluster.state()):
+    if diagnosis:
+        if (overview := service_overview(diagnosis.snapshots)).services:
+            yield from (services_line(overview), [])
+    elif isinstance(cluster, ClusterInput) and (state := cluster.state()):
         dead = [(node, service.resource) for node, service in cluster.dead_services]
         yield from (services_line(overview_of_status(state, cluster.facts, dead)), [])
 
@@ -303,10 +366,19 @@ def _answer(cluster: ClusterInput, query: WhyArguments) -> WhyAnswer | Unknown:
 
 
 def _give_up(
-    answer: Unknown, cluster: ClusterInput | Unknown, history: History | None, query: WhyArguments
+    answer: Unknown,
+    cluster: ClusterInput | Unknown,
+    history: History | None,
+    query: WhyArguments,
+    diagnosis: Diagnosis | None,
 ) -> NoReturn:
     """Ends the program with the reason why there is no answer. For an unknown name, it suggests similar
     ones."""
+    if diagnosis and service_overview(diagnosis.snapshots).services:
+        from hadoctor.diagnosis.answer_from_findings import known_names
+
+        nodes, resources = known_names(diagnosis)
+        _fail_unknown_name(query.name, [*nodes, *resources], "resource or node")
     if isinstance(cluster, ClusterInput) and not answer.why:
         nodes, resources = _node_and_resource_names(cluster)
         if query.not_on:
