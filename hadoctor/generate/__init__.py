@@ -6,8 +6,8 @@
   command line, and `from_existing` from an existing cluster.
 * `pacemaker_config` turns a description into the resources and constraints of `cib_specs`.
   `floating_ips` has those of addresses, and `workloads/` those of applications such as SAP HANA.
-* `corosync_conf`, `crm_script`, `pcs_script`, `firewall`, `host_files`, `install_script` and `readme`
-  write the individual files.
+* `corosync_conf`, `crm_script`, `pcs_script`, `firewall`, `host_files`, `install_script`,
+  `site_requests` and `readme` write the individual files.
 * `files` puts them together and checks them with hadoctor's rules; `choices` lists the findings to
   accept.
 * `manifest` compares them with an earlier output folder, and `installed` with the files on a node.

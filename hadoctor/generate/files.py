@@ -18,8 +18,10 @@ from hadoctor.generate.host_files import chrony_conf, hosts_file
 from hadoctor.generate.install_script import install_script
 from hadoctor.generate.pcs_script import pcs_commands
 from hadoctor.generate.readme import readme
+from hadoctor.generate.site_requests import services_toml
 from hadoctor.generate.toml_text import to_toml
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.pacemaker.services import CATALOGUE_NAME
 from hadoctor.source import Source
 from hadoctor.target import Targets
 from hadoctor.util.formats import SETTINGS
@@ -98,6 +100,8 @@ def _generate_texts(cluster: Description) -> dict[str, str]:
     }
     if cluster.time_service == "chrony" and cluster.time_servers:
         texts["chrony.conf"] = chrony_conf(cluster)
+    if requests := services_toml(cluster):
+        texts[CATALOGUE_NAME] = requests
     if cluster.corosync_2:
         texts["hadoctor.toml"] = _hadoctor_toml(cluster)
     for node in cluster.nodes:

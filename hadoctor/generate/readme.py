@@ -14,6 +14,7 @@ from hadoctor.generate.description import NONE, Description, platform_of
 from hadoctor.generate.firewall import replication_traffic
 from hadoctor.generate.floating_ips import cloud_preparations
 from hadoctor.generate.pacemaker_config import primitives
+from hadoctor.generate.site_requests import services_toml
 from hadoctor.model.pacemaker.services import catalogue_entry
 
 NATIVE_TOOLS = Shell.NONE
@@ -246,6 +247,8 @@ def _test_step(cluster: Description, expected_codes: Sequence[str]) -> Iterator[
     yield f"Test it before you need it. `hadoctor diagnose` on every node finds nothing{exceptions}."
     first, last = cluster.nodes[0].name, cluster.nodes[-1].name
     tests = ["hadoctor diagnose"]
+    if services_toml(cluster):
+        yield "To have it log in to the database as a client does, follow the comments in services.toml."
     if cluster.workload:
         yield from _wrap(cluster.workload.takeover_advice)
         yield f"`{NATIVE_TOOLS.standby('NODE')}` moves everything off a node,"
