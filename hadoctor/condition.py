@@ -144,6 +144,7 @@ class Condition(Flag):
     """The host starts or mounts a resource at boot."""
     STANDBY_UNREACHABLE = auto()
     """Clients could not reach a service on the node that would take it over."""
+    REQUEST_REFUSED = auto()
     VIP_USED_TWICE = auto()
     SUBNET_MISSING = auto()
     NOT_PROMOTABLE = auto()

@@ -34,7 +34,8 @@ class Collector:
     node. With `account`, the report also gets an account of what has happened and what the cluster is doing
     now: the incidents in the logs of live nodes, and Pacemaker's running transition. Repairs do not need
     that. With `for_planned_work`, it also asks the controller whether it is idle and PostgreSQL about its
-    replicas, and leaves it to the caller to say why no node answers."""
+    replicas, and leaves it to the caller to say why no node answers. With `with_requests`, this node
+    makes the requests of clients even without --probe."""
 
     def __init__(
         self,
@@ -44,9 +45,10 @@ class Collector:
         *,
         account: bool = False,
         for_planned_work: bool = False,
+        with_requests: bool = False,
     ) -> None:
         self.options, self.on, self.bundles, self.account = options, on, bundles, account
-        self.for_planned_work = for_planned_work
+        self.for_planned_work, self.with_requests = for_planned_work, with_requests
         config, self.rules = load_config_and_rules(options)
         self.settings = config.settings()
 
@@ -135,7 +137,11 @@ class Collector:
 
         world = Machine(list_processes_once=True)
         run_probes = partial(
-            probe_node, world, intrusive=self.options.probe, while_waiting=self._preload
+            probe_node,
+            world,
+            intrusive=self.options.probe,
+            with_requests=self.with_requests,
+            while_waiting=self._preload,
         )
         if progress:
             with counting_progress() as advance:

@@ -59,8 +59,8 @@ def diagnose(
         typer.Option(
             "--probe",
             help="Also send a few test packets to the other nodes, to measure the path from this"
-            " one, and test the configurations of the services in a sandbox. Needs no ssh. --all and"
-            " --on always do that.",
+            " one, test the configurations of the services in a sandbox, and make a client's request"
+            " to each. Needs no ssh. --all and --on always do that.",
         ),
     ] = False,
     compare: Annotated[

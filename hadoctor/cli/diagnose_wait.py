@@ -29,7 +29,7 @@ WAIT_INTERVAL = 2.0
 def run_wait(options: Options, on: Sequence[str] | None, limit: float, interval: float) -> NoReturn:
     """Diagnoses until nothing is missing or `limit` seconds have passed, and reports the last diagnosis."""
     destinations = parse_outputs(options)
-    collector = Collector(options, on, account=True, for_planned_work=True)
+    collector = Collector(options, on, account=True, for_planned_work=True, with_requests=True)
     # `main` has turned the garbage collector off, which only suits a short run.
     gc.enable()
     result, wait = _wait_until_ready(collector, limit, interval)

@@ -13,6 +13,7 @@ from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node import gaps
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.facts.node.instances import Instances, with_bundles_merged
+from hadoctor.facts.node.requests import Requests, combined_requests
 from hadoctor.facts.node.running_services import RunningServices
 from hadoctor.facts.reasons import Reasons, WhyDownQuestion
 from hadoctor.facts.wanted_state import WantedState
@@ -28,6 +29,8 @@ class ServiceState(Enum):
     DOWN = auto()
     FAILED = auto()
     """Pacemaker has it on a node, but it has failed or does not serve clients there."""
+    REFUSING = auto()
+    """It runs, but refuses the request of a client."""
     LOST = auto()
     """It ran on a node that is lost and has not been fenced, so that nobody knows whether it still does."""
     DUPLICATED = auto()
@@ -97,7 +100,24 @@ def service_overview(snapshots: Snapshots) -> ServiceOverview:
     ]
     examined = [pacemaker_name(member, view.state) for member in snapshots.members]
     merged = _with_other_partitions(view.state, (state for _, state in states))
-    return overview_of_status(merged, view.facts, dead, examined)
+    overview = overview_of_status(merged, view.facts, dead, examined)
+    steady = (member.facts.get(Requests) for member, state in states if not state.in_transition)
+    return _with_refusals(overview, combined_requests(steady))
+
+
+def _with_refusals(overview: ServiceOverview, requests: Requests) -> ServiceOverview:
+    """Marks the running services that refuse clients. A replica that answers does not help them."""
+    refusing: dict[str, set[str]] = {}
+    for result in requests.refused:
+        if not result.is_standby:
+            refusing.setdefault(result.resource, set()).add(result.node)
+    services = (
+        service._replace(state=ServiceState.REFUSING, nodes=tuple(sorted(refusing[service.name])))
+        if service.name in refusing and service.state.value > ServiceState.DUPLICATED.value
+        else service
+        for service in overview.services
+    )
+    return overview._replace(services=tuple(sorted(services, key=lambda item: item.state.value)))
 
 
 def overview_of_status(

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from hadoctor.diagnosis.member_view import MemberView, best_member_view
 from hadoctor.engine import Unmet
 from hadoctor.engine.registry import rule_of
+from hadoctor.facts import Unknown
 from hadoctor.facts.invariants import Status
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.gaps import IN_TRANSITION
@@ -23,11 +24,13 @@ from hadoctor.facts.node.replication import (
     Replication,
     read_replications,
 )
+from hadoctor.facts.node.requests import Outcome, Requests, combined_requests
 from hadoctor.facts.node.running_services import RunningServices
 from hadoctor.finding import Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED_ROLES
+from hadoctor.model.pacemaker.services import CATALOGUE_NAME, site_request
 from hadoctor.phrase import listed
 from hadoctor.rule import When
 
@@ -47,6 +50,7 @@ def unmet_conditions(diagnosis: Diagnosis, steady_seconds: float) -> tuple[Unmet
     snapshots = diagnosis.snapshots
     unmet = [*map(unreachable_node, snapshots.unreachable), *_unmet_invariants(diagnosis)]
     unmet += _unusable_services(diagnosis)
+    unmet += _unsent_requests(diagnosis)
     states = (member.facts.get(ClusterState) for member in snapshots.members)
     if any(isinstance(state, ClusterState) and state.in_transition for state in states):
         unmet.append(Unmet("idle", diagnosis.report.account.headline or "Pacemaker is not idle"))
@@ -83,6 +87,23 @@ def _unusable_services(diagnosis: Diagnosis) -> Iterator[Unmet]:
         is_observed = rule and rule.when is When.NOW and RunningServices in rule.needs.values()
         if is_observed and reported.severity > Severity.INFO:
             yield Unmet("resources", f"{reported.finding.message} ({reported.code})")
+
+
+def _unsent_requests(diagnosis: Diagnosis) -> Iterator[Unmet]:
+    """Yields the site's requests of which the invariant knows nothing: their file was not loaded, or no node
+    has a result."""
+    for entry in diagnosis.report.unreadable:
+        if entry.kind == "rule" and entry.path.endswith(CATALOGUE_NAME):
+            yield Unmet("requests", f"{entry.path}: {entry.error}", was_checked=False)
+    view = best_member_view(diagnosis.snapshots)
+    pacemaker = view.facts.get(Pacemaker) if view else None
+    facts = [member.facts.get(Requests) for member in diagnosis.snapshots.members]
+    asked = {result.resource for result in combined_requests(facts).of_clients}
+    why = next((fact.why for fact in facts if isinstance(fact, Unknown)), "no node has made it")
+    for resource in pacemaker.services if isinstance(pacemaker, Pacemaker) else ():
+        if resource.id not in asked and site_request(resource):
+            text = f"the request for '{resource.id}' was not tried: {why}"
+            yield Unmet("requests", text, was_checked=False, resource=resource.id)
 
 
 def _unmonitored(state: ClusterState) -> Iterator[Unmet]:
@@ -164,6 +185,10 @@ def unchecked_parts(snapshots: Snapshots) -> Iterator[str]:
     """Yields what "ready" does not cover."""
     if snapshots.is_local_only:
         yield "what only the other nodes can see, such as the links between them (needs --all)"
+    requests = combined_requests(member.facts.get(Requests) for member in snapshots.members)
+    for result in requests.results:
+        if result.outcome is Outcome.NOT_TRIED and result.node:
+            yield f"a request to '{result.resource}' on {result.node}: {result.text}"
     view = best_member_view(snapshots)
     if view is None:
         return

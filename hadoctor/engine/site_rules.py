@@ -53,8 +53,21 @@ class _NotARuleError(Exception):
 def load_site_rules(config: Config) -> list[SiteRule | Input]:
     """Loads the rules that a settings file names, if they may run."""
     if why := why_untrusted(config):
-        return [Input(config.path, "rule", f"site rules not loaded: {why}")]
+        unloaded = _unloaded_requests(config.rules, why)
+        return [Input(config.path, "rule", f"site rules not loaded: {why}"), *unloaded]
     return load_rule_folders(config.rules)
+
+
+def _unloaded_requests(folders: Iterable[str], why: str) -> Iterator[Input]:
+    """Yields each catalogue in folders that may not be loaded, unless it clearly has no request. Otherwise
+    `diagnose --wait` would succeed without it."""
+    for folder in folders:
+        try:
+            has_request = any(entry.request for entry in _read_services(folder))
+        except (ValueError, OSError):
+            has_request = True
+        if has_request:
+            yield Input(os.path.join(folder, CATALOGUE_NAME), "rule", f"requests not loaded: {why}")
 
 
 def load_site_services() -> None:
@@ -89,6 +102,7 @@ def load_rule_folders(folders: Iterable[str]) -> list[SiteRule | Input]:
     for number, folder in enumerate(dict.fromkeys(folders)):
         if why := why_unsafe(folder) if os.path.isdir(folder) else "no such folder":
             results.append(Input(folder, "rule", f"site rules not loaded: {why}"))
+            results += _unloaded_requests([folder], why)
             continue
         paths, catalogue = _rule_files(Path(folder)), Path(folder, CATALOGUE_NAME)
         if not paths and not catalogue.is_file():

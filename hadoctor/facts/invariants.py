@@ -1,7 +1,8 @@
-"""Defines a healthy cluster by six invariants. Each one holds, is broken, or could not be observed.
+"""Defines a healthy cluster by seven invariants. Each one holds, is broken, or could not be observed.
 
 They are computed from the facts alone, so they also notice a fault that no rule knows. The rules RUN410 to
-RUN417 report the broken ones, and the engine drops such a finding if another one says the same."""
+RUN417 report the broken ones, and the engine drops such a finding if another one says the same. RUN435
+reports a refused request."""
 
 from __future__ import annotations
 
@@ -12,7 +13,7 @@ from typing import NamedTuple, TypeVar
 
 from hadoctor.command import sh
 from hadoctor.condition import Condition
-from hadoctor.facts import Facts, Unknown
+from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.node import gaps
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceDevices, FenceHistory
@@ -22,6 +23,7 @@ from hadoctor.facts.node.links import KnetLinks, LinkHealth, Ring
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.membership import Membership
 from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.requests import Requests
 from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
 from hadoctor.facts.node.sbd import SbdDisks
 from hadoctor.facts.node.unstable_links import flapping
@@ -47,6 +49,7 @@ class Invariant(Enum):
     FENCING = "fencing can work for each node"
     RESOURCES = "every wanted resource runs in its role"
     STABILITY = "nothing fails again and again"
+    REQUESTS = "no service refuses the request of a client"
 
 
 class Status(IntEnum):
@@ -154,13 +157,14 @@ class Health(NamedTuple):
     def of_layer(self, layer: str) -> Observation | None:
         """Returns the worst observation for a layer, such as "quorum"; None if no invariant belongs to that
         layer."""
-        # An intact STABILITY is left out, as it would make a layer whose resources are switched off look
-        # healthy.
+        # An intact STABILITY or REQUESTS is left out, as it would make a layer whose resources are switched
+        # off look healthy.
         deciding = (
             item
             for item in self.observations
             if item.layer == layer
             and (item.invariant, item.status) != (Invariant.STABILITY, Status.HOLDS)
+            and (item.invariant is not Invariant.REQUESTS or item.status > Status.HOLDS)
         )
         return max(deciding, key=lambda item: item.status, default=None)
 
@@ -636,6 +640,21 @@ def _failing_nodes(facts: Facts) -> CheckResults:
             yield Breach(text, command, explained_by, (), Severity.WARNING, age)
 
 
+def _requests(facts: Facts) -> CheckResults:
+    requests, cluster = facts.get(Requests), known_or_none(facts, ClusterState)
+    if isinstance(requests, Unknown):
+        yield requests if requests.kind is Missing.NO_ANSWER else "no request was sent"
+    elif cluster and cluster.in_transition and (requests.refused or requests.untried_site_requests):
+        yield gaps.IN_TRANSITION
+    else:
+        for result in requests.refused:
+            yield Breach(result.description, sh("hadoctor diagnose --probe"))
+        for result in requests.untried_site_requests:
+            yield Unknown(result.description, Missing.NOT_EXECUTABLE)
+        if not requests.answering:
+            yield "no request was answered here"
+
+
 class _Check(NamedTuple):
     """A test of one invariant in one layer, the part of the stack (such as "quorum") that it is reported
     under."""
@@ -660,6 +679,7 @@ PACEMAKER_CHECKS = (
     _Check(Invariant.FENCING, "fencing", _fencing, (ClusterPart.FENCING, *_STATUS_PARTS)),
     _Check(Invariant.RESOURCES, "resources", _resources, _STATUS_PARTS),
     _Check(Invariant.STABILITY, "resources", _failing_resources, _STATUS_PARTS),
+    _Check(Invariant.REQUESTS, "resources", _requests, ()),
 )
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from hadoctor.facts import Missing
 from hadoctor.facts.invariants import (
     OTHER_PARTITION,
     Health,
@@ -15,6 +16,7 @@ from hadoctor.facts.invariants import (
 )
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.requests import Requests, combined_requests
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.phrase import listed
@@ -73,9 +75,18 @@ def with_cross_node_observations(health: Health, peers: Peers) -> Health:
     # OTHER_PARTITION is lifted.
     all_seen = peers.simultaneous and len(answered) >= len(peers.members[0].corosync.nodes)
     prefixes = tuple(f"{peer.file}:" for peer in peers.members)
+    # It is enough if one node could make the site's request.
+    requests = combined_requests(peer.facts.get(Requests) for peer in peers.members)
+    all_tried = not requests.untried_site_requests
+
+    def is_lifted(item: Observation) -> bool:
+        if item.invariant is Invariant.REQUESTS and item.gap:
+            return all_tried and item.gap.kind is Missing.NOT_EXECUTABLE
+        return all_seen and item.gap is OTHER_PARTITION
+
     observations = (
         item._replace(status=Status.HOLDS, text="", gap=None)
-        if all_seen and item.gap is OTHER_PARTITION and item.node.startswith(prefixes)
+        if is_lifted(item) and item.node.startswith(prefixes)
         else item
         for item in health.observations
     )

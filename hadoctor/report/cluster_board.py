@@ -76,7 +76,7 @@ def document(
     )
     board_info = BoardInfo(
         f"{count}: {describe_targets(report)} ({when})",
-        describe_state(diagnosis.facts),
+        describe_state(*(member.facts for member in snapshots.members)),
         remedies=diagnosis.remedies,
         services=service_overview(snapshots),
         next_command=step,

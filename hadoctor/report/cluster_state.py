@@ -6,13 +6,15 @@ from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.gaps import is_clustered, uses_pacemaker
 from hadoctor.facts.node.instances import by_resource
+from hadoctor.facts.node.requests import Requests, combined_requests
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.report.text import plural
 
 
-def describe_state(facts: Facts) -> str:
-    """Returns a summary such as `2 of 2 nodes online, quorate, 5 resources running`."""
+def describe_state(facts: Facts, *others: Facts) -> str:
+    """Returns a summary such as `2 of 2 nodes online, quorate, 5 resources running`. `others` are the
+    facts of further nodes."""
     cluster, running = facts.get(ClusterState), facts.get(RunningMap)
     quorum = facts.get(QuorumState)
     words = []
@@ -30,6 +32,9 @@ def describe_state(facts: Facts) -> str:
         words.append(f"{plural(active, 'resource')} running" if cluster.resources else none)
         if stopped := sum(not copies.nodes for copies in by_resource(cluster)):
             words.append(f"{stopped} stopped")
+    requests = combined_requests(node.get(Requests) for node in (facts, *others))
+    if count := len(requests.answering):
+        words.append(f"{plural(count, 'service')} answered a request")
     return ", ".join(words)
 
 

@@ -47,7 +47,12 @@ def _cluster_gauges(
                 if item.status is not Status.NOT_SEEN or not item.node.endswith(stopped)
             )
         )
-        statuses = {_labels(invariant=item.name.lower()): seen.status(item) for item in Invariant}
+        statuses = {
+            _labels(invariant=item.name.lower()): seen.status(item)
+            for item in Invariant
+            # Most runs send no request, which must not look like an invariant that does not hold.
+            if item is not Invariant.REQUESTS or seen.status(item) is not Status.OFF
+        }
         for name, meaning, wanted in (
             ("invariant_holds", "1 if the invariant of health was seen to hold.", Status.HOLDS),
             ("invariant_broken", "1 if the invariant was seen to be broken.", Status.BROKEN),

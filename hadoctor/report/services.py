@@ -21,6 +21,7 @@ MAX_PLACES = 4
 PHRASES = {
     ServiceState.DOWN: ("is down", "are down"),
     ServiceState.FAILED: ("has failed on {}", "have failed on {}"),
+    ServiceState.REFUSING: ("refuses clients on {}", "refuse clients on {}"),
     ServiceState.LOST: ("was on {}, which is lost", "were on {}, which is lost"),
     ServiceState.DUPLICATED: ("runs on {} at once", "run on {} at once"),
     ServiceState.UNPROMOTED: ("runs on {}, but is not promoted", "run on {}, but are not promoted"),

@@ -52,6 +52,7 @@ from hadoctor.thing import resources
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,
+    explains=Condition.REQUEST_REFUSED,
 )
 def service_down(
     running: RunningServices,

@@ -35,7 +35,9 @@ If a program outside the cluster, or a NAT rule, forwards from the floating IP t
 * ip(7): a socket that is bound to one address gets no packets for another
 """
 
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.requests import Requests, is_refusing_here
 from hadoctor.facts.node.running_services import WEB_PORTS, RunningService, RunningServices
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
@@ -58,9 +60,12 @@ Hawk and Prometheus's node exporter."""
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,
+    explains=Condition.REQUEST_REFUSED,
     always_in_overview=True,
 )
-def service_not_listening(running: RunningServices, cluster: ClusterState) -> Findings:
+def service_not_listening(
+    running: RunningServices, cluster: ClusterState, requests: Requests | Unknown
+) -> Findings:
     if cluster.in_transition:
         return
     for service in running.services:
@@ -86,7 +91,7 @@ def service_not_listening(running: RunningServices, cluster: ClusterState) -> Fi
         elif service.addresses and not any(
             _listens_or_is_down(other, service.addresses) for other in running.services
         ):
-            yield from _bound_elsewhere(service, running)
+            yield from _bound_elsewhere(service, running, requests)
 
 
 def _listens_or_is_down(service: RunningService, addresses: tuple[str, ...]) -> bool:
@@ -106,11 +111,14 @@ def _may_have_proxy(service: RunningService, running: RunningServices) -> bool:
     return bool(ports & {*WEB_PORTS, *own} if service.is_front_end else ports - HOST_PORTS)
 
 
-def _bound_elsewhere(service: RunningService, running: RunningServices) -> Findings:
+def _bound_elsewhere(
+    service: RunningService, running: RunningServices, requests: Requests | Unknown
+) -> Findings:
     bound = [listener for listener in service.listeners if listener.protocol == "tcp"]
     literals = [parse(listener.address.removeprefix("::ffff:")) for listener in bound]
     is_local = all(isinstance(literal, IpLiteral) and literal.loopback for literal in literals)
     places = [f"{listener.address} port {listener.port}" for listener in bound]
+    severity = Severity.INFO if is_local and _may_have_proxy(service, running) else Severity.WARNING
     if places:
         yield Finding(
             f"'{service.resource}' listens only on {listed(places, 3)},"
@@ -120,8 +128,6 @@ def _bound_elsewhere(service: RunningService, running: RunningServices) -> Findi
             fix=guided(
                 "in the configuration of the service, bind the floating IP or all addresses"
             ),
-            severity=Severity.INFO
-            if is_local and _may_have_proxy(service, running)
-            else Severity.WARNING,
+            severity=None if is_refusing_here(requests, service.resource) else severity,
             about=resources(service.resource),
         )

@@ -67,6 +67,7 @@ from hadoctor.thing import port, resources
     layer="firewall",
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,
+    explains=Condition.REQUEST_REFUSED,
 )
 def service_port_blocked(
     running: RunningServices, firewall: FirewallContext, interfaces: Interfaces, corosync: Corosync

@@ -7,8 +7,8 @@ A service runs and passes its monitor, but refuses clients.
 Most monitors only check that the process exists, or log in as an administrator. They succeed although a proxy has no
 server left, a database has no free connection, or Redis accepts no writes. The cluster then does nothing.
 
-It is an error if the service says so when asked. It is a warning if only its log says so, as that may concern only some
-clients. Only Redis is asked. hadoctor does not log in to MySQL for this, as a failed login can lock the account.
+It is an error if Redis says so on its socket, or if the service has also refused a request (RUN435). It is a warning if only
+its log says so, as that may concern only some clients.
 
 ## When to ignore it
 
@@ -35,7 +35,9 @@ If a backend of a proxy is meant to have no server.
 * redis.conf: stop-writes-on-bgsave-error
 """
 
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.requests import Requests, is_refusing_here
 from hadoctor.facts.node.running_services import RunningServices
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
@@ -50,11 +52,15 @@ from hadoctor.thing import resources
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,
+    explains=Condition.REQUEST_REFUSED,
 )
-def service_refuses_clients(running: RunningServices, cluster: ClusterState) -> Findings:
+def service_refuses_clients(
+    running: RunningServices, cluster: ClusterState, requests: Requests | Unknown
+) -> Findings:
     if cluster.in_transition:
         return
     for service in running.services:
+        is_seen = service.refusal or is_refusing_here(requests, service.resource)
         if service.why_refusing:
             yield Finding(
                 f"'{service.resource}' runs, but refuses clients: {service.why_refusing}",
@@ -63,6 +69,6 @@ def service_refuses_clients(running: RunningServices, cluster: ClusterState) -> 
                 else evidence("its unix socket", service.refusal),
                 why="its monitor does not notice this, so the cluster does nothing",
                 fix=guided("correct what the service reports; a restart or failover may not help"),
-                severity=Severity.ERROR if service.refusal else Severity.WARNING,
+                severity=Severity.ERROR if is_seen else Severity.WARNING,
                 about=resources(service.resource),
             )

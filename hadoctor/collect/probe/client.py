@@ -22,6 +22,12 @@ from hadoctor.util.certificates import read_certificate
 LINES_MAX, LINE_LENGTH_MAX = 20, 1000
 _NOT_STARTED = (126, 127)
 """The exit codes with which a shell, `env` and the like say that they could not start a program."""
+_REDIS_ERROR = re.compile(
+    r"AUTH failed: |(?:ERR|NOAUTH|NOPERM|WRONGPASS|READONLY|NOREPLICAS|MASTERDOWN|MISCONF|OOM|LOADING) \S"
+)
+"""redis-cli exits with 0 after such a line unless it has `-e`. After a failed login, it even goes on as the
+default user."""
+_REDIS_CLIENT = re.compile(r"(?:redis|valkey)-cli")
 _STATUS_LINE = re.compile(rb"(?m)^HTTP/1\.[01] ([2-5][0-9][0-9])")
 
 
@@ -46,10 +52,12 @@ def run_request(command: Sequence[str], limit: float = REQUEST_TIMEOUT) -> Reply
     if isinstance(result, Unknown):
         is_late = result.kind is Missing.NO_ANSWER
         return Reply(result.why, is_conclusive=is_late, is_refused=is_late)
-    if result.ok:
-        return Reply()
     printed = (*result.err.splitlines(), *result.out.splitlines()[-LINES_MAX:])
     lines = [line.strip()[:LINE_LENGTH_MAX] for line in printed if line.strip()]
+    if result.ok:
+        errors = tuple(filter(_REDIS_ERROR.match, lines))[:1]
+        is_refused = bool(errors) and any(map(_REDIS_CLIENT.search, command))
+        return Reply(is_refused=True, lines=errors) if is_refused else Reply()
     is_started = result.code not in _NOT_STARTED
     text = f"{os.path.basename(program)} exited with {result.code}"
     return Reply(text, is_started, is_started, tuple(lines[:LINES_MAX]))
@@ -123,7 +131,8 @@ def _handshake(
     try:
         return context.wrap_socket(connection, server_hostname=name or None), True
     except ssl.SSLError as error:
-        if error.reason != "CERTIFICATE_VERIFY_FAILED":
+        # Python 3.6 has no class for this error.
+        if "CERTIFICATE_VERIFY_FAILED" not in str(error):
             raise
     # Nothing secret is sent, so the GET needs no trust.
     context.verify_mode = ssl.CERT_NONE

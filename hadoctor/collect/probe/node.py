@@ -21,6 +21,7 @@ from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.gaps import Gaps, timed_out
+from hadoctor.facts.node.requests import Requests
 from hadoctor.facts.node.services import Services
 
 HEAD_START = 0.2
@@ -53,12 +54,13 @@ def probe_node(
     progress: Callable[[str, int], None] = lambda name, total: None,
     *,
     intrusive: bool = False,
+    with_requests: bool = False,
     while_waiting: Callable[[], object] = lambda: None,
 ) -> ProbedNode:
     """Runs all probes, and returns the current state of the node.
 
     `progress` is called as by `gather`. `while_waiting` is called once, to use the time that the probes
-    wait."""
+    wait. `with_requests` adds the requests to the services, even without the other intrusive probes."""
     # The modules of the probes are imported while crm_mon runs.
     initial = gather(
         world,
@@ -67,7 +69,10 @@ def probe_node(
     )
     before = initial.facts[ClusterState]
     shared = SharedAnswers()
-    in_order = sorted(all_probes(intrusive=intrusive), key=lambda probe: not probe.pauses)
+    probes = list(all_probes(intrusive=intrusive))
+    if with_requests and not intrusive:
+        probes += (probe for probe in all_probes(intrusive=True) if probe.kind is Requests)
+    in_order = sorted(probes, key=lambda probe: not probe.pauses)
     world_by_probe = {
         probe: FailureRecordingWorld(world, shared, is_intrusive=probe.is_intrusive)
         for probe in in_order

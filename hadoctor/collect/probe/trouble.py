@@ -11,6 +11,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.requests import Requests
 from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
 from hadoctor.facts.node.running_services import RunningServices
 from hadoctor.facts.node.services import Services
@@ -38,6 +39,7 @@ def shows_trouble(facts: Mapping[type, Any]) -> bool:
         (quorum.total < quorum.expected if isinstance(quorum, QuorumState) else True)
         or (_is_unhealthy(cluster) if isinstance(cluster, ClusterState) else stack.pacemaker_used)
         or is_ring_troubled(facts)
+        or (isinstance(requests := facts.get(Requests), Requests) and bool(requests.refused))
         or (
             isinstance(running, RunningServices)
             and any(service.is_down or service.why_refusing for service in running.services)

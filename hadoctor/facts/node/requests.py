@@ -39,6 +39,8 @@ class RequestResult(NamedTuple):
     port: int = 0
     """This field and the following ones are only set for a GET."""
     is_tls: bool = False
+    server_name: str = ""
+    """The name in the header Host and in the handshake; empty if the configuration has none."""
     status: int = 0
     certificate_defects: tuple[str, ...] = ()
     """What a client may object to in the certificate, each as a predicate, such as `is self-signed`."""
@@ -92,6 +94,15 @@ class Requests(NamedTuple):
             if result.is_site_request and result.outcome is Outcome.NOT_TRIED
         )
 
+    @property
+    def answering(self) -> frozenset[str]:
+        """Returns the services that have answered where clients go, and have refused nothing there."""
+        answered, refusing = (
+            {result.resource for result in self.of_clients if result.outcome is outcome}
+            for outcome in (Outcome.ANSWERED, Outcome.REFUSED)
+        )
+        return frozenset(answered - refusing)
+
     def on_node(self, resource: str, node: str) -> RequestResult | None:
         """Returns the result that stands for the instance on a node; None if it has no request. A refusal at
         one port outweighs an answer at another."""
@@ -101,6 +112,15 @@ class Requests(NamedTuple):
 
 # For mypy, an assignment inside a NamedTuple would be a field.
 Requests.ABSENT = "requests are only sent with --probe, --all, --on or --wait"  # type: ignore[attr-defined]
+
+
+def is_refusing_here(requests: object, resource: str) -> bool:
+    """Returns whether a node's own instance of a service has refused a client. `requests` is that node's
+    fact, which may be unknown."""
+    return isinstance(requests, Requests) and any(
+        (result.resource, result.node, result.is_standby) == (resource, result.sender, False)
+        for result in requests.refused
+    )
 
 
 def combined_requests(facts: Iterable[object]) -> Requests:

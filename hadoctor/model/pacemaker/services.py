@@ -309,10 +309,10 @@ def fill_in(entry: ServiceEntry, resource: str, parameter: Callable[[str], str])
     )._replace(from_cib=frozenset(from_cib))
 
 
-def unknown_request_resources(pacemaker: Pacemaker) -> list[str]:
-    """Returns the resources that the site's requests name, but that a cluster does not have."""
-    named = (name for entry in _site_entries for name in entry.resources)
-    return [name for name in named if name not in pacemaker.resources]
+def requests_without_resource(pacemaker: Pacemaker) -> list[str]:
+    """Returns the first ID of each of the site's requests that is only for resources that a cluster lacks."""
+    named = (entry.resources for entry in _site_entries if entry.resources)
+    return [ids[0] for ids in named if pacemaker.resources.keys().isdisjoint(ids)]
 
 
 def agent_attributes(pacemaker: Pacemaker) -> list[str]:

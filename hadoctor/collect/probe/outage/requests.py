@@ -16,7 +16,7 @@ from hadoctor.facts.logs.events import shorten_and_mask
 from hadoctor.facts.logs.quoting import best_line, quote_line
 from hadoctor.facts.node.request_targets import RequestTarget, request_targets
 from hadoctor.facts.node.requests import Outcome, RequestResult, Requests, what_is_worse
-from hadoctor.model.pacemaker.services import service_of
+from hadoctor.model.pacemaker.services import requests_without_resource, service_of
 from hadoctor.util.masks import Masks
 
 GETS_MAX = 4
@@ -60,8 +60,13 @@ def send_requests(world: World, local: LocalCluster, *, only_own_share: bool = F
         for target in request_targets(local.pacemaker, local.cluster)
         if not only_own_share or _is_own_share(target, local)
     ]
+    why = "the cluster has no such resource"
+    unmatched = tuple(
+        RequestResult(name, Outcome.NOT_TRIED, why, is_site_request=True, sender=local.node)
+        for name in requests_without_resource(local.pacemaker)
+    )
     if not targets:
-        return Requests()
+        return Requests(unmatched)
     world = ignoring_failures(world)
     addresses = InstanceAddresses(world, local)
     ports = _read_ports(world, [target for target in targets if not target.site_entry])
@@ -72,7 +77,7 @@ def send_requests(world: World, local: LocalCluster, *, only_own_share: bool = F
     ]
     questions = [item for item in planned if isinstance(item, _Question)]
     untried = (item for item in planned if isinstance(item, RequestResult))
-    return Requests((*_ask(world, questions), *untried))
+    return Requests((*_ask(world, questions), *untried, *unmatched))
 
 
 def _is_own_share(target: RequestTarget, local: LocalCluster) -> bool:
@@ -137,7 +142,9 @@ def _plan(
         usable = [port for port in ports if port.is_open or target.node != local.node]
         reached = list(addresses.of_ports(target, address, usable).items())[:GETS_MAX]
         for (host, number), port in reached:
-            result = untried._replace(address=host, port=number, is_tls=port.is_tls)
+            result = untried._replace(
+                address=host, port=number, is_tls=port.is_tls, server_name=port.name
+            )
             yield _Question(target, result, port=port)
         if not reached:
             yield untried._replace(text=f"it has no known port for HTTP at {address}")
@@ -168,7 +175,7 @@ def _ask(world: World, questions: Sequence[_Question]) -> Iterator[RequestResult
 
 def _page(question: _Question) -> tuple[str, int, bool, str]:
     result = question.result
-    return result.address, result.port, result.is_tls, question.port.name if question.port else ""
+    return result.address, result.port, result.is_tls, result.server_name
 
 
 def _compared(standby: RequestResult, serving: RequestResult) -> RequestResult:
