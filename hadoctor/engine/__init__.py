@@ -17,6 +17,7 @@ The steps of `pipeline`, in their order:
 3. `uncertain_inputs` weighs the findings about fragments and examples, with `other_releases`.
 4. `invariants` evaluates the invariants of a healthy cluster.
 5. `duplicates` merges findings, and `suppressions` applies the comments in the inputs.
+6. `dropped_input` collects what was left out of the inputs.
 
 `diagnosis/check.py` continues with `uncounted`, `failed_actions`, `baseline_file` (with `baseline`) and
 `upgrade`. `outcome` says whether the result passes. `fingerprint` identifies a finding from one run to the

@@ -98,7 +98,7 @@ def run(
         unseen=tuple(_unexamined_parts(subjects)),
         releases=releases,
         health=health,
-        dropped=dropped_from(subjects),
+        dropped=dropped_from(subjects, filtered.remaining),
     )
 
 

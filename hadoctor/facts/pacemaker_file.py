@@ -59,6 +59,8 @@ class PacemakerFile(NamedTuple):
     """Commands that change something that the text does not show."""
     shell_syntax_findings: tuple[Finding, ...] = ()
     """Why a shell does not run the commands of this script as they were read."""
+    unread_statements: tuple[Span, ...] = ()
+    """The statements that are missing from the model, each with the statement that it may continue."""
 
     def findings(self, topic: RefusalTopic) -> Iterator[Finding]:
         """Yields the rejections about a topic as findings."""

@@ -35,6 +35,7 @@ colocation with-primary inf: vip ags:Promoted
 * crm_simulate of Pacemaker 2.1.5 and 3.0.0
 """
 
+from hadoctor.facts.understood import Understood
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.node_attributes import placed_by_service_state
@@ -48,14 +49,15 @@ from hadoctor.rule import Findings, rule
 
 
 @rule("CON160", severity=Severity.WARNING, depends_only_on=Reach.REPORTED_STATEMENTS)
-def colocated_with_any_instance(pacemaker: Pacemaker) -> Findings:
-    if not pacemaker.is_fully_parsed or not any(
-        top.promotable for top in pacemaker.top_level_resources
-    ):
+def colocated_with_any_instance(pacemaker: Pacemaker, understood: Understood) -> Findings:
+    yield from understood.unchecked()
+    if not any(top.promotable for top in pacemaker.top_level_resources):
         return
     for pair in pacemaker.cached(colocation_pairs):
         follower, clone = pair.follower, pair.leader.outermost
         if pair.score <= 0 or follower.clone or not has_one_primary(clone):
+            continue
+        if not understood.covers(follower, clone):
             continue
         # The resource is placed correctly if another colocation names a role of the clone, or if its location
         # depends on a node attribute in which the service may publish its state.

@@ -40,6 +40,7 @@ order primary-first Mandatory: ags:promote vip:start
 
 from collections.abc import Iterator
 
+from hadoctor.facts.understood import Understood
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.agent_info import is_address, is_agent
 from hadoctor.model.pacemaker.completeness import has_all_constraints
@@ -62,20 +63,21 @@ from hadoctor.rule import Findings, rule
 
 
 @rule("CON161", severity=Severity.WARNING, depends_only_on=Reach.REPORTED_STATEMENTS)
-def ordered_after_start(pacemaker: Pacemaker) -> Findings:
-    if not pacemaker.is_fully_parsed or not any(
-        top.promotable for top in pacemaker.top_level_resources
-    ):
+def ordered_after_start(pacemaker: Pacemaker, understood: Understood) -> Findings:
+    yield from understood.unchecked()
+    if not any(top.promotable for top in pacemaker.top_level_resources):
         return
-    yield from _check_orders_after_start(pacemaker)
+    yield from _check_orders_after_start(pacemaker, understood)
     if has_all_constraints(pacemaker):
         yield from _check_missing_orders(pacemaker)
 
 
-def _check_orders_after_start(pacemaker: Pacemaker) -> Iterator[Finding]:
+def _check_orders_after_start(pacemaker: Pacemaker, understood: Understood) -> Iterator[Finding]:
     for pair in pacemaker.cached(order_pairs):
         follower, clone = pair.follower, pair.leader.outermost
         if pair.actions != ("start", "start") or follower.clone or not clone.promotable:
+            continue
+        if not understood.covers(follower, clone):
             continue
         # A tool of the agent's vendor writes these constraints, so they are not the administrator's
         # mistake.

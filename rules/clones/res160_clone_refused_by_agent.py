@@ -32,6 +32,7 @@ clone ags ag meta promotable=true notify=true
 * the agents of SAPHanaSR 0.162.5, SAPHanaSR-angi 1.3.4, mssql-server-ha and PAF 2.3.0
 """
 
+from hadoctor.facts.understood import Understood
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.clone_requirements import set_meta, unmet_requirements
@@ -41,10 +42,9 @@ from hadoctor.thing import resources
 
 
 @rule("RES160", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
-def clone_refused_by_agent(pacemaker: PacemakerResources) -> Findings:
-    if not pacemaker.is_fully_parsed:
-        return
-    for service in pacemaker.services:
+def clone_refused_by_agent(pacemaker: PacemakerResources, understood: Understood) -> Findings:
+    yield from understood.unchecked()
+    for service in filter(understood.covers, pacemaker.services):
         clone, metadata = service.clone, service.agent_metadata
         # RES026 checks the clones of DRBD.
         if clone is None or metadata is None or is_agent(service, "ocf:linbit:drbd"):

@@ -33,6 +33,7 @@ clone topologies topology meta interleave=true
 * crm_simulate of Pacemaker 2.1.5 and 3.0.0
 """
 
+from hadoctor.facts.understood import Understood
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.clone_requirements import set_meta
@@ -50,10 +51,9 @@ from hadoctor.thing import resources
     explains=Condition.NOT_PROMOTABLE,
     covers=Condition.NOT_PROMOTABLE,
 )
-def wrong_kind_of_clone(pacemaker: PacemakerResources) -> Findings:
-    if not pacemaker.is_fully_parsed:
-        return
-    for top in pacemaker.top_level_resources:
+def wrong_kind_of_clone(pacemaker: PacemakerResources, understood: Understood) -> Findings:
+    yield from understood.unchecked()
+    for top in filter(understood.covers, pacemaker.top_level_resources):
         primitives = list(top.primitives())
         if top.promotable and primitives and all(map(_cannot_be_promoted, primitives)):
             setting = top.own_meta.get("promotable")

@@ -30,6 +30,7 @@ clone state-clone state meta promotable=true
 * crm_simulate of Pacemaker 2.1.5; the advice in the agents' meta-data; ocf_suse_SAPStartSrv(7)
 """
 
+from hadoctor.facts.understood import Understood
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import agent_metadata
@@ -51,10 +52,13 @@ SYSTEMD_MONITOR = ("60s", "100s")
 # The rule `covers` itself: the report lists further findings of this rule about the same resource or option
 # under the first, instead of separately.
 @rule("OPS001", severity=Severity.WARNING, finds=Condition.OPTION_MISSING, covers=("OPS001",))
-def no_monitor(pacemaker: PacemakerResources) -> Findings:
-    if not pacemaker.is_fully_parsed:
-        return  # A part that could not be parsed may define the monitor.
-    unmonitored = [service for service in pacemaker.services if _is_unmonitored(pacemaker, service)]
+def no_monitor(pacemaker: PacemakerResources, understood: Understood) -> Findings:
+    yield from understood.unchecked()
+    unmonitored = [
+        service
+        for service in pacemaker.services
+        if understood.covers(service) and _is_unmonitored(pacemaker, service)
+    ]
     if unmonitored:
         first, *others = unmonitored
         advice = [(service, _advised_monitor(service)) for service in unmonitored]

@@ -35,6 +35,7 @@ primitive web systemd:nginx op monitor interval=60s op stop interval=0 timeout=1
 from collections.abc import Iterator
 
 from hadoctor.defect import ShortStopTimeout
+from hadoctor.facts.understood import Understood
 from hadoctor.finding import Finding, Occurrence, Reach, Severity
 from hadoctor.model.pacemaker.completeness import is_complete_configuration
 from hadoctor.model.pacemaker.edits import fix, set_timeouts
@@ -65,10 +66,14 @@ WHY = "a slow stop counts as failed: the node is fenced, or without fencing the 
     finds=Condition.OPTION_MISSING,
     depends_only_on=Reach.STATEMENT,
 )
-def stop_timeout_short(pacemaker: PacemakerResources) -> Findings:
-    if not pacemaker.is_fully_parsed:
-        return
-    for short_timeouts in group_by_origin(_short_timeouts(pacemaker)):
+def stop_timeout_short(pacemaker: PacemakerResources, understood: Understood) -> Findings:
+    yield from understood.unchecked()
+    certain = (
+        short
+        for short in _short_timeouts(pacemaker)
+        if understood.covers(short.configured.resource)
+    )
+    for short_timeouts in group_by_origin(certain):
         worst = max(
             short_timeouts,
             key=lambda short: short.needed_milliseconds / max(short.configured.milliseconds, 1),

@@ -32,6 +32,7 @@ primitive vip IPaddr2 params ip=10.0.0.9 op monitor interval=10s
 
 from collections.abc import Iterator
 
+from hadoctor.facts.understood import Understood
 from hadoctor.finding import Finding, Occurrence, Reach, Severity
 from hadoctor.model.pacemaker.edits import fix, set_timeouts
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -51,10 +52,14 @@ from hadoctor.rule import Condition, Findings, rule
     finds=Condition.OPTION_MISSING,
     depends_only_on=Reach.STATEMENT,
 )
-def timeout_below_advised(pacemaker: PacemakerResources) -> Findings:
-    if not pacemaker.is_fully_parsed:
-        return
-    for short_timeouts in group_by_origin(_short_timeouts(pacemaker)):
+def timeout_below_advised(pacemaker: PacemakerResources, understood: Understood) -> Findings:
+    yield from understood.unchecked()
+    certain = (
+        short
+        for short in _short_timeouts(pacemaker)
+        if understood.covers(short.configured.resource)
+    )
+    for short_timeouts in group_by_origin(certain):
         worst = max(
             short_timeouts,
             key=lambda short: short.needed_milliseconds / max(short.configured.milliseconds, 1),

@@ -29,6 +29,7 @@ primitive fs @web params device=/dev/vg/data directory=/srv
 * the meta-data of the agents: resource-agents 3.9 to 4.18, Pacemaker 2.1.5, drbd-utils 9.22
 """
 
+from hadoctor.facts.understood import Understood
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker import agent_history
 from hadoctor.model.pacemaker.edits import fix
@@ -46,10 +47,9 @@ from hadoctor.thing import resources
     causes=Condition.RESOURCE_DOWN | Condition.FENCING_BROKEN,
     depends_only_on=Reach.STATEMENT,
 )
-def missing_required_parameter(pacemaker: PacemakerResources) -> Findings:
-    if not pacemaker.is_fully_parsed:
-        return  # A part of a statement that could not be parsed may set the parameter.
-    for resource in pacemaker.services:
+def missing_required_parameter(pacemaker: PacemakerResources, understood: Understood) -> Findings:
+    yield from understood.unchecked()
+    for resource in filter(understood.covers, pacemaker.services):
         agent = resource.agent
         if agent is None or resource.agent_metadata is None:
             continue

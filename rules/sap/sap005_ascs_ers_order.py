@@ -36,6 +36,7 @@ order ascs-first Optional: ascs:start ers:stop symmetrical=false
 * crm_simulate of Pacemaker 2.1.5 and 3.0.0
 """
 
+from hadoctor.facts.understood import Understood
 from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.completeness import has_all_constraints
 from hadoctor.model.pacemaker.constraints import Order
@@ -48,10 +49,11 @@ from ._instances import enqueue_pairs, ties_between
 
 
 @rule("SAP005", severity=Severity.WARNING, depends_only_on=Reach.REPORTED_STATEMENTS)
-def ascs_ers_order(pacemaker: Pacemaker) -> Findings:
-    if not pacemaker.is_fully_parsed:
-        return
+def ascs_ers_order(pacemaker: Pacemaker, understood: Understood) -> Findings:
+    yield from understood.unchecked()
     for ascs, ers in enqueue_pairs(pacemaker):
+        if not understood.covers(ascs, ers):
+            continue
         pairs = ties_between(pacemaker.cached(order_pairs), ascs, ers)
         correct_orders = [
             pair.constraint

@@ -92,6 +92,7 @@ def from_crm(source: Source, targets: Targets) -> ReadResult:
         statements_with_variables=loaded.statements_with_variables,
         is_batch_input=loaded.is_batch,
         undefined_names=loaded.undefined_names,
+        unread_statements=loaded.unread_statements,
     )
     partial = _is_partial(loaded.configuration)
     has_nodes = any(nodes.children for nodes in loaded.configuration.all("nodes"))
@@ -203,6 +204,7 @@ def from_commands(source: Source, targets: Targets) -> ReadResult:
         unchecked=loaded.unchecked,
         old_forms=loaded.old_forms,
         undone_commands=loaded.overwritten_commands,
+        unread_statements=loaded.unread_commands,
     )
     complete = _is_whole(source.file, loaded)
     if not complete or not loaded.is_fully_parsed:
@@ -266,6 +268,7 @@ def from_output(source: Source, targets: Targets) -> ReadResult:
         targets,
         accepted=True,
         undefined_names=elsewhere,
+        unread_statements=loaded.unread_entries,
         not_understood=loaded.not_understood,
     )
     pacemaker = Pacemaker(

@@ -41,6 +41,9 @@ class LoadedCrm(NamedTuple):
     """Whether the session is input for `crm configure < FILE`."""
     undefined_names: tuple[Span, ...] = ()
     """Names that a session uses but does not define: they may exist in the cluster."""
+    unread_statements: tuple[Span, ...] = ()
+    """The statements that were not read. A rejected one comes with the statement before it, whose last line
+    it may be. This is empty if more than these may be missing."""
 
     @property
     def accepted(self) -> bool:
@@ -52,9 +55,11 @@ class LoadedCrm(NamedTuple):
     @property
     def is_fully_parsed(self) -> bool:
         """Returns whether every statement was read, so that `configuration` has everything in the text."""
-        return not self.statements_with_variables and not any(
-            refusal.stage in (RefusalStage.SYNTAX, RefusalStage.CRASH) for refusal in self.refusals
-        )
+        return not self.statements_with_variables and not any(map(_loses_text, self.refusals))
+
+
+def _loses_text(refusal: ConfigRefusal) -> bool:
+    return refusal.stage in (RefusalStage.SYNTAX, RefusalStage.CRASH)
 
 
 def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCrm:
@@ -72,10 +77,12 @@ def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCrm:
     )
     elements: list[Element] = []
     refusals = list(_text_faults(script, unwrapped))
+    has_text_fault = bool(refusals)
     unread: list[str] = []
     variables: list[Span] = []
+    rejected: list[Span] = []
     budget, shell_lines = SizeBudget(source), dict(unwrapped.shell_lines)
-    for statement in script.statements:
+    for number, statement in enumerate(script.statements):
         if statement.comments:
             # Comments count towards the size limit too, each like ten attributes.
             budget.spend("", 10 * len(statement.comments))
@@ -89,6 +96,7 @@ def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCrm:
         parsed = _find_lost_word(statement.span, shell_lines) or read_statement(statement, dialect)
         if isinstance(parsed, ConfigRefusal):
             refusals.append(parsed)
+            rejected += (script.statements[max(number - 1, 0)].span, statement.span)
             # The word after the keyword is the id of the statement.
             unread += [word.text for word in statement.words[1:2]]
             if len(refusals) > MAX_REFUSALS:
@@ -101,6 +109,7 @@ def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCrm:
         elements, unwrapped.source, dialect, pacemaker=targets.pacemaker, unread=unread
     )
     refusals += assembly.refusals
+    is_damage_local = not has_text_fault and not any(map(_loses_text, assembly.refusals))
     undefined_names = tuple(
         refusal.at for refusal in refusals if dialect.session and refusal.is_undefined_name
     )
@@ -131,6 +140,7 @@ def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCrm:
         tuple(variables),
         unwrapped.is_batch,
         undefined_names,
+        (*variables, *rejected) if is_damage_local else (),
     )
 
 

@@ -48,8 +48,13 @@ class LoadedPcs(NamedTuple):
     targets: Targets
     """The releases that the commands were read for."""
     overwritten_commands: tuple[UndoneCommand, ...]
-    is_fully_parsed: bool
-    """Whether all commands that change the configuration were run."""
+    unread_commands: tuple[Span, ...]
+    """The commands that were not run, as hadoctor or pcs does not understand them."""
+
+    @property
+    def is_fully_parsed(self) -> bool:
+        """Returns whether all commands that change the configuration were run."""
+        return not self.unread_commands
 
 
 def load(
@@ -76,11 +81,12 @@ def _run_commands(
     cib.corosync_confs.files += [conf] if conf else []
     overwritten = find_undone(invocations)
     left_out = {change.at for change in overwritten}
-    skipped, unreadable = [], []
+    skipped, unreadable, unread = [], [], []
     for command in invocations:
         try:
             if refusal := _check_cut_off_rule(command):
                 unreadable.append(refusal)
+                unread.append(command.at)
             elif command.at not in left_out:
                 run_command(cib, command)
         except InvalidCommandError as error:
@@ -93,7 +99,9 @@ def _run_commands(
             unreadable.append(
                 refusal._replace(suggestion=error.suggestion, is_valid_in_early_pcs=is_early)
             )
+            unread.append(command.at)
         except NotUnderstoodError as error:
+            unread.append(command.at)
             skipped.append(Unchecked(f"a command was not understood: {error.why}", error.at))
     _add_nodes(cib)
     # The handlers have already reported unknown names, with messages of their own.
@@ -123,7 +131,7 @@ def _run_commands(
         cib.corosync_confs.excerpt,
         targets,
         tuple(overwritten),
-        not skipped and not unreadable,
+        tuple(unread),
     )
 
 

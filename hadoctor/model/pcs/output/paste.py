@@ -4,6 +4,7 @@ configuration."""
 from __future__ import annotations
 
 import re
+from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from typing import NamedTuple
@@ -66,14 +67,18 @@ class LoadedOutput(NamedTuple):
     """The configuration that a paste shows."""
 
     configuration: Element
-    is_fully_parsed: bool
-    """Whether every line was understood."""
+    unread_entries: tuple[Span, ...]
+    """The lines of the configuration that were not understood, each with the entry that it may belong to."""
     hidden_parts: HiddenParts
     """The parts of the configuration that the paste does not show."""
     not_understood: tuple[Unchecked, ...]
     """The lines that were not understood, and the constraints that pcs prints only in part."""
     remarks: tuple[SuppressionComment, ...]
     """The comments that the user added to the paste, each with the lines that it applies to."""
+
+    @property
+    def is_fully_parsed(self) -> bool:
+        return not self.unread_entries
 
 
 class _CommandOutput(NamedTuple):
@@ -105,7 +110,7 @@ def load(source: Source, targets: Targets) -> LoadedOutput:
     all_entries = [nested for entries in outputs for top in entries for nested in top.walk()]
     return LoadedOutput(
         cib.configuration,
-        not cib.not_understood,
+        tuple(_unread_entries(cib.not_understood, outputs)),
         _hidden_parts(is_complete and not cib.incomplete_constraints, all_entries),
         tuple(
             sorted(
@@ -117,6 +122,32 @@ def load(source: Source, targets: Targets) -> LoadedOutput:
         if SUPPRESSION_PREFIX in source.data
         else (),
     )
+
+
+def _unread_entries(
+    lines: Iterable[Unchecked], outputs: Sequence[Sequence[OutlineEntry]]
+) -> Iterator[Span]:
+    """Yields each of the lines that were not understood, and the resource or section that it is in or after.
+    Text before the whole output of `pcs config`, such as the heading that Ansible prints, is left out."""
+    known = sorted(
+        (
+            item.at
+            for entries in outputs
+            for entry in entries
+            for item in (entry.children if entry.kind in _LIST_HEADINGS else [entry])
+            if item.kind in _READERS or item.kind in CONSTRAINT_SECTIONS
+        ),
+        key=lambda at: at.start,
+    )
+    starts = [at.start for at in known]
+    is_whole_output = any(entries[0].kind == "Cluster Name" for entries in outputs)
+    owners = {}
+    for line in lines:
+        if count := bisect_right(starts, line.at.start):
+            owners[count] = known[count - 1]
+        if count or not is_whole_output:
+            yield line.at
+    yield from owners.values()
 
 
 def _split_outputs(
