@@ -22,7 +22,7 @@ from hadoctor.cli.stop_commands import THIS_NODE, read_stop_commands
 from hadoctor.cli.targets import targets_for_files
 from hadoctor.collect.inputs.file_content import read_bytes, read_stdin, too_large_message
 from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
-from hadoctor.collect.inputs.notations import recognise
+from hadoctor.collect.inputs.notations import limit_exceeded_by, recognise
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
 from hadoctor.collect.pasted.corosync_conf import pasted_corosync_confs
 from hadoctor.diagnosis.stop.loss import objections_to_loss
@@ -91,6 +91,8 @@ class Predictor:
             inputs = list(subjects_in_text(name, data, self.targets))
         else:
             data, inputs = self._read(path)
+            if not data and isinstance(inputs[0], Input):
+                fail(f"{name}: {inputs[0].error}", Exit.INPUT)
         request = read_stop_commands(data.decode("utf-8", "replace"))
         # The standby of a named node in a file is an edit of the CIB, whose JSON programs rely on.
         if request and (is_command or not request.only_standby or THIS_NODE in request.nodes):
@@ -149,6 +151,8 @@ class Predictor:
             return b"", [data]
         if len(data) > SIZE_MAX:
             return b"", [Input(path, "unknown", too_large_message(data))]
+        if why := limit_exceeded_by(path, data):
+            return b"", [Input(path, "unknown", why)]
         name, read = (
             (self.options.stdin_name, subjects_in_text) if path == "-" else (path, subjects_at_path)
         )

@@ -10,9 +10,16 @@ from typing import NamedTuple
 from hadoctor.collect.inputs import unsupported
 from hadoctor.collect.inputs.compression import UnpackError
 from hadoctor.collect.inputs.file_content import os_error_text, read_bytes, too_large_message
-from hadoctor.collect.inputs.notations import CONF, CRM, PCS, PCS_CONFIG, notation_by_name
+from hadoctor.collect.inputs.notations import (
+    CONF,
+    CRM,
+    PCS,
+    PCS_CONFIG,
+    limit_exceeded_by,
+    notation_by_name,
+)
 from hadoctor.collect.inputs.restore import Alteration
-from hadoctor.collect.inputs.size_limits import SIZE_MAX, too_large
+from hadoctor.collect.inputs.size_limits import SIZE_MAX
 from hadoctor.collect.inputs.snapshot_secrets import configuration_masks
 from hadoctor.collect.inputs.unpack import decompress
 from hadoctor.collect.pasted.large_log import condense_log
@@ -135,11 +142,13 @@ def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
         data = decompress(data, SIZE_MAX) if unsupported.is_packed(data[:8]) else data
     except UnpackError as error:
         return [Input(path, "unknown", str(error))]
+    if not data.strip():
+        return [Input(path, "unknown", unsupported.EMPTY)]
     if unsupported.describe_binary(data):
         return [Input(path, "unknown", NOTHING_RECOGNISED)]
     # A large log is reduced to its relevant lines.
     data, lost_relevant_lines = condense_log(data)
-    if why := too_large("", data):
+    if why := limit_exceeded_by(path, data, reads_status=True):
         return [Input(path, "unknown", why)]
     notation = notation_by_name(os.path.basename(path))
     # A corosync.conf or crm file, recognised by its name, is read as a whole and not split into parts.

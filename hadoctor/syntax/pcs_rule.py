@@ -6,23 +6,22 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from hadoctor.source import Span
+from hadoctor.source import Span, TooLargeError
 from hadoctor.syntax import parser_for
 from hadoctor.syntax.pcs import Word
 
 MAX_RULE_DEPTH = 30
 """The maximum nesting depth of `and` and `or`. Each level makes the generated ids longer."""
+_TOO_DEEP = f"too large: the limit is {MAX_RULE_DEPTH} levels in a rule"
 _RULE_PART = re.compile(r"[()]|[^\s()]+")
 _PARENTHESIS_OR_TEXT = re.compile(r"[()]|[^()]+")
 
 
 class RuleError(Exception):
-    """An invalid rule expression: `why` is the message, and `at` the place. With `is_limit`, pcs may
-    accept the rule, but it is too complex to read."""
+    """An invalid rule expression: `why` is the message, and `at` the place."""
 
-    def __init__(self, why: str, at: Span, *, is_limit: bool = False) -> None:
+    def __init__(self, why: str, at: Span) -> None:
         super().__init__(why)
-        self.is_limit = is_limit
         self.why = why
         self.at = at
 
@@ -95,7 +94,7 @@ def _compound_expression(tree: Any, parts: Mapping[int, Word], level: int) -> Ex
         return _simple_expression(tree, parts)
     operators = [parts[token.start_pos] for token in tree.children[1::2]]
     if level > MAX_RULE_DEPTH:
-        raise RuleError("the rule is nested too deeply", operators[0].at, is_limit=True)
+        raise TooLargeError(_TOO_DEEP)
     first, *others = (_compound_expression(child, parts, level + 1) for child in tree.children[::2])
     operands, last_operator = [first], operators[0]
     for operator, operand in zip(operators, others, strict=True):
@@ -108,7 +107,7 @@ def _compound_expression(tree: Any, parts: Mapping[int, Word], level: int) -> Ex
 def _rule_expression(operator: Word, operands: Sequence[Expression]) -> Expression:
     depth = 1 + max(operand.depth for operand in operands)
     if depth > MAX_RULE_DEPTH:
-        raise RuleError("the rule is nested too deeply", operator.at, is_limit=True)
+        raise TooLargeError(_TOO_DEEP)
     at = operands[0].at._replace(end=operands[-1].at.end)
     return Expression("rule", {"boolean-op": _lower(operator)}, at, tuple(operands), depth)
 

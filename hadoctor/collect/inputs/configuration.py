@@ -11,6 +11,7 @@ from hadoctor.collect.inputs.certainty import GAP, certainty_of
 from hadoctor.collect.inputs.embedded import EmbeddedPart
 from hadoctor.collect.inputs.notations import (
     CONF,
+    CRM,
     NOTATIONS,
     PCS,
     TEMPLATE_SUFFIXES,
@@ -21,6 +22,7 @@ from hadoctor.collect.inputs.notations import (
 from hadoctor.collect.inputs.restore import Alteration
 from hadoctor.collect.inputs.size_limits import too_large
 from hadoctor.collect.inputs.unknown_text import unknown_text
+from hadoctor.collect.inputs.unsupported import EMPTY
 from hadoctor.facts import Facts
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import Certainty, Input, Subject, allow_no_edit
@@ -53,6 +55,9 @@ def read_configuration(
         return Input(
             name, recognised.kind or "unknown", recognised.why or "not a single configuration"
         )
+    if recognised.kind == CRM and not recognised.restored.strip() and search_root is None:
+        # A failed `crm configure show > FILE` leaves such a file.
+        return Input(name, CRM, EMPTY)
     has_look_alikes = may_be_typeset(recognised) and not embedded.has_markup(
         Source(name, recognised.data)
     )

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from hadoctor.collect.inputs import embedded, unsupported
 from hadoctor.collect.inputs.pcs_output import is_pcs_output
 from hadoctor.collect.inputs.restore import Alteration, restore
-from hadoctor.collect.inputs.size_limits import SIZE_MAX, too_large
+from hadoctor.collect.inputs.size_limits import CIB_WITH_STATUS, SIZE_MAX, too_large
 from hadoctor.collect.inputs.unsupported import is_packed
 from hadoctor.source import Source, TooLargeError
 from hadoctor.spelling import suggest
@@ -152,15 +152,36 @@ def _recognise_unpacked(name: str, data: bytes, kind: str) -> Recognised:
     return Recognised("", why) if why else recognised._replace(kind=kind)
 
 
+def limit_exceeded_by(name: str, data: bytes, *, reads_status: bool = False) -> str:
+    """Returns a message about the limit that a text exceeds, or an empty string. Only its beginning decides
+    what it is, so this is quick enough to come before any reader. `reads_status` says whether the history of
+    operations in a CIB will be read."""
+    if len(data) <= _HEAD_SIZE:
+        return ""
+    if why := too_large("", data):
+        return why
+    from hadoctor.facts.logs.scan import has_times
+
+    # A log that follows a configuration does not count towards its limits.
+    if has_times(data[-4096:]):
+        return ""
+    head = data[:_HEAD_SIZE]
+    kind = _recognise_unpacked(name, head.rpartition(b"\n")[0] or head, "").kind
+    return too_large(CIB_WITH_STATUS if kind == CIB and reads_status else kind, data)
+
+
 def saved_facts_in(data: bytes) -> bytes | None:
     """Returns the saved facts in a file, unpacked and restored; None if it has something else. Raises
     UnpackError."""
+    from hadoctor.collect.inputs.compression import UnpackError
     from hadoctor.collect.inputs.unpack import decompress
 
     data = decompress(data, SIZE_MAX) if is_packed(data) else data
     # Saved facts name their format near the start. UTF-16 and UTF-32 pad it with NUL bytes.
     if SAVED_FORMAT.encode() not in data[:1000].replace(b"\0", b""):
         return None
+    if why := too_large(FACTS, data):
+        raise UnpackError(why)
     restored = _recognise_unpacked("", data, "")
     return (
         restored.restored

@@ -22,6 +22,8 @@ def too_large(kind: str, data: bytes) -> str:
     return exceeded_limit(kind, data)
 
 
+CIB_WITH_STATUS = "cib with status"
+"""The kind of a CIB whose history of operations is read too."""
 MIB = 1024 * 1024
 MAX_LINES = 1_000_000
 _BELOW_ALL_LIMITS = 65536
@@ -87,6 +89,14 @@ def _cib_counts(data: bytes) -> Iterator[Count]:
     yield "attributes in one element", max(long, default=0), 100_000
 
 
+def _status_counts(data: bytes) -> Iterator[Count]:
+    from hadoctor.syntax.xml import MAX_ELEMENTS
+
+    yield from _cib_counts(data)
+    tags = data.count(b"<") - data.count(b"</") - data.count(b"<!") - data.count(b"<?")
+    yield "elements in a CIB with its status", tags, MAX_ELEMENTS
+
+
 def _facts_counts(data: bytes) -> Iterator[Count]:
     separators = len(data) - len(data.translate(None, b",[{"))
     yield "JSON values", separators, scale_limit(1_000_000, len(data))
@@ -97,5 +107,6 @@ _COUNTS = {
     "crm": _crm_counts,
     "pcs": _pcs_counts,
     "cib": _cib_counts,
+    CIB_WITH_STATUS: _status_counts,
     "facts": _facts_counts,
 }

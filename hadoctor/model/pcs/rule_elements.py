@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from hadoctor.model.pcs.arguments import InvalidCommandError, NotUnderstoodError
+from hadoctor.model.pcs.arguments import InvalidCommandError
 from hadoctor.model.pcs.cib import Attributes, Cib
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Word
@@ -14,12 +14,11 @@ _ID_SUFFIXES = {"rule": "rule", "date_spec": "datespec", "duration": "duration"}
 
 
 def parse_rule(words: Sequence[Word]) -> Expression:
-    """Parses a rule expression. Raises NotUnderstoodError if it is invalid."""
+    """Parses a rule expression. Raises InvalidCommandError if it is invalid, and TooLargeError."""
     try:
         return parse_expression(words)
     except RuleError as error:
-        kind = NotUnderstoodError if error.is_limit else InvalidCommandError
-        raise kind(error.why, error.at) from None
+        raise InvalidCommandError(error.why, error.at) from None
 
 
 def add_rule(

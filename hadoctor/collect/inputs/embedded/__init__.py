@@ -17,6 +17,7 @@ from importlib import import_module
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.inputs.pcs_output import is_pcs_output
+from hadoctor.collect.inputs.size_limits import too_large
 from hadoctor.collect.inputs.unsupported import PROGRAM_SUFFIXES
 from hadoctor.source import Source, TooLargeError
 
@@ -25,6 +26,7 @@ if TYPE_CHECKING:
     from hadoctor.finding import Finding
     from hadoctor.syntax.suppression_comments import SuppressionComment
 
+_KIND_BY_PROGRAM = {b"pcs": "pcs", b"crm": "crm", b"totem": "corosync.conf"}
 MAX_PARTS = 200
 DOCUMENTS = (".md", ".markdown", ".mdx", ".adoc", ".asciidoc", ".rst")
 YAML = (".yml", ".yaml", ".sls")
@@ -73,9 +75,14 @@ def container_kind(source: Source) -> str:
 
 
 def parts(source: Source) -> list[EmbeddedPart]:
-    """Returns the configurations embedded in a file; none if it is not a script, document or playbook."""
+    """Returns the configurations embedded in a file; none if it is not a script, document or playbook.
+    Raises TooLargeError."""
     if not (name := container_kind(source)):
         return []
+    # Finding the configurations takes long, so the limits of the first program that is named come first.
+    program = re.search(rb"(?m)^[^#\n]{0,200}?\b(pcs|crm|totem) ", source.data)
+    if why := program and too_large(_KIND_BY_PROGRAM[program[1]], source.data):
+        raise TooLargeError(why)
     embedded: list[EmbeddedPart] = import_module(f"{__name__}.{name}").parts(source)
     return embedded
 
