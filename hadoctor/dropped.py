@@ -1,8 +1,8 @@
 """The record of what hadoctor has left out of an input.
 
-Whoever leaves something out adds an entry: to `Subject.dropped` for a configuration, to `ParsedPart.dropped`
-for pasted text, and to `Logs.dropped` for logs. Every format shows the entries, and a report only says
-"normal" or "no problems found" if there are none."""
+Whoever leaves something out adds an entry: to `Subject.dropped` for a configuration, and to
+`ParsedPart.dropped` for pasted text. Every format shows the entries, and a report only says "normal" or "no
+problems found" if there are none. The report of `history` has `Logs.gaps` for this."""
 
 from __future__ import annotations
 

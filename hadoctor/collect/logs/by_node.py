@@ -29,6 +29,7 @@ from hadoctor.facts.logs.scan import (
 )
 from hadoctor.facts.logs.trouble import is_from_cluster
 from hadoctor.host_name import comparable_name, short_name
+from hadoctor.phrase import listed
 
 MAX_HOSTS = 128
 _DAEMONS = (
@@ -41,6 +42,7 @@ _DAEMONS = (
     "sbd",
     "pve-ha",
     "pmxcfs",
+    "watchdog-mux",
 )
 
 
@@ -112,10 +114,12 @@ def sort_by_node(logs: Sequence[ScannedLog], names: Mapping[str, str], now: floa
         outsiders -= set(cluster_text.split())
     node_lines: dict[str, dict[str, list[ScannedLine]]] = defaultdict(lambda: defaultdict(list))
     node_zones: dict[str, Zones] = {}
+    left_out: set[str] = set()
     for log, lines, line_hosts in zip(logs, dated_logs, hosts, strict=True):
         nodes = _nodes_by_host(
             log, dict.fromkeys(line_hosts), members[log.default_node], outsiders, names.values()
         )
+        left_out.update(host for host, node in nodes.items() if not node)
         for host, line in zip(line_hosts, lines, strict=True):
             if node := nodes[host]:
                 node_lines[node][log.scan.origin].append(line)
@@ -124,11 +128,14 @@ def sort_by_node(logs: Sequence[ScannedLog], names: Mapping[str, str], now: floa
         _build_node_log(node, node_lines[node], node_zones[node], names)
         for node in sorted(node_lines)[:MAX_HOSTS]
     ]
-    gaps = (
-        [f"only {MAX_HOSTS} of {len(node_lines)} hosts were read"]
-        if len(node_lines) > MAX_HOSTS
-        else []
-    )
+    gaps = []
+    if past_limit := sorted(node_lines)[MAX_HOSTS:]:
+        gaps.append(
+            f"only {MAX_HOSTS} of {len(node_lines)} hosts were read, which is the limit;"
+            f" not read: {listed(past_limit)}"
+        )
+    if hosts_left_out := sorted(left_out - {"", *node_lines}):
+        gaps.append(f"not read: {listed(hosts_left_out)}, where no program of a cluster has logged")
     if dated_logs != as_logged:
         gaps.append(
             "summer time began or ended; the times just after that are shown as if it had not"
@@ -137,6 +144,7 @@ def sort_by_node(logs: Sequence[ScannedLog], names: Mapping[str, str], now: floa
         [log for log, _ in results],
         gaps,
         {log.node: skipped for log, skipped in results if skipped},
+        incomplete=bool(past_limit),
     )
 
 
@@ -159,13 +167,13 @@ def _nodes_by_host(
     hosts: Iterable[str],
     members: Collection[str],
     outsiders: Container[str],
-    listed: Iterable[str],
+    configured: Iterable[str],
 ) -> dict[str, str]:
     """Returns the node name for each host in a log, or an empty name for a host to leave out.
 
     `members` are the cluster's hosts in the logs of the same folder or running node. `outsiders` are hosts
-    outside the cluster, as in a central syslog. `listed` are the names in corosync.conf."""
-    spellings = {comparable_name(name): name for name in listed}
+    outside the cluster, as in a central syslog. `configured` are the names in corosync.conf."""
+    spellings = {comparable_name(name): name for name in configured}
     listed_place = spellings.get(comparable_name(log.default_node))
     nodes = {}
     for host in hosts:

@@ -23,6 +23,8 @@ from hadoctor.diagnosis.history.phrases import format_duration, format_nodes
 from hadoctor.facts.logs.incidents import Step, Trigger
 from hadoctor.phrase import listed
 
+HA_WATCHDOG_DELAY = 120.0
+"""The maximum seconds from the loss of quorum to the reset by the HA watchdog, whose timeout is 60 s."""
 _SECOND_LINK_ADVICE = "give corosync a second link, on another switch"
 
 
@@ -222,6 +224,8 @@ def explain_watchdog_reset(case: AbsenceCase) -> AbsenceCause | None:
         )
     probably = "" if last.kind == "watchdog-reset" else "probably "
     text = f"{case.name_or_it} was {probably}reset by its watchdog"
+    if not last.get("sbd") and (outage := _after_lost_quorum(case, last, text)):
+        return outage
     signs_of_load = suspects.overload_steps(index, node, last.time, last.time)
     step = signs[0].step("the watchdog was no longer updated", decisive=True)
     unknown = ("why the watchdog was no longer updated",)
@@ -229,6 +233,24 @@ def explain_watchdog_reset(case: AbsenceCase) -> AbsenceCause | None:
     advice = (f"check the load and the storage of {node} at that time",)
     return AbsenceCause(
         Trigger.CRASHED, text, step.time, (*warning, *signs_of_load), unknown, advice
+    )
+
+
+def _after_lost_quorum(case: AbsenceCase, reset: NodeEvent, text: str) -> AbsenceCause | None:
+    """Explains a reset by the HA watchdog of Proxmox VE with the quorum that another node has lost, if
+    corosync's own lines of the node are missing. `text` describes the reset."""
+    index = case.events
+    loss = index.first("minority", since=reset.time - HA_WATCHDOG_DELAY, until=reset.time)
+    if loss is None or index.logs_with(case.node, "minority", "ring", "corosync"):
+        return None
+    return AbsenceCause(
+        Trigger.CUT_OFF,
+        f"{text}, probably in the network outage in which {loss.node} lost quorum",
+        reset.time,
+        (loss.step("lost quorum", decisive=True),),
+        (f"whether {case.node} lost quorum too",),
+        ("check corosync's network at that time", _SECOND_LINK_ADVICE),
+        (case.node,),
     )
 
 
