@@ -90,3 +90,5 @@ class HaStatus(NamedTuple):
 
     managers: tuple[HaManager, ...] = ()
     services: tuple[HaService, ...] = ()
+    fencing: str = ""
+    """armed, standby, disarming or disarmed; empty before pve-ha-manager 5.1.3."""

@@ -27,7 +27,9 @@ PROXMOX_READERS = (
         "ha-manager status",
         first_line_pattern=(
             r"\s{0,40}(?:quorum (?:OK\s*$|No quorum on node)|service (?:vm|ct):\d{1,10} \("
-            r"|(?:lrm|master) [\w.-]{1,64} \((?:active|idle|old timestamp|wait_for|lost_|maintenance|unable))"
+            r"|fencing (?:armed|standby|disarming|disarmed)(?: \(CRM|, resource mode)"
+            r"|(?:lrm|master) [\w.-]{1,64} \((?:active|idle|old timestamp|wait_for|lost_|maintenance"
+            r"|disarm|unable))"
         ),
         later_line_pattern=r"\s{0,40}(?:lrm |master |fencing )",
         read=_read_ha_manager,

@@ -19,6 +19,8 @@ from hadoctor.facts.node.proxmox_ve import (
 )
 
 _MANAGER = re.compile(r"(?m)^ {0,40}(master|lrm) ([\w.-]{1,64}) \(([^,)\n]{1,60})")
+_FENCING = re.compile(r"(?m)(?:^ {0,40}fencing|\) -) (armed|standby|disarming|disarmed)\b")
+"""The state of fencing, in its own line or at the end of the master's."""
 _SERVICE = re.compile(r"(?m)^ {0,40}service (\w{1,9}:\d{1,10}) \(([\w.-]{1,64}), (\w{1,40})\)")
 
 
@@ -47,7 +49,9 @@ def ha_status(world: World) -> HaStatus | Unknown:
 
 
 def read_ha_status(text: str) -> HaStatus:
+    fencing = _FENCING.search(text)
     return HaStatus(
         tuple(HaManager(*groups) for groups in _MANAGER.findall(text)),
         tuple(HaService(*groups) for groups in _SERVICE.findall(text)),
+        fencing[1] if fencing else "",
     )
