@@ -78,7 +78,7 @@ def parse_status(entries: list[StatusEntry]) -> ClusterState:
             bans.append(Ban(*match.groups()))
         elif _is_unparsed_failure(text) and not (unparsed and unparsed[-1].endswith(text)):
             unparsed.append(text)
-    lacks_device = re.search(f"{NO_FENCING}|since no STONITH resources", status_text)
+    lacks_device = re.search(f"{NO_FENCING}|since no (?:STONITH|fencing) resources", status_text)
     dc = re.search(r"(?m)^Current DC: (\S+)(.*)", status_text)
     # A paste may lack any of these sections, so an empty one is unknown.
     shown = {"dc": dc, "nodes": node_states, "resources": (instances := tuple(resources.all()))}

@@ -25,7 +25,8 @@ While a new cluster is being set up.
 
 ## Sources
 
-* pcs status of pcs 0.9 to 0.12
+* pcs status of pcs 0.9 to 0.12. Since 0.12.2, it only prints the error of Pacemaker, which says "no fencing resources"
+  since 3.0.2.
 """
 
 from hadoctor.facts import Unknown
@@ -50,6 +51,6 @@ def pcs_finds_no_fence_device(cluster: ClusterState, pacemaker: Pacemaker | Unkn
     ):
         yield Finding(
             "fencing is enabled, but there is no fence device",
-            at=evidence("pcs status", "No stonith devices and stonith-enabled is not false"),
+            at=evidence("pcs status"),
             why="the cluster does not start any resource, and cannot fence a lost node",
         )

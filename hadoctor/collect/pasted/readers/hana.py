@@ -36,11 +36,21 @@ def _read_hana_attributes(part: PastedPart) -> Iterator[PastedNodeData]:
     # too.
     on_node = any(attribute.node and attribute.value == "SFAIL" for attribute in found)
     attributes = tuple(dict.fromkeys(entry for entry in found if entry.node or not on_node))
-    if attributes:
+    if attributes or _shows_replication(part.text):
         unshown = ("configuration", "dc", "nodes", "resources")
         yield PastedNodeData(
             facts={ClusterState: ClusterState("", attributes=attributes, missing_parts=unshown)}
         )
+
+
+def _shows_replication(text: str) -> bool:
+    """Returns whether the tables show a promoted primary and a secondary that is in sync. Those of
+    SAPHanaSR-angi have the roles in columns of their own."""
+    words = set(text.split())
+    is_waiting = any(
+        word.startswith(("UNDEFINED", "WAITING", "SWAIT", "offline")) for word in words
+    )
+    return words >= {"PROMOTED", "DEMOTED", "SOK"} and not is_waiting
 
 
 HANA_READERS = (
