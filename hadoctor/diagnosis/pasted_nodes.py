@@ -27,12 +27,14 @@ from hadoctor.collect.inputs.snapshot import (
 )
 from hadoctor.collect.pasted.excerpts import PastedConfig, blanked_readers, extract_configs
 from hadoctor.collect.pasted.log_facts import pasted_log, pasted_node_log, with_logged_lines
+from hadoctor.collect.pasted.logged_state import facts_in_log
 from hadoctor.collect.pasted.part import PastedNodeData
 from hadoctor.collect.probe.configuration import SBD_PATHS
 from hadoctor.collect.probe.log.daemon_events import node_names
 from hadoctor.collect.snapshots import Member
 from hadoctor.diagnosis.bundle_facts import snapshot_of_bundle, undecided_rules
 from hadoctor.diagnosis.history.node_names import stated_names
+from hadoctor.diagnosis.pasted_comparison import with_partitions
 from hadoctor.diagnosis.pasted_parts import ParsedPart, applies_to_all_nodes, parts_by_node
 from hadoctor.engine.corosync_2 import as_corosync_2
 from hadoctor.facts import Unknown
@@ -42,7 +44,6 @@ from hadoctor.facts.node.daemon_status import Daemons
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running_corosync import RunningMap
-from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.facts.subject import Subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
@@ -62,7 +63,7 @@ def pasted_members(
 ) -> Iterator[Member]:
     """Yields the nodes that the parts describe. `targets` maps the releases that the text shows to the
     releases to check against."""
-    parts = _with_rival_partitions(parts)
+    parts = with_partitions(parts)
     nodes = parts_by_node(parts)
     shared = [part for part in parts if applies_to_all_nodes(part)]
     latest = max(part.extracted.collected_at for part in parts) or current_time
@@ -89,22 +90,6 @@ def pasted_members(
         # defects in pasted text. If they find nothing, they are reported as skipped.
         codes = dict.fromkeys((*undecided_rules(collected), "names"), NOT_PASTED.why)
         yield member._replace(undecided_rules=codes)
-
-
-def _with_rival_partitions(parts: Sequence[ParsedPart]) -> list[ParsedPart]:
-    """Returns the parts with `QuorumState.rival_ids`. Without corosync.conf or the names of the nodes, no
-    rule could compare their outputs. The last output of each node counts."""
-    states = [part.extracted.facts.get(QuorumState) for part in parts]
-    rings = {state.nodeid or state.voters: state.quorate_ids for state in states if state}
-    marked = []
-    for part, state in zip(parts, states, strict=True):
-        if state is None or not state.quorate_ids:
-            marked.append(part)
-            continue
-        rivals = {id_ for ring in rings.values() if not ring & state.quorate_ids for id_ in ring}
-        facts = {**part.extracted.facts, QuorumState: state._replace(rival_ids=(*sorted(rivals),))}
-        marked.append(part._replace(extracted=part.extracted._replace(facts=facts)))
-    return marked
 
 
 def pasted_logs(parts: Sequence[ParsedPart], current_time: float) -> Iterator[NodeLog]:
@@ -184,6 +169,7 @@ def _build_snapshot(
         mergeable = kind in facts and hasattr(kind, "merged")
         facts[kind] = facts[kind].merged(fact) if mergeable else fact
     if log:
+        facts = {**facts_in_log(node.journal), **facts}
         running = facts.get(RunningMap, base.facts.get(RunningMap))
         facts[Log] = log._replace(names=_node_names_by_id(node, configurations.get(CONF), running))
         if isinstance(pasted_state := facts.get(ClusterState), ClusterState):

@@ -4,7 +4,7 @@
 * `split` cuts the text into the parts that `part` defines.
 * `readers/` recognises and reads each kind of part; `crm_mon` parses the text of Pacemaker's status for
   it.
-* `log_facts` turns the log lines into facts.
+* `log_facts` turns the log lines into facts, and `logged_state` adds the state that they show.
 * `excerpts` makes the pasted configurations readable. `mixed_input` and `corosync_conf` find them for
   `hadoctor check` and `hadoctor plan`.
 

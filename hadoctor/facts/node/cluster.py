@@ -201,6 +201,16 @@ class NoCluster(NamedTuple):
 NoCluster.ABSENT = "only for pasted output of a status command"  # type: ignore[attr-defined]
 
 
+class OtherPartitions(NamedTuple):
+    """The nodes that the status shows as offline, although their own status shows them as online, and this
+    node as offline."""
+
+    nodes: tuple[str, ...]
+
+
+OtherPartitions.ABSENT = "only for the pasted status of several nodes"  # type: ignore[attr-defined]
+
+
 def _count_instances(resources: tuple[ResourceState, ...]) -> dict[str, int]:
     """Returns the number of running instances of each resource."""
     counts = dict.fromkeys((resource.id for resource in resources), 0)

@@ -7,6 +7,8 @@ Pacemaker shows a node as offline, and corosync's view of it is not known.
 The node runs no resources. It may be switched off, its cluster services may be stopped, or it may be cut off from the
 others. Only the node itself can tell which. Where corosync's members are known, RUN029 and RUN032 say more.
 
+If the pasted status of that node shows it as online and the others as offline, both sides run, but cannot hear each other.
+
 ## When to ignore it
 
 If the node was stopped on purpose.
@@ -30,9 +32,10 @@ If the node was stopped on purpose.
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, is_real_name
+from hadoctor.facts.node.cluster import ClusterState, OtherPartitions, is_real_name
 from hadoctor.facts.node.membership import Membership
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.host_name import short_name
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
@@ -48,7 +51,9 @@ from .._status_evidence import crm_mon_evidence
     when=When.NOW,
     shows=Condition.NODE_ABSENT,
 )
-def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Findings:
+def node_offline(
+    cluster: ClusterState, membership: Membership | Unknown, partitions: OtherPartitions | Unknown
+) -> Findings:
     # If corosync's membership is known, RUN029 reports missing nodes. Before there is a DC, all nodes count
     # as offline.
     if isinstance(membership, Membership) or not (cluster.dc or "dc" in cluster.missing_parts):
@@ -74,6 +79,11 @@ def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Fin
                 causes=Condition.NODE_UNCLEAN,
             )
     absent = [member.name for member in offline if member.name not in online]
+    if isinstance(partitions, OtherPartitions):
+        apart = [name for name in absent if short_name(name) in partitions.nodes]
+        absent = [name for name in absent if name not in apart]
+        if apart and online:
+            yield _separate_partitions(sorted(online), sorted(apart))
     # A cluster is meant to survive the loss of a node. If it cannot fence the node, that is the error.
     unclean = {member.name for member in cluster.nodes if member.unclean}
     harmless = cluster.quorate and unclean.issubset(unfenceable_nodes(cluster))
@@ -90,3 +100,16 @@ def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Fin
             severity=Severity.WARNING if harmless else None,
             about=tuple(map(node, absent)),
         )
+
+
+def _separate_partitions(own: list[str], others: list[str]) -> Finding:
+    # Both sides get the same finding, so that the report has it once.
+    first, second = sorted((own, others))
+    return Finding(
+        f"{quoted(first)} and {quoted(second)} cannot hear each other: both run, and each shows the other as offline",
+        at=crm_mon_evidence(f'name="{second[0]}" online="false"'),
+        why="the usual reasons are a firewall that blocks UDP port 5405, a name that resolves to a loopback"
+        " address in /etc/hosts, and different files /etc/corosync/authkey",
+        fix=guided(f"on {first[0]} and {second[0]}: journalctl -u corosync -n 50"),
+        about=tuple(map(node, (*first, *second))),
+    )
