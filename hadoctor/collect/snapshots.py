@@ -82,6 +82,8 @@ class Pasted(NamedTuple):
 
     recognised: tuple[RecognisedOutput, ...]
     wanted_outputs: tuple[WantedOutput, ...] = ()
+    shows_state: bool = True
+    """False if the text has only configurations and commands."""
 
 
 class Snapshots(NamedTuple):

@@ -35,12 +35,15 @@ class NextCommand(NamedTuple):
 
 def next_command(diagnosis: Diagnosis) -> NextCommand | None:
     """Returns the command to run next, or None if there is no warning or error. While there is a current
-    problem, a repair for something that can wait does not count. For pasted text, `wanted_output` says what
-    to run."""
+    problem, a repair for something that can wait does not count. For pasted text, the output that would show
+    the cause comes first."""
     causes, snapshots = diagnosis.report.causes, diagnosis.snapshots
     remedies = diagnosis.remedies
-    if not causes or snapshots.pasted:
+    if not causes:
         return None
+    if snapshots.pasted:
+        wanted = (NextCommand(*output) for output in snapshots.pasted.wanted_outputs)
+        return next(wanted, NextCommand(sh("hadoctor rule {}", causes[0].finding.code)))
     pressing = causes[: count_urgent([cause.findings for cause in causes])] or causes
     for cause in pressing:
         if any(remedy.is_automatic and remedy.cures_any(cause.findings) for remedy in remedies):

@@ -84,11 +84,17 @@ def diagnose(
         errors = (Input(entry.path, "unknown", entry.why) for entry in doubts)
         report = report._replace(inputs=(*report.inputs, *errors))
     report = report._replace(dropped=merge_dropped(dropped))
-    pasted = Pasted(recognised, commands_to_request(causes, parts))
+    pasted = Pasted(recognised, commands_to_request(causes, parts), any(map(_shows_state, parts)))
     return run.Diagnosis(report, snapshots._replace(pasted=pasted), _unless_vague(history))
 
 
 NOT_UNDERSTOOD = "no line was understood, so hadoctor cannot tell whether this is normal"
+
+
+def _shows_state(part: ParsedPart) -> bool:
+    if part.has_cib:
+        return "<node_state" in part.source.part.text
+    return not part.source.reader.config_notation
 
 
 def _losses(parts: Sequence[ParsedPart], past_limit: Collection[str]) -> Iterator[Dropped]:

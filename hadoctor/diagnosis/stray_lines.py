@@ -17,9 +17,11 @@ _WRAPPED_TAIL = 20_000
 
 
 def with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> list[ParsedPart]:
-    """Returns the parsed parts, with the lines in and around each that its reader does not know in `dropped`.
-    Those that look like trouble also follow as an extra part."""
+    """Returns the parsed parts, each followed by an extra part with the lines in and around it that its
+    reader does not know, but that look like trouble. The first part has the other unknown lines in
+    `dropped`."""
     parsed: list[ParsedPart] = []
+    unread: list[int] = []
     ends = [located.part.line - 1 for located in parts[1:]] + [len(lines)]
     for located, end in zip(parts, ends, strict=False):
         part, own = located.part, parse_parts([located])
@@ -32,11 +34,19 @@ def with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> list
         # The stray lines are assigned to the node of their part, so that they do not add an unnamed node.
         node = own[-1].node if own else part.node
         leftover = PastedPart("\n".join(stray.values()), node, line=part.line)
-        results = [*own, *parse_parts([LocatedPart(located.path, STRAY_READER, leftover)])]
-        if numbers := tuple(number for number, line in stray.items() if _has_content(line)):
-            entry = Dropped(located.path, NOT_UNDERSTOOD, numbers)
-            results[:1] = [first._replace(dropped=(entry,)) for first in results[:1]]
-        parsed += results
+        quoted = parse_parts([LocatedPart(located.path, STRAY_READER, leftover)])
+        parsed += (*own, *quoted)
+        if not own:
+            # The reader has found nothing in its part.
+            stray.update(enumerate(part.text.split("\n"), part.line))
+        unread += (
+            number
+            for number, line in stray.items()
+            if _has_content(line) and not (quoted and _is_quoted(line))
+        )
+    if parsed and unread:
+        entry = Dropped(parts[0].path, NOT_UNDERSTOOD, tuple(sorted(unread)))
+        parsed[0] = parsed[0]._replace(dropped=(*parsed[0].dropped, entry))
     return parsed
 
 
@@ -65,6 +75,13 @@ def _unknown_lines_in(located: LocatedPart) -> Iterator[tuple[int, str]]:
             yield number, line
 
 
+def _is_quoted(line: str) -> bool:
+    return any(STRAY_READER.read(PastedPart(line)))
+
+
 def _has_content(line: str) -> bool:
-    """Returns whether a line is more than a blank, a code fence, a ruler or an empty prompt."""
-    return line != FENCE and re.search(r"\w|\.{3}|…", line) is not None
+    """Returns whether a line is more than a blank, a code fence, a ruler, an empty prompt or the `#!` of a
+    script."""
+    return (
+        line != FENCE and not line.startswith("#!") and re.search(r"\w|\.{3}|…", line) is not None
+    )

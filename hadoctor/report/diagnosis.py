@@ -41,7 +41,7 @@ def render_diagnosis(
     )
     step = None if repairing else next_command(diagnosis)
     if snapshots.pasted:
-        lines = pasted_document(diagnosis, snapshots.pasted, columns, verbose=verbose)
+        lines = pasted_document(diagnosis, snapshots.pasted, columns, verbose=verbose, step=step)
     elif snapshots.is_local_only:
         name, seconds = snapshots.members[0].name, snapshots.seconds
         head = f"{name}: {describe_targets(report)} (checked in {seconds:.1f} s)"

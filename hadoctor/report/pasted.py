@@ -17,16 +17,21 @@ from hadoctor.report.detail import Detail
 from hadoctor.report.entry import full_entry_lines
 from hadoctor.report.fold import fold
 from hadoctor.report.health import describe_verdict
+from hadoctor.report.next_step import next_line
 from hadoctor.report.node_messages import with_nodes
 from hadoctor.report.services import services_line
 from hadoctor.report.text import HANG, Lines, Piece, printable
 
 if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Pasted
+    from hadoctor.diagnosis.next_command import NextCommand
     from hadoctor.diagnosis.run import Diagnosis
 
 
 LOOKS_NORMAL = "this looks normal: it shows none of the problems that hadoctor knows"
+ONLY_CONFIGURATION = (
+    "only the configuration was checked, not how the cluster runs: no errors or warnings"
+)
 ONLY_PAST_INCIDENT = "the logs show an incident; the rules found no other problem"
 
 
@@ -49,7 +54,9 @@ def requests_for_output(pasted: Pasted) -> Iterator[str]:
         yield f"To find the cause, add the output of this, from {node or 'the same node'}: {command}"
 
 
-def pasted_document(diagnosis: Diagnosis, pasted: Pasted, columns: int, *, verbose: bool) -> Lines:
+def pasted_document(
+    diagnosis: Diagnosis, pasted: Pasted, columns: int, *, verbose: bool, step: NextCommand | None
+) -> Lines:
     report, names = diagnosis.report, [member.name for member in diagnosis.snapshots.members]
     causes = fold_causes([with_nodes(cause, names, repeats=True) for cause in report.causes])
     yield from headline_lines(report)
@@ -63,9 +70,10 @@ def pasted_document(diagnosis: Diagnosis, pasted: Pasted, columns: int, *, verbo
         yield from full_cause_lines(merge_repeats(causes), columns, Detail.SHORT)
     yield from _pasted_conclusion(diagnosis, causes, verbose, columns)
     if pasted.wanted_outputs:
-        where = printable(pasted.wanted_outputs[0].node) or "the same node"
-        yield [HANG, ("plain", f"to find the cause, run this on {where} and add the output:")]
-        yield from ([("plain", f"  {request.command}")] for request in pasted.wanted_outputs)
+        others = "".join(f", and of: {request.command}" for request in pasted.wanted_outputs[1:])
+        yield [HANG, ("plain", f"to find the cause, add the output of the next command{others}")]
+    if step:
+        yield next_line(step)
 
 
 def _pasted_conclusion(
@@ -85,8 +93,12 @@ def _pasted_conclusion(
         yield from excerpt_lines(diagnosis.history, diagnosis, verbose=verbose, brief=brief)
     yield from remaining_lines(report, verbose, columns)
     if causes:
-        details = "" if verbose else ", -v (details)"
-        yield [("dim", f"more: hadoctor rule {causes[0].shown.reported.code}{details}")]
+        # Without a request for output, the rule's page is the next command.
+        has_request = diagnosis.snapshots.pasted and diagnosis.snapshots.pasted.wanted_outputs
+        more = [f"hadoctor rule {causes[0].shown.reported.code}"] if has_request else []
+        more += [] if verbose else ["-v (details)"]
+        if more:
+            yield [("dim", f"more: {', '.join(more)}")]
     yield [describe_pasted_verdict(diagnosis)]
 
 
@@ -110,6 +122,8 @@ def describe_pasted_verdict(diagnosis: Diagnosis) -> Piece:
         return describe_verdict(verdict)
     if _stopped_resources(diagnosis):
         return "good", "no problems found, if that is on purpose"
+    if (pasted := diagnosis.snapshots.pasted) and not pasted.shows_state:
+        return "good", ONLY_CONFIGURATION
     if ONLY_AN_EXCERPT in verdict.limits:
         return "good", LOOKS_NORMAL
     return describe_verdict(verdict)

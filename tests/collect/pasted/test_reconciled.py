@@ -179,7 +179,7 @@ def test_a_failure_in_any_form_is_shown(lines, phrase, diagnose):
     assert diagnose(HEALTHY)[0] == 0
     code, report = diagnose(f"{HEALTHY}{lines}\n")
     assert (code, phrase in report) == (1, True), report
-    assert "run this on <" not in report
+    assert "next, on <" not in report
 
 
 @pytest.mark.parametrize(
@@ -233,7 +233,7 @@ def test_a_damaged_status_gives_the_same_first_finding(name, damage, diagnose):
     code, report = diagnose(DAMAGE[damage](text))
     first = (folder / "expected").read_text().split()[0]
     assert (code, report.splitlines()[1].split()[1]) == (1, first), report
-    assert "run this on x" not in report
+    assert "next, on x" not in report
 
 
 @pytest.mark.parametrize(
