@@ -8,7 +8,6 @@ from collections.abc import Iterator, Mapping
 
 from hadoctor.facts.logs.catalogue import message_kinds
 from hadoctor.facts.logs.complaints import (
-    RELATED_SECONDS,
     UNKNOWN_AGENT_ERROR,
     UNKNOWN_ERROR,
     Complaint,
@@ -27,8 +26,10 @@ from hadoctor.rule import Condition
 from hadoctor.source import Span
 from hadoctor.thing import node, resources
 
+_GIVE_UP_SECONDS = 120.0
+"""How long after its error a program may give up. systemd waits 90 s for a daemon to start."""
 LAYERS = (
-    (Condition.RESOURCE_DOWN, "resources"),
+    (Condition.RESOURCE_DOWN | Condition.REQUEST_REFUSED, "resources"),
     (Condition.FENCING_BROKEN | Condition.SBD_DOWN, "fencing"),
     (Condition.CUT_OFF, "network"),
     (Condition.NO_QUORUM | Condition.QDEVICE_LOST, "quorum"),
@@ -85,12 +86,15 @@ def precedes(lead: Complaint, complaint: Complaint) -> bool:
     the same program, or the agent of the failed fencing, has logged it just before."""
     if "resource" in complaint.values or not _is_general(complaint):
         return False
-    if not 0 <= complaint.first - lead.last <= RELATED_SECONDS or is_general(lead.values["text"]):
+    text = lead.values.get("text", "")
+    if not 0 <= complaint.first - lead.last <= _GIVE_UP_SECONDS or is_general(text):
         return False
     if "target" in complaint.values:
-        return "fence_" in lead.line
+        return "fence_" in lead.line and bool(trouble_in(text))
     program = lead.line.partition(": ")[0]
-    return trouble_in(lead.line) >= Trouble.FAILURE and complaint.line.startswith(f"{program}: ")
+    # systemd reports the failure of a daemon in a message whose kind is named after that daemon.
+    is_same = complaint.line.startswith(f"{program}: ") or complaint.kind == f"{program}-failed"
+    return is_same and trouble_in(lead.line) >= Trouble.FAILURE
 
 
 def complaint_finding(complaint: Complaint, meaning: MessageExplanation, log: Log) -> Finding:

@@ -42,6 +42,7 @@ from hadoctor.facts.logs.complaints import (
     is_unrecognised,
 )
 from hadoctor.facts.logs.explanations import NODE_PLACEHOLDER
+from hadoctor.facts.logs.headline import is_general
 from hadoctor.facts.logs.remedies import advice_for_service_error
 from hadoctor.facts.logs.trouble import Trouble, is_from_cluster, trouble_in
 from hadoctor.facts.node.cluster import ClusterState
@@ -61,8 +62,8 @@ EXIT_WINDOW_SECONDS = 10.0
 @rule("RUN301", severity=Severity.WARNING, when=When.PAST)
 def unknown_error_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
     known = list(known_complaints(log))
-    # A known message with `causes` gives the reason, and RUN300 reports it.
-    if any(meaning.causes for _, meaning in known):
+    # A known message with `causes` or with a headline gives the reason, and RUN300 reports it.
+    if any(meaning.causes or complaint.values.get("logged") for complaint, meaning in known):
         return
     # The finding for a failed action already quotes its agent.
     failed = {complaint.values.get("resource") for complaint, _ in known} - {None}
@@ -79,13 +80,18 @@ def unknown_error_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
         if is_unrecognised(complaint)
         and not (is_explained and not is_from_cluster(complaint.line))
         and complaint.values.get("resource") not in failed
-        and (complaint.kind == UNKNOWN_AGENT_ERROR or trouble_in(complaint.line) >= min_trouble)
+        and (
+            complaint.kind == UNKNOWN_AGENT_ERROR
+            or trouble_in(complaint.line) >= min_trouble
+            or any(precedes(complaint, later) for later, _ in known)
+        )
     ]
     if not unrecognised:
         return
     # An error that explains a general message is a better lead than any other.
     unrecognised.sort(key=lambda lead: not any(precedes(lead, later) for later, _ in known))
     lead, *others = unrecognised[:MAX_UNRECOGNISED_LINES]
+    others = [other for other in others if not is_general(other.values.get("text", ""))]
     text, resource = lead.values.get("text", ""), lead.values.get("resource", "")
     effects = Condition.NONE
     for complaint, later in known:
@@ -106,7 +112,9 @@ def unknown_error_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
     )
     why = ""
     # `hadoctor history` may know one of the lines, as an event without a reason.
-    if not resource and any(any(match_line(quoted.line, "history")) for quoted in (lead, *others)):
+    if not (resource or effects) and any(
+        any(match_line(quoted.line, "history")) for quoted in (lead, *others)
+    ):
         why = "the text does not show whether this was intended, or what led to it"
     elif not is_error and trouble:
         why = "hadoctor does not know this warning, so it may be harmless"

@@ -94,6 +94,21 @@ def test_the_lines_of_other_programs_are_not_those_of_a_unit(cli):
     assert 'logged "ModuleNotFoundError' in first_cause(cli, "post.txt")
 
 
+@pytest.mark.parametrize(
+    ("line", "is_blamed"),
+    [
+        ("multipathd[4]: mpatha: failed to find a usable path", True),
+        ("sshd[4]: error: mpatha: failed to find a usable path", False),
+        ("Other(db)[4]: ERROR: mpatha: failed to find a usable path", False),
+    ],
+)
+@pytest.mark.parametrize("is_usual", [False, True])
+def test_another_program_may_know_why_an_action_failed(cli, line, is_blamed, is_usual):
+    earlier = f"Mar 10 08:00:00 elm1 {line}\n" if is_usual else ""
+    Path("post.txt").write_text(earlier + log_of_a_start(line))
+    assert ("usable path" in cli("history post.txt").out) == (is_blamed and not is_usual)
+
+
 def test_an_unknown_error_of_a_daemon_explains_its_general_message(cli):
     lines = (
         "error: the multipath map has no path left",

@@ -11,6 +11,7 @@ from hadoctor.facts.logs.complaints import Complaint, is_unrecognised
 from hadoctor.facts.logs.executions import Execution
 from hadoctor.facts.logs.failed_actions import ActionLog, FailedAction
 from hadoctor.facts.logs.headline import Headline, choose_headline
+from hadoctor.facts.logs.quoting import strip_log_prefix
 from hadoctor.facts.logs.trouble import is_from_cluster
 
 MAX_HEADLINES = 20
@@ -99,8 +100,10 @@ def _with_headline(
     """Returns the complaints with the headline of one action, whose main complaint is `lead`."""
     logged_at = next((line.time for line in log.lines if line.text == headline.line), 0.0)
 
+    text = strip_log_prefix(headline.line)[:80]
+
     def has_line(complaint: Complaint) -> bool:
-        return complaint is not lead and headline.line[:80] in " ".join(complaint.line.split())
+        return complaint is not lead and text in " ".join(complaint.line.split())
 
     def is_repetition(complaint: Complaint) -> bool:
         if is_unrecognised(complaint) and log.by_service and not is_from_cluster(complaint.line):

@@ -13,6 +13,7 @@ These interpret the lines:
 
 * `catalogue` loads the known messages from `messages/`, and matches lines against them. `explanations`
   says what a message means, and `remedies` what to do about any line.
+* `bystanders` finds the errors that other programs have logged during an action.
 * `headline` chooses the one line that says why an action failed, for all commands.
 * `events` turns records into events, which the fact `Log` keeps.
 * `complaints` finds what went wrong according to pasted lines, and `actions_in_text` why their actions

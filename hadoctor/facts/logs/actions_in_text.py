@@ -6,6 +6,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 
+from hadoctor.facts.logs.bystanders import HOST_PROGRAM, with_bystanders
 from hadoctor.facts.logs.denials import parse_denial
 from hadoctor.facts.logs.events import Event, NodeLog, shorten_and_mask
 from hadoctor.facts.logs.executions import Execution, executions
@@ -87,9 +88,9 @@ def read_action_in_text(
         )
     ]
     logs = LogRecords(origin, records), LogRecords(origin, journal)
-    return masked_log(
-        read_action(action, *logs, [LogRecords(origin, files)], [LogRecords(origin, denials)])
-    )
+    log = read_action(action, *logs, [LogRecords(origin, files)], [LogRecords(origin, denials)])
+    named = [record for record in records if record.is_from_shared_log]
+    return masked_log(with_bystanders(log, action, LogRecords(origin, [*files, *named])))
 
 
 def _processes_of_unit(records: Sequence[Record], unit: re.Pattern[str]) -> set[tuple[str, str]]:
@@ -104,7 +105,7 @@ def _processes_of_unit(records: Sequence[Record], unit: re.Pattern[str]) -> set[
     for number, record in enumerate(records):
         if record.program != "systemd":
             if record.is_from_shared_log and not (
-                _is_cluster_record(record) or _HOST_PROGRAM.match(record.program)
+                _is_cluster_record(record) or HOST_PROGRAM.match(record.program)
             ):
                 first_line.setdefault((record.program, record.pid), number)
                 last_line[record.program, record.pid] = number
@@ -127,10 +128,6 @@ def _processes_of_unit(records: Sequence[Record], unit: re.Pattern[str]) -> set[
     }
 
 
-_HOST_PROGRAM = re.compile(
-    r"(?i)systemd|sshd|sudo|su$|runuser|cron|audit|dbus|polkit|rsyslog|chronyd|ntpd|NetworkManager|pcsd"
-)
-"""Matches the programs that log on any host, whatever its resources are."""
 _UNIT_NAME = re.compile(r"(?<![\w.-])([\w.-]{1,100})(?:@[\w.-]{0,100})?\.service")
 
 
@@ -158,7 +155,9 @@ def _agent_in_log(action: FailedAction, records: Sequence[Record]) -> str:
         elif record.line.startswith(f"systemd: {action.resource}.service: Failed with result"):
             units[action.resource] = record.time
     # The logs do not say which unit a resource manages: it has a similar name, or is the only one.
-    alike = [unit for unit in units if unit.partition("@")[0].lower() in action.resource.lower()]
+    name = action.resource.lower()
+    alike = [unit for unit in units if unit.partition("@")[0].lower() in name]
+    alike += (unit for unit in units if name in re.split("[-_@.]", unit.lower()))
     # Without a similar name, a unit is only guessed if the exit reason is the state of a unit.
     guesses = alike
     if not alike and action.exit_reason in UNIT_STATES:

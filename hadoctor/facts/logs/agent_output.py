@@ -16,9 +16,8 @@ from hadoctor.facts.logs.failed_actions import (
     FailedAction,
 )
 from hadoctor.facts.logs.records import Record
-from hadoctor.facts.logs.service_errors import HARMLESS, SERVICE_LINE, SYSTEM_ERROR
+from hadoctor.facts.logs.service_errors import HARMLESS, SERVICE_LINE, SYSTEM_ERROR, has_error_words
 from hadoctor.facts.logs.service_logs import message_of, message_shape
-from hadoctor.facts.logs.trouble import trouble_in
 
 
 def informative_reason(exit_reason: str) -> str:
@@ -208,7 +207,7 @@ def telling_agent_lines(
         own = [line for line in own if line.is_error] or own
     # A program ends its output with the error, after any usage text or traceback.
     stderr = list({line.text: line for line in lines if line.is_stderr}.values())
-    stderr = [line for line in stderr if trouble_in(line.text)] or stderr
+    stderr = [line for line in stderr if has_error_words(line.text)] or stderr
     best = sorted(stderr[-MAX_QUOTED_LINES:], key=lambda line: not SYSTEM_ERROR.search(line.text))
     return [*relayed, *rank_agent_lines([*own, *best])]
 

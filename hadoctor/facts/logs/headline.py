@@ -20,13 +20,14 @@ from hadoctor.facts.logs.explanations import (
 )
 from hadoctor.facts.logs.records import LINE_MAX
 from hadoctor.facts.logs.remedies import advice_for_service_error, system_error_in
-from hadoctor.facts.logs.service_errors import CONSEQUENCE, HARMLESS, SYSTEM_ERROR
-from hadoctor.facts.logs.trouble import trouble_in
+from hadoctor.facts.logs.service_errors import CONSEQUENCE, HARMLESS, SYSTEM_ERROR, has_error_words
 
 _PACEMAKERS_REASON = re.compile(
     r"(?i)no such file or directory$|.{0,60}did not (?:complete|exit) within|process did not exit"
+    r"|error performing operation|operation \S+ for \S+ \(\S+\) (?:returned|failed)[^(]*(?:\([^:]*\))?$"
 )
-"""Matches the exit reasons that Pacemaker itself gives for a missing agent or a timeout."""
+"""Matches the exit reasons that Pacemaker itself gives for a missing agent or a timeout, and what its
+tools say about any failure."""
 _ACTION = "(?:start|stop|monitor|promote|demote|restart)"
 _BARE_FAILURE = re.compile(
     rf"(?i)(?:\S+ ){{0,3}}(?:failed to|unable to|could not|couldn't|cannot|can't|did not) {_ACTION}"
@@ -34,6 +35,8 @@ _BARE_FAILURE = re.compile(
     rf"|(?:\S+ ){{0,3}}{_ACTION}(?: \S+)? failed\W*(?:\(?rc\W+\d+\)?)?$"
     r"|(?:retrying|trying again|(?:still )?waiting)\b|environment is invalid, resource considered"
     r"|(?:can't|cannot|could not|unable to) get [\w ]{0,40}status\W*(?:rc=\d+)?$"
+    r"|(?:systemd: )?(?:\S+ ){0,2}(?:start operation timed out|entered failed state)"
+    r"|command '[^']*' terminated with exit code"
     r"|connection error \(connection to the server went bad"
 )
 """Matches a message that names the action and the service, but nothing else."""
@@ -72,7 +75,7 @@ def choose_headline(
         line = (specific or logged)[0]
     elif causes and causes[0] in specific:
         # A warning that precedes the error is not the reason.
-        line = next(line for line in specific if line in causes or _is_error(line))
+        line = next(line for line in specific if line in causes or has_error_words(line))
     elif causes:
         line = reason
     else:
@@ -104,10 +107,6 @@ def is_general(line: str) -> bool:
 
 def _names_cause(line: str, resource: str) -> bool:
     return bool(system_error_in(line) or (explain_message(line, resource) and not is_general(line)))
-
-
-def _is_error(line: str) -> bool:
-    return bool(trouble_in(line) or SYSTEM_ERROR.search(line))
 
 
 def _known_advice(line: str, meaning: MessageExplanation | None, resource: str, node: str) -> str:

@@ -111,6 +111,8 @@ def _remedy_on_host(line: str, paths: list[str]) -> str:
     """Returns the remedy for something that the host lacks according to a line, which names `paths`."""
     if module := re.search(r"No module named '?([\w.]{1,100})", line):
         return f"install the Python module {module[1]} for the interpreter that the service uses"
+    if program := re.search(r"(?<!\S)([\w./+-]{1,100}): command not found$", line):
+        return sh("install the program {}, or correct the path to it", program[1])
     if paths and _MISSING.search(line):
         path = paths[-1]
         if not _CREATES.search(line):

@@ -25,6 +25,7 @@ HARMLESS = re.compile(
     r"|^ls: cannot access '[^']*\*|could not change directory to|AH00558|AH00557|io_uring|[Oo]vercommit"
     r"|the database system is (?:starting up|shutting down|not yet accepting)"
     r"|terminating \w+ (?:process )?due to administrator command|invalid record length at"
+    r"|is write-protected, mounting read-only|: Called drbd\w+ |: Exit code \d+$|: Command output:$"
     r"|^(?:raise |File \"|Traceback |at |\^+$)|\b(?:STATEMENT|QUERY|CONTEXT|statement): "
 )
 """Messages that explain nothing. Healthy services log most of them; fence agents end every error with
@@ -47,6 +48,11 @@ SERVICE_LINE = re.compile(
     r"\[(?:emerg|alert|crit|ALERT|ERROR)\]|\b(?:LOG|FATAL|PANIC):  |\bAH\d{5}: |Syntax error on line"
 )
 """Matches a line of a service in the output of its agent."""
+
+
+def has_error_words(text: str) -> bool:
+    """Returns whether a message without a level reads like an error."""
+    return bool(trouble_in(text) or _ERROR_WORDS.search(text) or SYSTEM_ERROR.search(text))
 
 
 def first_errors(lines: Iterable[str]) -> tuple[str, ...]:
@@ -81,7 +87,7 @@ def errors_in(log: LogRecords, *, severe: bool = False) -> list[LoggedLine]:
                 trouble is Trouble.WARNING and SYSTEM_ERROR.search(text)
             )
         else:
-            is_error = trouble or _ERROR_WORDS.search(text) or SYSTEM_ERROR.search(text)
+            is_error = has_error_words(text)
         is_progress = record.program == "systemd" and not trouble
         if is_error and not is_progress and not HARMLESS.search(text):
             errors.append(LoggedLine(message, log.origin, record.time))
