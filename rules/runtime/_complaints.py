@@ -3,6 +3,7 @@
 A `Complaint` stands for all occurrences of one kind of message. Its `values` are the parts of the message,
 such as the name of a resource."""
 
+import re
 import time
 from collections.abc import Iterator, Mapping
 
@@ -13,11 +14,13 @@ from hadoctor.facts.logs.complaints import (
     Complaint,
     RejectedFile,
 )
+from hadoctor.facts.logs.denials import parse_denial
 from hadoctor.facts.logs.explanations import NODE_PLACEHOLDER, MessageExplanation, explain_kind
 from hadoctor.facts.logs.failed_actions import STOPPED
 from hadoctor.facts.logs.headline import choose_headline, is_general
 from hadoctor.facts.logs.quoting import strip_log_prefix
 from hadoctor.facts.logs.remedies import system_error_in
+from hadoctor.facts.logs.service_errors import has_error_words
 from hadoctor.facts.logs.trouble import Trouble, trouble_in
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence
@@ -28,6 +31,7 @@ from hadoctor.thing import node, resources
 
 _GIVE_UP_SECONDS = 120.0
 """How long after its error a program may give up. systemd waits 90 s for a daemon to start."""
+_FENCE_AGENT = re.compile(r"^/?fence_\w+: |\bfence_\w+\[\d+\] (?:stderr:|error output)")
 LAYERS = (
     (Condition.RESOURCE_DOWN | Condition.REQUEST_REFUSED, "resources"),
     (Condition.FENCING_BROKEN | Condition.SBD_DOWN, "fencing"),
@@ -90,7 +94,7 @@ def precedes(lead: Complaint, complaint: Complaint) -> bool:
     if not 0 <= complaint.first - lead.last <= _GIVE_UP_SECONDS or is_general(text):
         return False
     if "target" in complaint.values:
-        return "fence_" in lead.line and bool(trouble_in(text))
+        return bool(_FENCE_AGENT.search(lead.line)) and has_error_words(text)
     program = lead.line.partition(": ")[0]
     # systemd reports the failure of a daemon in a message whose kind is named after that daemon.
     is_same = complaint.line.startswith(f"{program}: ") or complaint.kind == f"{program}-failed"
@@ -138,7 +142,11 @@ def with_headline(
     place = f" on {where}" if where else ""
     action = f"the {values['task']} of '{resource}'" if values["task"] else f"'{resource}'"
     outcome = "timed out" if values.get("timed_out") else "failed"
+    headline = choose_headline((line,), "", resource, where, by_service=True, ending=ending)
     sentence = f'{action} {outcome}{place}: "{strip_log_prefix(line)}"'
+    # A record of the audit log is hard to read.
+    if headline and headline.meaning and parse_denial(line):
+        sentence = f"{action} {outcome}{place}: {headline.meaning.sentence}"
     causes = meaning.causes
     if ending == STOPPED:
         when = values["logged_at"] and f" at {values['logged_at']}"
@@ -147,7 +155,6 @@ def with_headline(
         )
     elif not is_in_status:
         causes |= Condition.RESOURCE_DOWN
-    headline = choose_headline((line,), "", resource, where, by_service=True, ending=ending)
     return meaning._replace(
         sentence=sentence,
         next_step=headline.advice if headline else "",
