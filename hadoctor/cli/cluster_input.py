@@ -4,6 +4,7 @@ accepts."""
 from __future__ import annotations
 
 import os
+import re
 import sys
 from collections.abc import Iterator, Sequence
 from functools import partial
@@ -223,6 +224,13 @@ def _has_log_lines(path: str) -> bool:
     return any(count_log_lines(end)[0] for end in (data[:16384], data[-16384:]))
 
 
+def _has_pasted_status(data: bytes) -> bool:
+    """Returns whether a text has the output of crm_mon besides the configuration."""
+    return bool(
+        re.search(rb"(?m)^[ *]{0,8}(?:Current DC: |Online: \[|Failed (?:Resource )?Actions:)", data)
+    )
+
+
 def _read_plain_configuration(path: str, target: Sequence[str]) -> Subject | None:
     """Returns the subject of a file that has nothing but a Pacemaker configuration, or else None. Such a
     file needs none of the readers for pasted text."""
@@ -233,6 +241,8 @@ def _read_plain_configuration(path: str, target: Sequence[str]) -> Subject | Non
         or content[1] not in NOTATIONS
         or "pacemaker" not in NOTATIONS[content[1]].programs
     ):
+        return None
+    if _has_pasted_status(content[0].data):
         return None
     subject = pacemaker.pacemaker_subject(content[0], content[1], targets_for_files(target))
     if isinstance(subject, Input) or subject.scope != PACEMAKER:

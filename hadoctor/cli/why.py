@@ -25,6 +25,12 @@ from hadoctor.cli.output import use_color
 from hadoctor.cli.progress import showing_progress
 from hadoctor.collect.inputs.file_content import read_stdin
 from hadoctor.command import sh
+from hadoctor.diagnosis.answer_from_findings import (
+    explain_node_by_findings,
+    explain_resource_by_findings,
+    known_names,
+    says_more,
+)
 from hadoctor.diagnosis.next_command import NextCommand
 from hadoctor.diagnosis.recent_incidents import latest_incident
 from hadoctor.diagnosis.related_incidents import is_still_relevant
@@ -128,9 +134,10 @@ def run_why(query: WhyArguments, format_: str, color: str, verbose: bool = False
     cluster = read_cluster(query.inputs, query.on, query.target)
     answer = cluster if isinstance(cluster, Unknown) else _answer(cluster, query)
     explanation = answer if isinstance(answer, WhyAnswer) else None
-    diagnosis = _diagnose(query, cluster) if explanation is None and query.inputs else None
+    is_settled = explanation and (explanation.scheduler or explanation.well)
+    diagnosis = _diagnose(query, cluster) if query.inputs and not is_settled else None
     by_findings = _answer_from_findings(diagnosis, query) if diagnosis else None
-    if by_findings and by_findings.state != "unknown":
+    if diagnosis and by_findings and says_more(diagnosis, by_findings, explanation):
         explanation = by_findings
     elif (
         explanation
@@ -193,12 +200,6 @@ def _diagnose(query: WhyArguments, cluster: ClusterInput | Unknown) -> Diagnosis
 
 def _answer_from_findings(diagnosis: Diagnosis, query: WhyArguments) -> WhyAnswer | None:
     """Returns the answer that the findings give; None if neither they nor the status mention the name."""
-    from hadoctor.diagnosis.answer_from_findings import (
-        explain_node_by_findings,
-        explain_resource_by_findings,
-        known_names,
-    )
-
     nodes, resources = known_names(diagnosis)
     name = _resolve_name(query.name, resources if query.not_on else [*nodes, *resources])
     if not name:
@@ -375,8 +376,6 @@ def _give_up(
     """Ends the program with the reason why there is no answer. For an unknown name, it suggests similar
     ones."""
     if diagnosis and service_overview(diagnosis.snapshots).services:
-        from hadoctor.diagnosis.answer_from_findings import known_names
-
         nodes, resources = known_names(diagnosis)
         _fail_unknown_name(query.name, [*nodes, *resources], "resource or node")
     if isinstance(cluster, ClusterInput) and not answer.why:

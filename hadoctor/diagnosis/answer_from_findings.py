@@ -3,17 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
 
 from hadoctor.diagnosis.member_view import best_member_view
-from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import Service, ServiceState, service_overview
-from hadoctor.engine import Cause
+from hadoctor.facts.node.action_failures import FailedOn
 from hadoctor.facts.node.cluster import NodeState
 from hadoctor.finding import Reported
 from hadoctor.phrase import listed
 from hadoctor.scheduler.why.answer import WhyAnswer
 from hadoctor.scheduler.why.without_scheduler import explain_node_without_scheduler
 from hadoctor.thing import Thing, ThingKind, node, resources
+
+if TYPE_CHECKING:
+    from hadoctor.diagnosis.run import Diagnosis
+    from hadoctor.engine import Cause
 
 MAX_CAUSES = 3
 NO_CIB = "the input has no CIB, so reasons may be missing; add the output of 'cibadmin --query'"
@@ -67,6 +71,17 @@ def explain_resource_by_findings(diagnosis: Diagnosis, name: str, not_on: str = 
         answer = _state_of(name, services[0], not_on)
     causes = _causes_about(diagnosis, (*things, node(not_on)) if not_on else things)
     return _with_causes(answer, causes)
+
+
+def says_more(diagnosis: Diagnosis, by_findings: WhyAnswer, other: WhyAnswer | None) -> bool:
+    """Returns whether the answer from the findings has the present state, and is better than the one from a
+    configuration without the scheduler. That one knows the constraints, but not why an action failed."""
+    resource = Thing(ThingKind.RESOURCE, by_findings.name)
+    has_failed = any(
+        isinstance(reported.finding.data, FailedOn) and resource in reported.finding.about
+        for reported in diagnosis.report.findings
+    )
+    return by_findings.state != "unknown" and (other is None or has_failed)
 
 
 def _state_of(name: str, service: Service, not_on: str) -> WhyAnswer:

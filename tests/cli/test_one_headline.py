@@ -127,7 +127,14 @@ def test_an_unknown_error_is_printed_once_and_without_advice(cli):
     assert not re.search("harmless|fix:", out)
 
 
-@pytest.mark.parametrize("before", ["", "# pcs status\n"])
+@pytest.mark.parametrize(
+    "before",
+    [
+        "",
+        "pcs resource create ip ocf:heartbeat:IPaddr2 ip=192.0.2.9\n",
+        "pcs resource create web ocf:heartbeat:nginx\n",
+    ],
+)
 def test_why_answers_from_a_status(cli, before):
     Path("post.txt").write_text(before + STATUS.read_text())
     code, out, _ = cli("why web post.txt")
