@@ -12,7 +12,15 @@ import typer
 
 from hadoctor.cli.dialogue import Dialogue, print_json
 from hadoctor.cli.exit import Exit, fail, warn_ineffective
-from hadoctor.cli.options import DEFAULT_OPTIONS, Color, Ignore, Options, Yes, format_option
+from hadoctor.cli.options import (
+    DEFAULT_OPTIONS,
+    Color,
+    ConfigFile,
+    Ignore,
+    Options,
+    Yes,
+    format_option,
+)
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 
@@ -52,6 +60,7 @@ def drill(
     ] = DEFAULT_SETTLE_SECONDS,
     format_: Annotated[str, format_option(FORMATS)] = DEFAULT_OPTIONS.format,
     ignore: Ignore = None,
+    config: ConfigFile = None,
     color: Color = DEFAULT_OPTIONS.color,
 ) -> None:
     if format_ not in FORMATS:
@@ -61,7 +70,7 @@ def drill(
     if color not in ("auto", "always", "never"):
         fail(f"--color takes auto, always or never, not {color!r}", Exit.USAGE)
     warn_ineffective({"--yes with --dry-run": yes and dry_run})
-    options = Options(format=format_, ignore=tuple(ignore or ()), color=color)
+    options = Options(format=format_, ignore=tuple(ignore or ()), color=color, config=config)
     from hadoctor.repair.drill_start import DrillRequest
 
     _run(options, DrillRequest(node, limit, dry_run, yes, allow_down, options.ignore))
@@ -168,7 +177,7 @@ def _preview_notes(plan: DrillPlan) -> Iterator[str]:
     consequence = "its node is fenced" if is_fenced else "it is blocked and stays down"
     yield f"if a resource doesn't stop in time, {consequence}"
     if plan.handover.moves:
-        yield "if a service does not work on its new node, a short standby there moves it back"
+        yield "if a service does not work on its new node, a temporary constraint moves it back"
     if plan.runs_on != plan.node:
         yield (
             f"if '{plan.runs_on}' fails during the test, '{plan.node}' stays on standby until you end that;"

@@ -145,7 +145,7 @@ GUIDES = {
     ),
     "drill": Guide(
         {
-            "The test": "--dry-run --yes --limit",
+            "The test": "--dry-run --yes --limit --config",
             "Overriding a refusal": "--allow-down --ignore",
             "Report": "--format --color",
         },

@@ -89,18 +89,26 @@ def _unusable_services(diagnosis: Diagnosis) -> Iterator[Unmet]:
             yield Unmet("resources", f"{reported.finding.message} ({reported.code})")
 
 
+def unloaded_requests(diagnosis: Diagnosis) -> Iterator[str]:
+    """Yields why files that may have requests of the site were not loaded."""
+    for entry in diagnosis.report.unreadable:
+        if entry.kind == "rule" and entry.path.endswith(CATALOGUE_NAME):
+            yield f"{entry.path}: {entry.error}"
+
+
 def _unsent_requests(diagnosis: Diagnosis) -> Iterator[Unmet]:
     """Yields the site's requests of which the invariant knows nothing: their file was not loaded, or no node
     has a result."""
-    for entry in diagnosis.report.unreadable:
-        if entry.kind == "rule" and entry.path.endswith(CATALOGUE_NAME):
-            yield Unmet("requests", f"{entry.path}: {entry.error}", was_checked=False)
+    for why in unloaded_requests(diagnosis):
+        yield Unmet("requests", why, was_checked=False)
     view = best_member_view(diagnosis.snapshots)
     pacemaker = view.facts.get(Pacemaker) if view else None
     facts = [member.facts.get(Requests) for member in diagnosis.snapshots.members]
     asked = {result.resource for result in combined_requests(facts).of_clients}
     why = next((fact.why for fact in facts if isinstance(fact, Unknown)), "no node has made it")
-    for resource in pacemaker.services if isinstance(pacemaker, Pacemaker) else ():
+    if not isinstance(pacemaker, Pacemaker):
+        return
+    for resource in pacemaker.services:
         if resource.id not in asked and site_request(resource):
             text = f"the request for '{resource.id}' was not tried: {why}"
             yield Unmet("requests", text, was_checked=False, resource=resource.id)

@@ -20,7 +20,8 @@
   changes several nodes, and `install` puts another node's file in place. `unmask` puts the secrets back,
   and `signals` keeps a change from being interrupted.
 * Testing failover: `drill` puts a node on `standby`, with `drill_permission`, `drill_wait` and
-  `drill_aftermath`.
+  `drill_aftermath`. `drill_return` brings back what does not work on its new node. `client_requests` asks the
+  services, for drills and for the verification.
 * Deciding: `course` chooses the nodes by what the run `needs`. `loop` shows the jobs with their `cautions`,
   and runs those that `consent` or `plan_consent` allows. `job_run` keeps each one or rolls it back
   (`verification`, `job_result`), and `remainder` says what is left.

@@ -4,27 +4,39 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import NamedTuple
 
 from hadoctor.collect.probe.commands import run_checked
+from hadoctor.collect.probe.local_cluster import LocalCluster
 from hadoctor.collect.probe.log.failed_actions import with_failure_logs
 from hadoctor.collect.probe.outage.meter import DrillOutage, OutageMeter, ProbedAddress
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import World
-from hadoctor.command import sh
+from hadoctor.command import Command, joined, sh
+from hadoctor.diagnosis.stop.requests import RequestJudge
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, Failure
+from hadoctor.facts.node.requests import Outcome, Requests
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import agent_attributes
-from hadoctor.phrase import listed, quoted
+from hadoctor.phrase import quoted
 from hadoctor.repair.agent_result import Result, Status
-from hadoctor.repair.drill_aftermath import only_moves_back, stranded_on, takeover_faults
+from hadoctor.repair.client_requests import ask_services, drill_faults
+from hadoctor.repair.drill_aftermath import takeover_faults
 from hadoctor.repair.drill_permission import (
     DrillPreview,
     Examination,
     objections_to,
     preview_standby,
+)
+from hadoctor.repair.drill_return import (
+    Pins,
+    plan_return,
+    return_repair,
+    stranded,
+    unpin_command,
+    with_addresses,
 )
 from hadoctor.repair.drill_wait import SettledState, wait_settled
 from hadoctor.repair.health import Approval, ResourceHealth, resource_health
@@ -37,9 +49,8 @@ from hadoctor.repair.status import NodeAccess, pacemaker_status, poll
 from hadoctor.repair.step import Disruption
 from hadoctor.repair.waiting import Notify
 from hadoctor.scheduler import cib_xml
-from hadoctor.scheduler.moves import Move, find_moves
-from hadoctor.scheduler.objection import StopKind
-from hadoctor.scheduler.plan.stop import Handover
+from hadoctor.scheduler.moves import Move, active_nodes, find_moves
+from hadoctor.scheduler.plan.stop import Handover, handover_between
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.scheduler.stopped import (
     DownResource,
@@ -51,7 +62,7 @@ from hadoctor.scheduler.stopped import (
 
 
 class DrillPhase(NamedTuple):
-    """One half of a drill: putting the node on standby, or bringing it back."""
+    """A part of a drill: putting the node on standby, bringing it back, or moving resources back."""
 
     seconds: float
     move_times: Mapping[Move, float | None]
@@ -59,6 +70,8 @@ class DrillPhase(NamedTuple):
     down: tuple[DownResource, ...]
     """Resources that ran before the drill and are now down."""
     failures: tuple[Failure, ...] = ()
+    requests: Requests = Requests()
+    """What the services have answered at its end."""
 
 
 class DrillOutcome(NamedTuple):
@@ -78,10 +91,21 @@ class DrillOutcome(NamedTuple):
     problems: tuple[str, ...] = ()
     unexamined: Mapping[str, str] = {}
     """The nodes that were not examined, each with the reason."""
-    brought_back: tuple[Move, ...] = ()
-    """The moves with which resources that did not work on their new node were brought back."""
+    home: DrillPhase | None = None
+    """The phase in which resources that did not work on their new node were moved back."""
     answering_again: tuple[DrillOutage, ...] = ()
     """The addresses and ports that were silent until those moves."""
+    untried: tuple[str, ...] = ()
+    """The services that the drill has interrupted, and that no request has shown to work meanwhile."""
+
+    @property
+    def brought_back(self) -> tuple[Move, ...]:
+        return tuple(self.home.move_times) if self.home else ()
+
+    @property
+    def has_tried_requests(self) -> bool:
+        results = self.away.requests.of_clients if self.away else ()
+        return any(result.outcome is not Outcome.NOT_TRIED for result in results)
 
     @property
     def passed(self) -> bool:
@@ -180,7 +204,7 @@ class _Drill:
         stack: contextlib.ExitStack,
     ) -> None:
         self.world, self.session, self.plan = world, session, plan
-        self.before, self.notify, self._stack = before, notify, stack
+        self.before, self.notify = before, notify
         self.meter = OutageMeter((), stack)
         self.outcome = DrillOutcome(plan.node, unexamined=plan.examination.unexamined)
         self._changed_at = 0.0
@@ -209,7 +233,8 @@ class _Drill:
         if result.status is Status.UNCHANGED:
             return self.outcome._replace(refused=abort)
         with signals.deferring(check=False):
-            if stuck := self._end_standby(result, abort or END_REASON):
+            by_hand = sh("{}", online_command(node))
+            if stuck := self._roll_back(result, abort or END_REASON, by_hand):
                 return self.outcome._replace(stuck=stuck)
         if abort:
             self.outcome = self.outcome._replace(aborted=abort)
@@ -237,41 +262,84 @@ class _Drill:
             unexamined={**after.unexamined, **outcome.unexamined},
         )
         silent = [gap for gap in outcome.gaps if gap.back and not gap.back.ended]
-        broken = sorted({*(gap.resource for gap in silent), *(fault.subject for fault in faults)})
-        nodes = sorted(stranded_on(plan.examination, after, broken))
-        if nodes and (why := self._bring_back(nodes, after, signals)):
-            text = f"could not move {quoted(broken)} back from {listed(nodes)}: {why}"
+        refusing = drill_faults(plan.examination.requests, outcome.back.requests)
+        broken = {
+            *(gap.resource for gap in silent),
+            *(fault.subject for fault in faults),
+            *(fault.resource for fault in refusing if fault.is_certain),
+        }
+        places = active_nodes(after.cluster.state, plan.pacemaker)
+        moved = stranded(plan.handover, places, with_addresses(after.cluster, broken))
+        if not moved:
+            return self.outcome
+        if why := self._bring_back(moved, after, signals):
+            text = f"could not move {quoted(moved)} back: {why}"
             return self.outcome._replace(problems=(*self.outcome.problems, text))
-        if nodes and silent:
-            still_silent = self.meter.silent_since(self._changed_at)
-            again = tuple(gap for gap in silent if gap.resource not in still_silent)
-            return self.outcome._replace(answering_again=again)
-        return self.outcome
+        still_silent = self.meter.silent_since(self._changed_at) if silent else set()
+        again = tuple(gap for gap in silent if gap.resource not in still_silent)
+        return self.outcome._replace(answering_again=again)
 
-    def _bring_back(self, nodes: list[str], after: Examination, signals: DeferSignals) -> str:
-        """Empties the node on which resources do not work, with a standby. Returns why it did not."""
+    def _bring_back(self, broken: list[str], after: Examination, signals: DeferSignals) -> str:
+        """Moves resources back to where they worked, and asks them again. Returns why it did not."""
+        pins = self._await_way_back(broken, after)
+        if isinstance(pins, str):
+            return pins
+        self.notify(f"moving {quoted(pins)} back")
+        state, limit, node = after.cluster.state, self.plan.limit, self.plan.node
+        result, why = Result(Status.UNCHANGED), ""
         try:
-            expected = preview_standby(after.cluster, nodes[0], StopKind.STANDBY)
-        except SchedulerError as error:
-            return str(error)
-        state, cib = after.cluster.state, after.cluster.situation.cib
-        is_ready = not (expected.before.in_transition or any(node.fault for node in state.nodes))
-        is_ready = is_ready and cib_xml.STANDBY not in cib_xml.attributes(cib, nodes[0])
-        if nodes[1:] or not (is_ready and only_moves_back(expected.answer, self.plan.examination)):
-            return "a standby there would not simply restore the earlier state"
-        self.notify(f"moving the resources back from '{nodes[0]}', where they do not work")
-        plan = self.plan._replace(node=nodes[0], examination=after, expected=expected)
-        start = _InitialState(state._replace(resources=expected.before.resources), cib)
-        second = _Drill(self.world, self.session, plan, start, self.notify, self._stack)
-        result = second.run(signals)
-        self._changed_at = second._changed_at
-        moved = {move.resource for move in result.elsewhere}
-        self.outcome = self.outcome._replace(
-            brought_back=result.elsewhere,
-            elsewhere=tuple(move for move in self.outcome.elsewhere if move.resource not in moved),
+            with signals.deferring():
+                result = self.session.begin(return_repair(pins), int(limit) + TIMER_MARGIN)
+            if result.status is Status.WAITING:
+                wait_settled(self.world, node, state, limit, time.monotonic(), standby=False)
+            else:
+                why = result.why
+        except (RefusedError, StoppedError) as error:
+            why = str(error)
+        if result.status is not Status.UNCHANGED:
+            by_hand = joined("; ", (sh("{}", unpin_command(resource)) for resource in pins))
+            with signals.deferring(check=False):
+                if stuck := self._roll_back(result, why or END_REASON, by_hand):
+                    return f"the temporary constraint is still there: {stuck}"
+        return why or self._check_way_back(state)
+
+    def _await_way_back(self, broken: list[str], after: Examination) -> Pins | str:
+        """Plans the way back. A former primary gets time to catch up as a replica."""
+        plan, deadline = self.plan, time.monotonic() + self.plan.limit
+        places = active_nodes(after.cluster.state, plan.pacemaker)
+        may_catch_up = any(
+            {*plan.handover.before[id_].promoted} & {*places[id_].nodes} for id_ in broken
         )
-        stuck = result.stuck and f"'{nodes[0]}' is still on standby: {result.stuck}"
-        return stuck or result.refused or result.aborted or "; ".join(result.problems)
+        announced = ""
+        while isinstance(pins := plan_return(after.cluster, plan.handover, broken), str):
+            if not may_catch_up or time.monotonic() >= deadline:
+                break
+            if pins != announced:
+                self.notify(f"waiting up to {deadline - time.monotonic():.0f} s: {pins}")
+                announced = pins
+            time.sleep(RETRY_PAUSE)
+            fresh = plan.examine()
+            if isinstance(fresh, Unknown):
+                return fresh.why
+            after = fresh
+        return pins
+
+    def _check_way_back(self, stranded_state: ClusterState) -> str:
+        """Notes what has moved back, and what does not work even there. Returns why that is unknown."""
+        plan, self._changed_at = self.plan, time.monotonic()
+        try:
+            home = wait_settled(
+                self.world, plan.node, stranded_state, plan.limit, self._changed_at, standby=False
+            )
+        except RefusedError as error:
+            return str(error)
+        phase = self._phase(home, stranded_state)
+        self.outcome = self.outcome._replace(
+            home=phase,
+            elsewhere=find_moves(self.before.cluster, home.cluster, plan.pacemaker),
+            problems=(*self.outcome.problems, *self._phase_problems("after moving back", phase)),
+        )
+        return ""
 
     def _run_standby(self) -> str:
         """Waits for the standby to take effect. Returns why the drill must be aborted, or nothing."""
@@ -285,23 +353,23 @@ class _Drill:
         finally:
             self._changed_at = time.monotonic()
         self._spans.append((start, ended))
-        self.outcome = self.outcome._replace(away=self._phase(away, cluster))
+        phase = self._phase(away, cluster, self.plan.handover.stopped)
+        self.outcome = self.outcome._replace(away=phase, untried=self._untried(away, phase))
         self._away = away
         self._check_actions("during the test")
         self._changed_at = time.monotonic()
         self.notify(f"settled after {away.seconds:.1f} s; bringing '{node}' back online")
         return ""
 
-    def _end_standby(self, result: Result, why: str) -> str:
-        """Ends the standby, with retries. Returns the reason for the failure, or nothing."""
+    def _roll_back(self, result: Result, why: str, by_hand: Command) -> str:
+        """Ends the standby or removes the constraints, with retries. Returns why that failed, or nothing."""
         result = self.session.decide(why) if result.status is Status.WAITING else result
         for _ in range(MAX_RETRIES):
             if result.status is not Status.STUCK:
                 break
-            self.notify(f"'{self.plan.node}' cannot be brought online: {result.why}")
+            self.notify(f"trying again to undo the change: {result.why}")
             time.sleep(RETRY_PAUSE)
             result = self.session.undo(result.entry)
-        by_hand = sh("{}", online_command(self.plan.node))
         return "" if result.status is Status.UNDONE else f"{result.why}; by hand: {by_hand}"
 
     def _run_return(self, limit: float, *, aborted: bool) -> None:
@@ -335,8 +403,26 @@ class _Drill:
             self._unpredicted += (f"not predicted {when}: {loss.text}" for loss in others)
         self._record = ActionRecord(self._access, polled, state)
 
-    def _phase(self, settled: SettledState, cluster: ClusterState) -> DrillPhase:
-        pacemaker = self.plan.pacemaker
+    def _untried(self, away: SettledState, phase: DrillPhase) -> tuple[str, ...]:
+        plan = self.plan
+        cluster = plan.examination.cluster
+        cluster = cluster._replace(facts=cluster.facts.with_({Requests: phase.requests}), nodes={})
+        handover = handover_between(self.before.cluster, away.cluster, plan.pacemaker, [plan.node])
+        judge = RequestJudge(cluster, handover)
+        changes = plan.expected.answer.changes
+        interrupted = {change.resource for change in changes if change.action != "continue"}
+        services = (id_ for id_ in judge.services(interrupted) if id_ in interrupted)
+        return tuple(id_ for id_ in services if not judge.is_tried(id_))
+
+    def _phase(
+        self, settled: SettledState, cluster: ClusterState, may_be_down: Collection[str] = ()
+    ) -> DrillPhase:
+        pacemaker, earlier = self.plan.pacemaker, self.plan.examination.requests
+        requests = ask_services(
+            self.world,
+            LocalCluster(pacemaker, settled.cluster, self.plan.runs_on),
+            lambda now: any(fault.is_certain for fault in drill_faults(earlier, now, may_be_down)),
+        )
         moved = find_moves(cluster, settled.cluster, pacemaker)
         move_times = {move: settled.move_duration(move, pacemaker) for move in moved}
         gone = find_stopped(self.before.cluster, settled.cluster, pacemaker)
@@ -351,7 +437,7 @@ class _Drill:
             (*failures, *settled.cluster.failures),
             pacemaker,
         )
-        return DrillPhase(settled.seconds, move_times, missing, failures)
+        return DrillPhase(settled.seconds, move_times, missing, failures, requests)
 
     def _gaps(self) -> Iterator[DrillOutage]:
         completed = bool(self.outcome.away and not self.outcome.aborted)
@@ -360,18 +446,32 @@ class _Drill:
             self._spans, completed, self.plan.runs_on, self.before.cluster, during
         )
 
+    def _phase_problems(
+        self, when: str, phase: DrillPhase, *, is_standby: bool = False
+    ) -> Iterator[str]:
+        # Only the standby may take down what was predicted.
+        predicted = self.plan.handover if is_standby else Handover({}, {})
+        for missing in phase.down:
+            if missing.resource not in {expected.resource for expected in predicted.down}:
+                yield f"'{missing.resource}' is down {when}: {missing.why}"
+        for failure in phase.failures:
+            where = f"'{failure.resource}' on '{failure.node}'"
+            yield f"the {failure.task} of {where} has failed: {failure_reason(failure)}"
+        for fault in drill_faults(
+            self.plan.examination.requests, phase.requests, predicted.stopped
+        ):
+            yield f"{when}, {fault.text}"
+
     def _problems(self) -> Iterator[str]:
         yield from self.outcome.problems
         yield from self._unpredicted
-        allowed = {expected.resource for expected in self.plan.handover.down}
-        phases = {"during the test": self.outcome.away, "at the end": self.outcome.back}
-        for when, phase in ((when, phase) for when, phase in phases.items() if phase):
-            for missing in phase.down:
-                if phase is self.outcome.back or missing.resource not in allowed:
-                    yield f"'{missing.resource}' is down {when}: {missing.why}"
-            for failure in phase.failures:
-                where = f"'{failure.resource}' on '{failure.node}'"
-                yield f"the {failure.task} of {where} has failed: {failure_reason(failure)}"
+        yield from (
+            f"before the test, {fault.text}" for fault in self.plan.examination.request_faults
+        )
+        if self.outcome.away:
+            yield from self._phase_problems("during the test", self.outcome.away, is_standby=True)
+        if self.outcome.back:
+            yield from self._phase_problems("at the end", self.outcome.back)
         is_up = not (self.outcome.away and self.outcome.away.down)
         for gap in self.outcome.gaps:
             if gap.back is not None and not gap.back.ended:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from typing import NamedTuple
 
@@ -12,14 +12,17 @@ from hadoctor.diagnosis.stop import ExaminedCluster, StopPlan
 from hadoctor.diagnosis.stop.judge import judge_stop
 from hadoctor.diagnosis.stop.takeover import MAY_BE_INTENDED, named_resources
 from hadoctor.diagnosis.urgency import layer_of_code
+from hadoctor.diagnosis.wait_conditions import unloaded_requests
 from hadoctor.engine.registry import select_rules, split_codes
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.replication import ReplicaReports
+from hadoctor.facts.node.requests import Requests
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.repair.client_requests import drill_faults
 from hadoctor.repair.status import PacemakerStatus
 from hadoctor.scheduler.objection import Objection, Risk, StopKind
 from hadoctor.scheduler.plan.stop import predict_handover
@@ -54,6 +57,18 @@ class Examination(NamedTuple):
     targets: Targets
     ignored: tuple[Reported, ...] = ()
     """The findings that the user has overridden. The nodes in `cluster` do not have them."""
+    requests: Requests = Requests()
+    """What the services answer to the node that runs the drill."""
+    unloaded: tuple[str, ...] = ()
+    """Why the site's requests may be missing."""
+
+    @property
+    def request_faults(self) -> Iterator[Objection]:
+        """Yields why the requests would keep a drill from passing, whatever it does."""
+        for fault in drill_faults(Requests(), self.requests):
+            yield Objection(Risk.TAKEOVER, fault.resource, fault.text)
+        for why in self.unloaded:
+            yield Objection(Risk.TAKEOVER, "", f"the site's requests were not tried: {why}")
 
     @property
     def unexamined(self) -> dict[str, str]:
@@ -97,10 +112,14 @@ class Objections(NamedTuple):
 
 
 def read_examination(
-    diagnosis: Diagnosis, status: PacemakerStatus, cib: bytes, ignore: Sequence[str]
+    diagnosis: Diagnosis,
+    status: PacemakerStatus,
+    cib: bytes,
+    ignore: Sequence[str],
+    ask: Callable[[Pacemaker], Requests],
 ) -> Examination | Unknown:
     """Returns the cluster as this node sees it. `diagnosis` has the user's rules and settings, and `ignore`
-    the values of --ignore."""
+    the values of --ignore. `ask` makes the requests, which needs no other node."""
     snapshots, shown = diagnosis.snapshots, diagnosis.report.findings
     local = (node for node in snapshots.members if node.name == snapshots.local_member_name)
     member = next(local, snapshots.members[0])
@@ -115,15 +134,17 @@ def read_examination(
     ignored = tuple(_overridden(full.report.findings, shown, split_codes(ignore)))
     kept = tuple(reported for reported in full.report.findings if reported not in ignored)
     full = full._replace(report=full.report._replace(findings=kept))
+    requests = ask(pacemaker)
     cluster = ExaminedCluster(
         Situation(pacemaker, cib),
         status.cluster,
-        facts,
+        facts.with_({Requests: requests}),
         examined_nodes(full, status.cluster),
         controller=status.controller,
         findings=shown,
     )
-    return Examination(cluster, member.targets, ignored)
+    unloaded = tuple(unloaded_requests(diagnosis))
+    return Examination(cluster, member.targets, ignored, requests, unloaded)
 
 
 def _overridden(
@@ -175,6 +196,11 @@ def objections_to(answer: StopPlan, examination: Examination, *, allow_down: boo
             elif risk in _ONLY_AT_A_REAL_STOP:
                 text = f"a real stop of {answer.nodes[0]} would be unsafe: {text}"
             outages.append(f"{text} (override with --allow-down)")
+    outages += (
+        f"the drill could not pass: {fault.text} (override with --allow-down)"
+        for fault in examination.request_faults
+        if not (allow_down or examination.ignores(fault))
+    )
     # Without a prediction, `unknown` says why there is none.
     unpredictable = () if answer.handover else answer.unknown
     return Objections(tuple(dict.fromkeys(refusals)) or unpredictable, tuple(outages))

@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from typing import NamedTuple, Protocol, TypeVar
 
+from hadoctor.collect.probe.local_cluster import LocalCluster
 from hadoctor.collect.probe.outage.meter import address_holders, floating_ips, service_ports
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import World
@@ -15,6 +16,7 @@ from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.running_services import RunningServices
 from hadoctor.repair import drill
+from hadoctor.repair.client_requests import ask_services
 from hadoctor.repair.drill import DrillOutcome, DrillPlan
 from hadoctor.repair.drill_permission import (
     Examination,
@@ -70,8 +72,9 @@ def prepare_drill(
     members = [node.name for node in status.cluster.nodes if node.type == "member"]
     if request.node and request.node not in members:
         raise UsageError(f"unknown node '{request.node}'; the cluster has {', '.join(members)}")
-    examine = partial(_examine, world, diagnose, request)
-    plan = _plan(world, _known(examine()), examine, request)
+    local_node = _known(drill.local_node_name(world))
+    examine = partial(_examine, world, local_node, diagnose, request)
+    plan = _plan(world, local_node, _known(examine()), examine, request)
     if plan.node not in members:
         raise UsageError(f"the floating IPs are on '{plan.node}', which is a remote or guest node")
     allow_down = request.allow_down
@@ -115,7 +118,7 @@ def start_drill(
 
 
 def _examine(
-    world: World, diagnose: Callable[[], Diagnosis], request: DrillRequest
+    world: World, local_node: str, diagnose: Callable[[], Diagnosis], request: DrillRequest
 ) -> Examination | Unknown:
     diagnosis = diagnose()
     status, cib = pacemaker_status(world), live_cib(world)
@@ -123,16 +126,23 @@ def _examine(
         return status
     if isinstance(cib, Unknown):
         return cib
-    return read_examination(diagnosis, status, cib, request.ignore)
+    return read_examination(
+        diagnosis,
+        status,
+        cib,
+        request.ignore,
+        lambda pacemaker: ask_services(world, LocalCluster(pacemaker, status.cluster, local_node)),
+    )
 
 
 def _plan(
     world: World,
+    local_node: str,
     examination: Examination,
     examine: Callable[[], Examination | Unknown],
     request: DrillRequest,
 ) -> DrillPlan:
-    cluster, local_node = examination.cluster, _known(drill.local_node_name(world))
+    cluster = examination.cluster
     pacemaker = cluster.situation.pacemaker
     addresses = floating_ips(pacemaker)
     node_by_resource = address_holders(addresses, cluster.state)

@@ -56,8 +56,12 @@ class LossKind(Enum):
     """A remote node or guest loses a transient attribute."""
     UNIT = auto()
     """A unit has stopped with corosync or Pacemaker, and stays down."""
+    REQUEST = auto()
+    """A service that answered the request of a client refuses it, or answers worse."""
+    REQUEST_AFTER_MOVE = auto()
+    """The same on another node than before."""
     UNCHECKED = auto()
-    """The CIB or a log could not be read."""
+    """The CIB or a log could not be read, or a request could not be tried again."""
 
 
 class LiveLoss(NamedTuple):

@@ -5,7 +5,9 @@ from __future__ import annotations
 from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
+from hadoctor.facts.node.requests import Requests, combined_requests
 from hadoctor.repair.agent_result import Status
+from hadoctor.repair.client_requests import reports_refusal
 from hadoctor.repair.distribute import why_unverified
 from hadoctor.repair.health import Approval, LiveLoss, LossKind, describe_losses
 from hadoctor.repair.job_result import JobResult
@@ -31,6 +33,7 @@ _LOSSES_WITHOUT_ROLLBACK = (
     LossKind.INTERRUPTION,
     LossKind.FENCED,
     LossKind.UNIT,
+    LossKind.REQUEST_AFTER_MOVE,
     LossKind.UNCHECKED,
 )
 """A loss is a way in which the cluster is worse off after a job than before. These kinds do not cause a
@@ -162,7 +165,8 @@ class JobRun:
 
     def _fresh_report(self) -> Report:
         """Diagnoses again and returns the report. It leaves out the errors that the job has not caused but
-        only made visible, such as faults behind a firewall that it has opened."""
+        only made visible, such as faults behind a firewall that it has opened. It also leaves out
+        refused requests: only the baseline knows whether they were answered before."""
         self._planner.diagnose_again()
         answering = {node.name for node in self._planner.diagnosis.snapshots.members}
         # The first node that is missing ends the verification.
@@ -171,10 +175,13 @@ class JobRun:
         report = self._planner.report_on(self._job.node)
         revealed = new_errors(self._before, report) - {symptom.code for symptom in self._job.cures}
         is_waiting = bool(self._awaited())
+        members = self._planner.diagnosis.snapshots.members
+        requests = combined_requests(member.facts.get(Requests) for member in members)
         findings = (
             reported
             for reported in report.findings
-            if not (reported.code in revealed and self._job.reveals(reported))
+            if not (reported.code in revealed and reports_refusal(reported, requests))
+            and not (reported.code in revealed and self._job.reveals(reported))
             and not (is_waiting and is_due_to_waiting(reported, is_new=reported.code in revealed))
         )
         return report._replace(findings=tuple(findings))

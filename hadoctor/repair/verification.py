@@ -6,9 +6,12 @@ import time
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 
+from hadoctor.collect.probe.local_cluster import LocalCluster
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.requests import Requests
+from hadoctor.repair.client_requests import ask_services, lost_answers
 from hadoctor.repair.dependent_units import running_dependents, stopped_units
 from hadoctor.repair.health import (
     SYNC_TIME,
@@ -26,6 +29,7 @@ from hadoctor.repair.rollout.actions import COROSYNC, PACEMAKER
 from hadoctor.repair.status import ClusterStatus, NodeAccess, in_parallel, poll
 from hadoctor.repair.step import CuredSymptom
 from hadoctor.repair.waiting import Notify, wait
+from hadoctor.scheduler.stopped import find_stopped
 
 RECOVERY_TIMEOUT = 20.0
 """Seconds for an idle cluster to be as good as before, e.g. for links to connect again."""
@@ -47,6 +51,13 @@ class Baseline:
         self._units = in_parallel(
             lambda name: running_dependents(access.world(name)), polled.running(COROSYNC)
         )
+        answer = polled.pacemaker()
+        self._client = answer[0] if answer else ""
+        """The node that makes the requests. Another one may lack the client, or be refused."""
+        self._requests = Requests()
+        if isinstance(resources, ResourceHealth):
+            local = LocalCluster(resources.pacemaker, resources.cluster, polled.uname(self._client))
+            self._requests = ask_services(access.world(self._client), local)
 
     def losses(self, accepted: Approval) -> list[LiveLoss]:
         """Waits for the cluster to recover, and returns the losses that the user has not accepted: what is
@@ -85,7 +96,32 @@ class Baseline:
         further = [*unit_losses(self._access, units)]
         if isinstance(health.resources, ResourceHealth):
             further += self._record.losses(polled, health.resources)
+            further += self._request_losses(polled, health.resources)
         return new_losses + [loss for loss in further if not accepted.covers(loss)]
+
+    def _request_losses(self, polled: ClusterStatus, state: ResourceHealth) -> Iterator[LiveLoss]:
+        """Yields a loss for each request that was answered before, and fares worse now."""
+        before, earlier = self._requests, self._health.resources
+        if not (before.results and isinstance(earlier, ResourceHealth)):
+            return
+        client = self._client if self._client in polled.nodes else next(iter(polled.nodes))
+        now = ask_services(
+            self._access.world(client),
+            LocalCluster(state.pacemaker, state.cluster, polled.uname(client)),
+            lambda requests: any(worse.is_certain for worse in lost_answers(before, requests)),
+        )
+        old, new = (
+            {(item.resource, item.node) for item in asked.of_clients} for asked in (before, now)
+        )
+        moved = {resource for resource, _ in new - old}
+        # An outage is a loss of its own, which the user may have accepted.
+        has_outage = bool(find_stopped(earlier.cluster, state.cluster, earlier.pacemaker))
+        for resource, text, is_certain in lost_answers(before, now):
+            if is_certain:
+                kind = LossKind.REQUEST_AFTER_MOVE if resource in moved else LossKind.REQUEST
+                yield LiveLoss(kind, resource, text)
+            elif not has_outage:
+                yield LiveLoss(LossKind.UNCHECKED, resource, text)
 
 
 def unit_losses(

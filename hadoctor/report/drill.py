@@ -8,7 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any
 
-from hadoctor.phrase import listed
+from hadoctor.facts.node.requests import Outcome
+from hadoctor.phrase import listed, quoted
 from hadoctor.report.text import HANG, Lines, Piece, printable
 
 if TYPE_CHECKING:
@@ -34,6 +35,8 @@ def preview_lines(plan: DrillPlan, notes: Iterable[str]) -> Lines:
         yield [("plain", f"    {moves}nothing stays down")]
     for address in plan.addresses:
         yield [("dim", f"  measured: {address.target} ({printable(address.resource)})")]
+    for result in plan.examination.requests.of_clients:
+        yield [("dim", "  now: "), HANG, ("dim", printable(result.description))]
     for note in notes:
         yield [("dim", "  note: "), HANG, ("dim", printable(note))]
     unseen = {why for change in answer.changes for why in change.unknown}
@@ -83,9 +86,15 @@ def outcome_lines(outcome: DrillOutcome) -> Lines:
         yield [("error", "  problem"), ("plain", ": "), HANG, ("plain", printable(problem))]
     for move in outcome.brought_back:
         yield [HANG, ("plain", f"  then moved back: {_format_move(move)}")]
+    if outcome.home:
+        yield from _answer_lines(outcome.home)
     for gap in outcome.answering_again:
         yield [HANG, ("plain", f"  {gap.target} ({printable(gap.resource)}) answers again")]
     style, verdict = _verdict(outcome)
+    if outcome.passed and not outcome.has_tried_requests:
+        verdict += "; no request was tried, so clients may still be refused"
+    elif outcome.passed and outcome.untried:
+        verdict += f"; no request has passed for {printable(quoted(outcome.untried))}"
     if outcome.unexamined and not outcome.refused:
         verdict += f"; not examined: {printable(listed(list(outcome.unexamined)))}"
     yield [HANG, (style, verdict)]
@@ -99,6 +108,14 @@ def _phase_lines(title: str, phase: DrillPhase) -> Lines:
         yield [HANG, ("plain", f"  {_format_move(move)}{after}")]
     for down in phase.down:
         yield [("warning", "  down"), ("plain", ": "), HANG, ("plain", _format_down(down))]
+    yield from _answer_lines(phase)
+
+
+def _answer_lines(phase: DrillPhase) -> Lines:
+    """Yields the requests that were not refused. The others are among the problems."""
+    for result in phase.requests.of_clients:
+        if result.outcome is not Outcome.REFUSED:
+            yield [HANG, ("plain", f"  {printable(result.description)}")]
 
 
 def _outage_line(gap: DrillOutage, silence: Silence | None, seen_from: str) -> list[Piece]:
@@ -161,6 +178,9 @@ def outcome_object(outcome: DrillOutcome) -> dict[str, Any]:
         "ports": [{**_gap_object(gap), "port": gap.port} for gap in outcome.gaps if gap.port],
         "elsewhere": [move._asdict() for move in outcome.elsewhere],
         "moved_back": [move._asdict() for move in outcome.brought_back],
+        "requests_after_moving_back": _request_objects(outcome.home) if outcome.home else [],
+        "request_tried": outcome.has_tried_requests,
+        "not_tried": list(outcome.untried),
         "not_examined": dict(outcome.unexamined),
         "aborted": outcome.aborted or None,
         "refused": [outcome.refused] if outcome.refused else [],
@@ -181,7 +201,20 @@ def _phase_object(phase: DrillPhase | None) -> dict[str, Any] | None:
         "moves": moves,
         "down": [down._asdict() for down in phase.down],
         "failures": [failure._asdict() for failure in phase.failures],
+        "requests": _request_objects(phase),
     }
+
+
+def _request_objects(phase: DrillPhase) -> list[dict[str, Any]]:
+    return [
+        {
+            "resource": result.resource,
+            "node": result.node or None,
+            "outcome": result.outcome.value,
+            "text": result.description,
+        }
+        for result in phase.requests.of_clients
+    ]
 
 
 def _gap_object(gap: DrillOutage) -> dict[str, Any]:

@@ -7,7 +7,7 @@ from collections.abc import Callable
 import pytest
 
 from hadoctor.collect.probe.outage import meter, pollers
-from hadoctor.repair import drill, drill_wait, status, verification, waiting
+from hadoctor.repair import client_requests, drill, drill_wait, status, verification, waiting
 
 SHORTEST_SLEEP = 5.0
 """With longer pauses, a wait of minutes needs few polls."""
@@ -38,7 +38,7 @@ class Clock:
 def fake_clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
     """A module that imports this never sleeps. It also polls without threads, which take most of the time."""
     fake = Clock()
-    for module in (waiting, verification, drill, drill_wait, meter, pollers):
+    for module in (waiting, verification, client_requests, drill, drill_wait, meter, pollers):
         monkeypatch.setattr(module, "time", fake)
     monkeypatch.setattr(
         status, "in_parallel", lambda ask, names: {name: ask(name) for name in names}

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+from itertools import chain, repeat
+
 import pytest
 
 from hadoctor.collect.probe.tasks.redis import RedisReplication
+from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
+from hadoctor.repair import client_requests
 from hadoctor.repair.health import (
     SYNC_TIME,
     Approval,
@@ -244,6 +248,36 @@ def test_the_end_of_a_transition_is_awaited_after_a_disruptive_change(accepted, 
     baseline = Baseline(make_busy(cluster).access, [].append)
     clock.after(SOON, lambda: stop_app(cluster).having(controller="S_IDLE"))
     assert summary(baseline.losses(accepted)) == expected
+
+
+ANSWER = RequestResult("app", Outcome.ANSWERED, node="n1", is_site_request=True)
+REFUSAL, UNTRIED = (ANSWER._replace(outcome=kind) for kind in (Outcome.REFUSED, Outcome.NOT_TRIED))
+PAGE = ANSWER._replace(is_site_request=False, port=80, status=200)
+
+
+@table("before, after, expected", {
+    "it still answers": (ANSWER, [ANSWER], ""),
+    "it is refused": (ANSWER, [REFUSAL], "REQUEST app"),
+    "it is refused on another node": (ANSWER, [REFUSAL._replace(node="n2")], "REQUEST_AFTER_MOVE app"),
+    "it needs a moment": (ANSWER, [REFUSAL, REFUSAL, ANSWER], ""),
+    "it cannot be tried again": (ANSWER, [UNTRIED], "UNCHECKED app"),
+    "it was refused before": (REFUSAL, [REFUSAL], ""),
+    "it did not run before": (UNTRIED, [REFUSAL], ""),
+    "the page is gone": (PAGE, [PAGE._replace(status=404)], "REQUEST app"),
+})  # fmt: skip
+def test_the_requests_before_and_after(before, after, expected, monkeypatch):
+    answers = chain([before], after, repeat(after[-1]))
+    monkeypatch.setattr(client_requests, "send_requests", lambda *_: Requests((next(answers),)))
+    assert summary(Baseline(running(APP).access, [].append).losses(FAILOVER)) == expected
+
+
+def test_an_accepted_outage_needs_no_answer(monkeypatch):
+    answers = iter([ANSWER, UNTRIED])
+    monkeypatch.setattr(client_requests, "send_requests", lambda *_: Requests((next(answers),)))
+    cluster = running(APP, DATABASE)
+    baseline = Baseline(cluster.access, [].append)
+    stop_app(cluster)
+    assert baseline.losses(SHOWN) == []
 
 
 def test_a_busy_cluster_without_losses_is_not_awaited_for_long(clock):

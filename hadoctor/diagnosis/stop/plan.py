@@ -109,7 +109,8 @@ def _curl(get: RequestResult) -> Command:
     """Returns a GET as a command that fails for any status from 400 on. It does not check the certificate,
     which hadoctor does."""
     options = ["-fsS", *(["-k"] if get.is_tls else []), "-m10", "-o/dev/null"]
-    return sh("curl {} {}", options, get.url)
+    host = ["-H", f"Host: {get.server_name}"] if get.server_name else []
+    return sh("curl {} {}", [*options, *host], get.url)
 
 
 def _ask_again(nodes: Sequence[str], cluster: ExaminedCluster) -> Command:

@@ -6,7 +6,9 @@ import signal
 
 import pytest
 
+from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
 from hadoctor.repair.agent_result import Status
+from hadoctor.repair.client_requests import reports_refusal
 from hadoctor.repair.health import Approval, LiveLoss, LossKind
 from hadoctor.repair.job_result import JobResult
 from hadoctor.repair.job_run import SETTLE_SECONDS, JobRun
@@ -15,6 +17,7 @@ from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.rollout.record import RunState
 from hadoctor.repair.step import Disruption, MakeFolder, Run
 from hadoctor.report.job_result import result_lines
+from hadoctor.thing import resources
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table
 
@@ -26,6 +29,7 @@ from .fakes import (
     FakePlanner,
     FakeSessions,
     Fault,
+    finding,
     repair,
     rollout,
     stored_run,
@@ -117,6 +121,28 @@ def test_a_new_error_causes_a_rollback_but_an_old_one_does_not(job):
 
 
 @table(
+    "code, resource, expected",
+    {
+        "the refusal itself": ("RUN435", "db", True),
+        "its cause": ("RUN434", "db", True),
+        "the same about another service": ("RUN434", "web", False),
+        "another error about it": ("RUN002", "db", False),
+    },
+)
+def test_a_refusal_is_left_to_the_comparison_with_before(code, resource, expected):
+    reported = finding(code)
+    reported = reported._replace(finding=reported.finding._replace(about=resources(resource)))
+    assert reports_refusal(reported, Requests((RequestResult("db", Outcome.REFUSED),))) is expected
+
+
+@EACH_CHANGE
+def test_a_refusal_that_only_shows_now_causes_no_rollback(job, monkeypatch):
+    monkeypatch.setattr("hadoctor.repair.job_run.reports_refusal", lambda *_: True)
+    cluster, result = carry_out(Fault(job, new_error="RUN435"))
+    assert (cluster.orders, result.verified) == (KEPT, True)
+
+
+@table(
     "cured, helps, new_error, expected",
     {
         "a fault behind the firewall": ("FW001", True, "RUN002", KEPT),
@@ -149,7 +175,7 @@ def test_a_joining_node_may_reveal_errors(joining, new_error, expected):
 def test_a_loss_is_rolled_back_unless_that_would_not_end_it(job, kind):
     cluster, result = carry_out(Fault(job, losses=(LiveLoss(kind, "db", "OUTAGE of db"),)))
     assert not result.verified
-    if kind.name in ("MOVE", "REPLICA", "INTERRUPTION", "FENCED", "UNIT", "UNCHECKED"):
+    if kind.name in "MOVE REPLICA INTERRUPTION FENCED UNIT REQUEST_AFTER_MOVE UNCHECKED".split():
         assert (cluster.orders, result.why, result.worse) == (KEPT, "", ("OUTAGE of db",))
     else:
         assert (cluster.orders, result.why, result.worse) == (ROLLED_BACK, "OUTAGE of db", ())

@@ -7,20 +7,22 @@ from functools import partial
 
 import pytest
 
+from hadoctor.collect.probe.local_cluster import LocalCluster
 from hadoctor.collect.probe.outage.meter import DrillOutage, OutageMeter
 from hadoctor.collect.probe.outage.pollers import Silence
 from hadoctor.collect.probe.pacemaker import live_cib, query_cluster
 from hadoctor.facts import Unknown
-from hadoctor.repair import drill, drill_permission, drill_wait
+from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
+from hadoctor.repair import client_requests, drill, drill_permission, drill_return, drill_wait
 from hadoctor.repair.agent_result import Result, Status
 from hadoctor.repair.drill import MAX_RETRIES, DrillOutcome, DrillPlan, run_drill
 from hadoctor.repair.drill_permission import objections_to, preview_standby, read_examination
+from hadoctor.repair.drill_return import plan_return
 from hadoctor.repair.health import LiveLoss, LossKind
 from hadoctor.repair.signals import StoppedError
 from hadoctor.repair.status import pacemaker_status
 from hadoctor.report.drill import outcome_lines
 from hadoctor.scheduler.moves import ActiveNodes, Move
-from hadoctor.scheduler.objection import StopKind
 from hadoctor.scheduler.plan.stop import Handover
 from hadoctor.scheduler.preview import BusyError
 from hadoctor.scheduler.simulate import SchedulerError
@@ -47,24 +49,34 @@ FAILED = (("app", "start", "n2"),)
 
 class Drill:
     """A drill of n1 that runs on n3, and the session that it uses. The application moves to n2, and stays
-    there. `away` and `back` change the cluster further, when the standby begins and when it ends."""
+    there. `away` and `back` change the cluster further, when the standby begins and when it ends, and
+    `pinned` when the application is moved back. `answers` has the result of its request on each node."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self.cluster = Cluster().running(APP)
         self.world = self.cluster.nodes["n3"]
         self.preview = self.expected = Handover(ON_N1, ON_N2, moves=(MOVE,), affected={"app"})
         self.way_back = Handover(ON_N2, ON_N1)
-        self.first = examine(self.cluster)
-        self.on_standby = ""
-        self.away = self.back = lambda cluster: None
+        self.answers: dict[str, RequestResult] = {}
+        monkeypatch.setattr(client_requests, "send_requests", self._send)
+        self.first, self.unreached = examine(self.cluster), ""
+        self.away = self.back = self.pinned = lambda cluster: None
+        self.unpinning = Result(Status.UNDONE)
         self.begun, self.endings = Result(Status.WAITING), [Result(Status.UNDONE)]
         self.calls: list[str] = []
         monkeypatch.setattr(drill, "preview_standby", self._predict)
+        monkeypatch.setattr(drill_return, "predict_return", lambda *_: self.way_back)
         monkeypatch.setattr(drill_wait, "require_idle", self._idle_state)
 
-    def _predict(self, cluster, node: str, kind=StopKind.DRILL):
+    def _send(self, world, local) -> Requests:
+        nodes = (node for item in local.cluster.resources for node in item.nodes)
+        return Requests(
+            tuple(self.answers[node]._replace(node=node) for node in nodes if self.answers)
+        )
+
+    def _predict(self, cluster, node: str):
         assert cluster.situation.cib == live_cib(self.world)
-        return given_preview(cluster, node, self.preview if node == "n1" else self.way_back, kind)
+        return given_preview(cluster, node, self.preview)
 
     def _idle_state(self, scheduler, cib: bytes):
         assert cib == live_cib(self.world)
@@ -72,18 +84,17 @@ class Drill:
 
     def run(self) -> DrillOutcome:
         expected = given_preview(self.first.cluster, "n1", self.expected)
-        again = partial(examine, self.cluster)
+        again = partial(examine, self.cluster, unreached=self.unreached)
         plan = DrillPlan("n1", "n3", self.first, expected, (), LIMIT, again, allow_down=True)
         return run_drill(self.world, self, plan, [].append)
 
     def begin(self, repair, within: int) -> Result:
         self.calls.append("begin")
         assert within > LIMIT, "the node's timer would end the standby during the drill"
-        self.on_standby = "n2" if self.calls[1:] else "n1"
-        assert self.on_standby in repair.steps[0].do
-        if self.on_standby == "n2":
-            self.cluster.on("2", attributes={"standby": "on"}).running(APP)
-            self.endings.append(Result(Status.UNDONE))
+        assert "n1" in str(repair.steps[0].do)
+        if self.calls[1:]:
+            self.endings.append(self.unpinning)
+            self.pinned(self.cluster.running(APP))
         elif self.begun.status is Status.WAITING:
             self.cluster.on("1", attributes={"standby": "on"}).running(APP._replace(on="2"))
             self.away(self.cluster)
@@ -101,7 +112,7 @@ class Drill:
         self.calls.append(call)
         result = self.endings.pop(0)
         if result.status is Status.UNDONE:
-            self.cluster.nodes[self.on_standby].attributes.pop("standby", None)
+            self.cluster.nodes["n1"].attributes.pop("standby", None)
             self.back(self.cluster)
         return result
 
@@ -114,7 +125,12 @@ def examine(cluster: Cluster, local: str = "n3", unreached: str = ""):
     status, cib = pacemaker_status(world), live_cib(world)
     if isinstance(status, Unknown) or isinstance(cib, Unknown):
         return Unknown("no answer")
-    return read_examination(with_findings(snapshots_of(cluster, local, unreached)), status, cib, ())
+
+    def ask(pacemaker):
+        return client_requests.ask_services(world, LocalCluster(pacemaker, status.cluster, local))
+
+    diagnosis = with_findings(snapshots_of(cluster, local, unreached))
+    return read_examination(diagnosis, status, cib, (), ask)
 
 
 @pytest.fixture(autouse=True)
@@ -205,16 +221,163 @@ def test_it_is_measured_again_after_it_was_moved_back(trial, monkeypatch, still_
     assert outcome.answering_again == (() if still_silent else (gap,))
 
 
-@table("way_back", {
-    "it would go to a third node": Handover(ON_N2, {"app": ActiveNodes(("n3",))}),
-    "it would be down": Handover(ON_N2, {}, {"app": False}, DOWN),
-    "it would restart elsewhere": Handover(ON_N1, ON_N1, restarted={"app"}),
-    "it would return at once": Handover(ON_N2, ON_N1, moves_back=(MOVE,)),
+@table("way_back, expected", {
+    "it would go to a third node":
+        (Handover(ON_N2, {"app": ActiveNodes(("n3",))}), "'app' would not arrive"),
+    "it would stay": (Handover(ON_N2, ON_N2), "'app' would not arrive"),
+    "it would be down": (Handover(ON_N2, {}, {"app": False}, DOWN), "'app' would be down"),
+    "something else would restart": (Handover(ON_N2, ON_N1, affected={"db"}), "interrupt 'db'"),
+    "it would return at once": (Handover(ON_N2, ON_N1, moves_back=(MOVE,)), "undo that at once"),
+    "a node would be fenced": (Handover(ON_N2, ON_N1, fenced={"n3"}), "no safe way"),
+    "it would not settle": (Handover(ON_N2, ON_N1, settles=False), "no safe way"),
 })  # fmt: skip
-def test_it_stays_unless_a_standby_restores_the_earlier_state(trial, way_back):
+def test_it_stays_unless_the_way_back_restores_the_earlier_state(trial, way_back, expected):
     trial.away, trial.way_back = lose_documents, way_back
-    assert_fails(trial.run(), "problems", "could not move 'app' back from n2")
+    outcome = trial.run()
+    assert_fails(outcome, "problems", "could not move 'app' back: ")
+    assert expected in outcome.problems[-1]
     assert trial.calls == ["begin", "decide"]
+
+
+def test_a_constraint_that_stays_is_named(trial):
+    trial.away, trial.unpinning = lose_documents, Result(Status.LOST, "no route")
+    assert_fails(trial.run(), "problems", "still there: no route; by hand: cibadmin --delete")
+
+
+def test_a_signal_does_not_leave_the_constraint(trial):
+    trial.away, trial.pinned = lose_documents, lambda _: signal.raise_signal(signal.SIGINT)
+    assert_fails(trial.run(), "problems", "SIGINT")
+    assert trial.calls == ["begin", "decide", "begin", "decide"]
+
+
+ANSWERED, REFUSED, NOT_TRIED = Outcome
+SITE = RequestResult("app", ANSWERED, address="10.0.0.9", is_site_request=True)
+GET = RequestResult("app", ANSWERED, "status 200", address="10.0.0.9", port=80, status=200)
+LOCKED_OUT = SITE._replace(outcome=REFUSED, text="WRONGPASS")
+NO_CLIENT = SITE._replace(outcome=NOT_TRIED, text="psql is not installed")
+NOT_FOUND = GET._replace(text="status 404", status=404)
+
+
+def last_line(outcome: DrillOutcome) -> str:
+    return [*outcome_lines(outcome)][-1][-1][1]
+
+
+@table("on_n1, on_n2, expected, is_moved_back", {
+    "the site's request passes": (SITE, SITE, "", False),
+    "it is refused on the new node": (SITE, LOCKED_OUT, "at the end, 'app' on n2 refuses", True),
+    "it cannot be tried there": (SITE, NO_CLIENT, "psql is not installed", False),
+    "it can never be tried": (NO_CLIENT, NO_CLIENT, "psql is not installed", False),
+    "it was refused before": (LOCKED_OUT, SITE, "before the test, 'app' on n1 refuses", False),
+    "a GET passes": (GET, GET, "", False),
+    "the page is missing there": (GET, NOT_FOUND, "404, but it answered with 200 before", True),
+    "there has never been a page": (NOT_FOUND, NOT_FOUND, "", False),
+    "the GET cannot be tried there": (GET, GET._replace(outcome=NOT_TRIED), "but now", False),
+})  # fmt: skip
+@pytest.mark.parametrize("unreached", ["", "n1 n2"], ids=["with ssh", "without"])
+def test_the_requests_decide(trial, on_n1, on_n2, expected, is_moved_back, unreached):
+    trial.answers, trial.unreached = {"n1": on_n1, "n2": on_n2}, unreached
+    trial.first = examine(trial.cluster, unreached=unreached)
+    outcome = trial.run()
+    assert_fails(outcome, "problems", expected)
+    assert bool(outcome.brought_back) is is_moved_back
+    assert "no request was tried" not in last_line(outcome)
+    if is_moved_back:
+        assert outcome.home.requests.results == (on_n1._replace(node="n1"),)
+
+
+def test_a_refusal_during_the_test_counts_although_the_service_returns(trial):
+    trial.answers, trial.back = {"n1": SITE, "n2": LOCKED_OUT}, heal
+    trial.first = examine(trial.cluster)
+    outcome = trial.run()
+    assert_fails(outcome, "problems", "during the test, 'app' on n2 refuses")
+    assert (len(outcome.problems), outcome.home) == (1, None)
+
+
+def test_it_is_said_if_the_old_node_refuses_too(trial):
+    trial.answers = {"n1": SITE, "n2": LOCKED_OUT}
+    trial.first = examine(trial.cluster)
+    trial.pinned = lambda _: trial.answers.update(n1=LOCKED_OUT)
+    assert_fails(trial.run(), "problems", "after moving back, 'app' on n1 refuses")
+
+
+def test_a_service_gets_time_to_answer(trial, clock):
+    trial.answers = {"n1": SITE, "n2": LOCKED_OUT}
+    trial.first = examine(trial.cluster)
+    clock.after(12, lambda: trial.answers.update(n2=SITE))
+    assert_fails(trial.run(), "", "")
+
+
+@table("answers, remark", {
+    "there is no request": ({}, "; no request was tried, so clients may still be refused"),
+    "only another service has one":
+        (dict.fromkeys(("n1", "n2"), SITE._replace(resource="db")), "; no request has passed for 'app'"),
+    "it has one": (dict.fromkeys(("n1", "n2"), SITE), ""),
+})  # fmt: skip
+def test_a_pass_says_what_was_not_tried(trial, answers, remark):
+    trial.answers = answers
+    assert last_line(trial.run()).endswith(f"the configuration is unchanged{remark}")
+
+
+@table("fields, expected", {
+    "it is answered": ({"requests": Requests((SITE,))}, ""),
+    "it is refused": ({"requests": Requests((LOCKED_OUT,))}, "'app' refuses"),
+    "it cannot be tried": ({"requests": Requests((NO_CLIENT,))}, "psql is not installed"),
+    "its file is broken": ({"unloaded": ("services.toml: line 3",)}, "services.toml: line 3"),
+})  # fmt: skip
+def test_a_drill_that_could_not_pass_needs_allow_down(trial, fields, expected):
+    trial.first, trial.answers = trial.first._replace(**fields), {"n1": SITE, "n2": SITE}
+    answer = given_preview(trial.first.cluster, "n1", trial.expected).answer
+    assert_objects(objections_to(answer, trial.first, allow_down=False).outages, expected)
+    assert_fails(trial.run(), "problems", expected)
+
+
+PRIMARY_ON_N1 = {"db": ActiveNodes(("n1", "n2"), ("n1",))}
+PRIMARY_ON_N2 = {"db": ActiveNodes(("n1", "n2"), ("n2",))}
+
+
+@table("status, expected", {
+    "its replica is current": ("STREAMING|SYNC", ""),
+    "it is stale": ("DISCONNECT", "the replica of 'db' on n1 cannot take over"),
+})  # fmt: skip
+def test_a_primary_only_goes_back_with_all_writes(monkeypatch, status, expected):
+    cluster = Cluster().running(DATABASE._replace(promoted="2"))
+    cluster.on("1", attributes={"db-data-status": status})
+    monkeypatch.setattr(
+        drill_return, "predict_return", lambda *_: Handover(PRIMARY_ON_N2, PRIMARY_ON_N1)
+    )
+    pins = plan_return(examine(cluster).cluster, Handover(PRIMARY_ON_N1, PRIMARY_ON_N2), ["db"])
+    assert expected in pins if expected else pins == {"db-clone": PRIMARY_ON_N1["db"]}
+
+
+def test_a_primary_stays_if_nothing_is_known_about_its_replica(monkeypatch):
+    cluster = Cluster().running(DATABASE._replace(promoted="2", agent="ocf:pacemaker:Stateful"))
+    monkeypatch.setattr(
+        drill_return, "predict_return", lambda *_: Handover(PRIMARY_ON_N2, PRIMARY_ON_N1)
+    )
+    why = plan_return(examine(cluster).cluster, Handover(PRIMARY_ON_N1, PRIMARY_ON_N2), ["db"])
+    assert "not known to be current" in why
+
+
+@pytest.mark.real
+@table("constraints, returning", {
+    "it goes back alone": ("", ["app"]),
+    "another one must come along":
+        ('<rsc_colocation id="c" rsc="app" with-rsc="disk" score="INFINITY"/>', ["app", "disk"]),
+})  # fmt: skip
+def test_the_scheduler_finds_the_way_back(constraints, returning):
+    require()
+    resources = (APP._replace(id=id_, on="2") for id_ in ("app", "disk", "other"))
+    cluster = Cluster("12").running(*resources).having(constraints=constraints)
+    sticky = settled(
+        cluster, lambda cib: cib.replace('stickiness" value="1"', 'stickiness" value="INFINITY"')
+    )
+    before = {"app": ON_N1["app"], "disk": ON_N1["app"], "other": ON_N2["app"]}
+    drilled = Handover(before, {}, affected=frozenset({"app", "disk"}))
+    examined = examine(sticky, "n1").cluster
+    pins = plan_return(examined, drilled, ["app"])
+    assert pins == ON_N1
+    after = drill_return.predict_return(examined, pins).after
+    assert [id_ for id_, place in after.items() if place.nodes == ("n1",)] == returning
 
 
 @table("resource, expected", {
@@ -231,7 +394,7 @@ def test_a_node_that_was_not_examined_is_named(trial):
     trial.first = examine(trial.cluster, unreached="n2")
     outcome = trial.run()
     assert (outcome.passed, list(outcome.unexamined)) == (True, ["n2"])
-    assert "not examined: n2" in [*outcome_lines(outcome)][-1][-1][1]
+    assert "not examined: n2" in last_line(outcome)
 
 
 def raising(error: Exception):
