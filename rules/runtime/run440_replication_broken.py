@@ -7,8 +7,8 @@ A replica runs, but does not follow its primary.
 Pacemaker shows such a replica as healthy. But new data is only on the primary. If that fails, either nothing is
 promoted, or a replica with old data is, and the latest writes are lost.
 
-hadoctor reads the promotion scores and attributes of the agents for PostgreSQL, MySQL, DRBD and HANA, and asks Redis
-on its socket. It asks MySQL and MariaDB only before planned work, as with `plan --stop`.
+hadoctor reads the promotion scores and attributes of the agents for PostgreSQL, MySQL and HANA, and asks DRBD, and
+Redis on its socket. It asks MySQL and MariaDB only before planned work, as with `plan --stop`.
 Of any other agent it only knows whether it forbids the promotion of every replica.
 
 A replica that is catching up is only mentioned. Right after a start or a failover, replicas get time to connect.
@@ -94,13 +94,29 @@ def replication_broken(
 ) -> Findings:
     for replication in replications.by_id.values():
         # Other rules report DRBD if its own state is known, and HANA in a pasted status.
-        has_own_rule = {"drbd": isinstance(drbd, Drbd), "hana": cluster.is_pasted}
+        has_own_rule = {
+            "drbd": isinstance(drbd, Drbd) and not _has_only_bad_peer(replication, drbd, reports),
+            "hana": cluster.is_pasted,
+        }
         if replication.primaries and not has_own_rule.get(replication.kind):
             for copy in replication.replicas:
                 # If the replica's node was examined too, the finding is left to that node, as only it has
                 # the log.
                 if isinstance(reports, Unknown) or copy.node not in reports.other_nodes:
                     yield from _judge_replica(replication, copy, reports)
+
+
+def _has_only_bad_peer(
+    replication: Replication, drbd: Drbd, reports: ReplicaReports | Unknown
+) -> bool:
+    """Returns whether this node is the primary, and DRBD says that a connected secondary is not current. The
+    rules for DRBD only judge the connections and the local disks."""
+    if isinstance(reports, Unknown) or reports.node not in replication.primaries:
+        return False
+    peers = (peer for resource in drbd.resources for peer in resource.peers)
+    return all(peer.is_connected for peer in peers) and any(
+        copy.report in reports.reports and not copy.is_current for copy in replication.replicas
+    )
 
 
 def _judge_replica(

@@ -1,4 +1,4 @@
-"""Asks Redis, MySQL and PostgreSQL about their replication, which the CIB does not fully show."""
+"""Asks DRBD, Redis, MySQL and PostgreSQL about their replication, which the CIB does not fully show."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
+from hadoctor.collect.probe.applications.drbd_replicas import drbd_replica_reports
 from hadoctor.collect.probe.declarations import Probe
 from hadoctor.collect.probe.failed_queries import best_effort, ignoring_failures
 from hadoctor.collect.probe.local_cluster import LocalCluster, local_cluster
@@ -88,7 +89,10 @@ def replica_reports(world: World) -> ReplicaReports | Unknown:
     # report, and a log only adds details.
     world = ignoring_failures(world)
     pacemaker, cluster, node = local
-    reports = tuple(_ask_redis_replicas(pacemaker, cluster, {node: world}))
+    reports = (
+        *_ask_drbd_replicas(pacemaker, cluster, {node: world}),
+        *_ask_redis_replicas(pacemaker, cluster, {node: world}),
+    )
     errors = (
         _logged_error(world, pacemaker.resources[id_], copy.report)
         for id_, replication in read_replications(cluster, pacemaker, None, reports).by_id.items()
@@ -134,6 +138,7 @@ def ask_replicas(
     """Asks the services whose agents do not show the state of their replicas. `worlds` has the nodes that
     can be queried. This logs in to MySQL, so it is only for planned work."""
     return (
+        *_ask_drbd_replicas(pacemaker, cluster, worlds),
         *_ask_redis_replicas(pacemaker, cluster, worlds),
         *_ask_mysql_replicas(pacemaker, cluster, worlds),
     )
@@ -143,6 +148,15 @@ def _replicated(pacemaker: Pacemaker, kind: str) -> Iterator[Resource]:
     for resource in pacemaker.services:
         if resource.promotable is not False and replication_kind(resource) == kind:
             yield resource
+
+
+def _ask_drbd_replicas(
+    pacemaker: Pacemaker, cluster: ClusterState, worlds: Mapping[str, World]
+) -> Iterator[ReplicaReport]:
+    for resource in _replicated(pacemaker, "drbd"):
+        secondaries = _nodes_in_role(cluster, resource, UNPROMOTED_ROLES)
+        for primary in _nodes_in_role(cluster, resource, PROMOTED_ROLES)[:1]:
+            yield from drbd_replica_reports(resource, primary, secondaries, worlds)
 
 
 def _ask_redis_replicas(

@@ -7,7 +7,11 @@ from typing import NamedTuple
 from hadoctor.facts.compared import NOT_COMPARED, STATE, SymptomTopic, compared
 
 DRBD_CLIENT = "Client"
-"""The state of a volume that intentionally has no disk here."""
+"""The state of a volume that intentionally has no disk."""
+_DOWN_STATES = (
+    "StandAlone Disconnecting Unconnected Timeout BrokenPipe NetworkFailure ProtocolError TearDown"
+    " Connecting WFConnection WFReportParams"
+).split()
 
 
 @compared("peer {name}", role=NOT_COMPARED, disks="disk {}")
@@ -18,6 +22,10 @@ class DrbdPeer(NamedTuple):
     role: str = ""
     disks: tuple[str, ...] = ()
     """The state of the peer's disk for each volume: UpToDate, DUnknown …"""
+
+    @property
+    def is_connected(self) -> bool:
+        return self.connection not in _DOWN_STATES
 
 
 @compared("DRBD resource {name}", role=NOT_COMPARED, disks="disk {}")
@@ -30,6 +38,8 @@ class DrbdResource(NamedTuple):
     peers: tuple[DrbdPeer, ...] = ()
 
 
-@compared(topic=SymptomTopic.RESOURCES, other_fields=STATE)
+@compared(topic=SymptomTopic.RESOURCES, command=NOT_COMPARED, other_fields=STATE)
 class Drbd(NamedTuple):
     resources: tuple[DrbdResource, ...] = ()
+    command: str = "drbdsetup status --json"
+    """The command that shows this state."""

@@ -269,7 +269,7 @@ def _settling_seconds(resource: Resource | None, asked: Collection[str]) -> floa
 _Reading = tuple[CopyState, str, str]
 """The state of a copy, a clause about it, and the attribute that shows it."""
 _UNKNOWN: _Reading = CopyState.UNKNOWN, "", ""
-_DISCONNECTED = "it is not connected to the primary"
+DISCONNECTED = "it is not connected to the primary"
 
 
 class _CopyReader:
@@ -352,7 +352,7 @@ class _CopyReader:
             states = {"LATEST": CopyState.LATEST, "STREAMING": CopyState.FOLLOWS}
             return states.get(status, CopyState.UNKNOWN), "", name
         if status == "DISCONNECT":
-            return CopyState.BROKEN, _DISCONNECTED, name
+            return CopyState.BROKEN, DISCONNECTED, name
         return CopyState.CATCHING_UP, "it does not have all of the primary's data yet", name
 
     def _read_hana(self, known: Mapping[str, str]) -> _Reading:
@@ -391,13 +391,13 @@ class _CopyReader:
         if matches == [1]:
             return CopyState.CATCHING_UP, "its own disk is not up to date", ""
         if self.primaries and (matches == [0] or (matches == [2] and len(self.running) == 2)):
-            return CopyState.BROKEN, _DISCONNECTED, ""
+            return CopyState.BROKEN, DISCONNECTED, ""
         return _UNKNOWN
 
 
 def _read_paf(score: int) -> _Reading:
     if score == _PAF_DISCONNECTED:
-        return CopyState.BROKEN, _DISCONNECTED, ""
+        return CopyState.BROKEN, DISCONNECTED, ""
     if score == _PAF_STARTING:
         return CopyState.CATCHING_UP, "it is still starting to replicate", ""
     if score < 0:

@@ -57,6 +57,6 @@ def drbd_split_brain(drbd: Drbd) -> Findings:
                 to = f" to {peer.name}" if peer.name else ""
                 yield Finding(
                     f"DRBD resource '{resource.name}' has given up its connection{to} (StandAlone)",
-                    at=evidence("drbdsetup status --json", "StandAlone"),
+                    at=evidence(drbd.command, "StandAlone"),
                     why="after a split brain an administrator has to choose whose data to keep",
                 )

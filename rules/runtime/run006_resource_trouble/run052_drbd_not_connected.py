@@ -39,8 +39,6 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 
-NOT_CONNECTED = ("Connecting", "WFConnection", "Timeout", "BrokenPipe")
-
 
 @rule(
     "RUN052",
@@ -54,10 +52,10 @@ NOT_CONNECTED = ("Connecting", "WFConnection", "Timeout", "BrokenPipe")
 def drbd_not_connected(drbd: Drbd) -> Findings:
     for resource in drbd.resources:
         for peer in resource.peers:
-            if peer.connection in NOT_CONNECTED:
+            if not peer.is_connected and peer.connection != "StandAlone":
                 to = f" to {peer.name}" if peer.name else ""
                 yield Finding(
                     f"DRBD resource '{resource.name}' is not connected{to} ({peer.connection})",
-                    at=evidence("drbdsetup status --json", peer.connection),
+                    at=evidence(drbd.command, peer.connection),
                     why="new data is only on one node",
                 )

@@ -63,7 +63,7 @@ def drbd_disk_unusable(drbd: Drbd) -> Findings:
             if state in BAD_STATES and not (state == "Inconsistent" and syncing):
                 yield Finding(
                     f"volume {volume} of DRBD resource '{resource.name}' is {state}",
-                    at=evidence("drbdsetup status --json", state),
+                    at=evidence(drbd.command, state),
                     why=f"{BAD_STATES[state]}: only the peer has the data",
                     severity=Severity.ERROR if state == "Failed" else None,
                 )

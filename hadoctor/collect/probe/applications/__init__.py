@@ -1,7 +1,8 @@
 """Declares the probes for what the cluster runs.
 
 * `agents` finds the installed resource agents and fence agents.
-* `drbd_status` reads the state of DRBD, and `hana` the replication hooks of HANA.
+* `drbd_status` reads the state of DRBD, and `drbd_replicas` judges its secondaries by that.
+* `hana` reads the replication hooks of HANA.
 * `binds` finds the addresses that services bind, and `config_digests` hashes their configuration files."""
 
 from __future__ import annotations
@@ -38,6 +39,7 @@ PROBES = (
 READS = (
     "/proc/drbd",
     "drbdsetup status --json",
+    "drbdsetup events2 --now",
     f"grep -a -i -E {_GREP_ARGUMENTS}",
     f"ls -L {HOOK_SCRIPT} {HOOK_SCRIPT}",
     "sudo -n -ll -U [a-z0-9]{3}adm",

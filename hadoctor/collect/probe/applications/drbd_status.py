@@ -6,7 +6,7 @@ import re
 from typing import Any
 
 from hadoctor.collect.probe.commands import run_checked
-from hadoctor.collect.probe.failed_queries import is_unanswered
+from hadoctor.collect.probe.failed_queries import best_effort, is_unanswered
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.drbd_status import DRBD_CLIENT, Drbd, DrbdPeer, DrbdResource
@@ -14,6 +14,7 @@ from hadoctor.facts.node.drbd_status import DRBD_CLIENT, Drbd, DrbdPeer, DrbdRes
 _MINOR = re.compile(r" *(\d+): cs:(\w+) ro:(\w+)/(\w+) ds:(\w+)/(\w+)")
 """A device in /proc/drbd. The groups are: 1 minor number, 2 connection state, 3 and 4 the roles of this
 node and its peer, 5 and 6 their disk states."""
+_DEVICE = re.compile(r"(?m)^exists device name:(\S+) volume:\d+ minor:(\d+) ")
 
 
 def drbd(world: World) -> Drbd | Unknown:
@@ -22,7 +23,10 @@ def drbd(world: World) -> Drbd | Unknown:
         return data if is_unanswered(data) else Unknown("the kernel module of DRBD is not loaded")
     text = data.decode("utf-8", "replace")
     if re.match(r"version: 8\.", text):
-        return read_proc_drbd(text)
+        # `drbdsetup status` has the names too, but in 8.4 it omits a peer in the state StandAlone.
+        events = run_checked(best_effort(world), "drbdsetup", "events2", "--now")
+        status = read_proc_drbd(text)._replace(command="cat /proc/drbd")
+        return status if isinstance(events, Unknown) else _with_names(status, events.out)
     result = run_checked(world, "drbdsetup", "status", "--json")
     if isinstance(result, Unknown):
         return result
@@ -40,6 +44,22 @@ def read_proc_drbd(text: str) -> Drbd:
             if row
         )
     )
+
+
+def _with_names(status: Drbd, events: str) -> Drbd:
+    """Joins the devices of /proc/drbd into the resources that `drbdsetup events2` names."""
+    names = {f"drbd{minor}": name for name, minor in _DEVICE.findall(events)}
+    volumes: dict[str, list[DrbdResource]] = {}
+    for device in status.resources:
+        volumes.setdefault(names.get(device.name, device.name), []).append(device)
+    resources = []
+    for name, devices in volumes.items():
+        peers = [device.peers[0] for device in devices]
+        peer = next((peer for peer in peers if peer.connection != "Connected"), peers[0])
+        peer = peer._replace(disks=tuple(other.disks[0] for other in peers))
+        disks = tuple(device.disks[0] for device in devices)
+        resources.append(DrbdResource(name, devices[0].role, disks, (peer,)))
+    return status._replace(resources=tuple(resources))
 
 
 def read_drbd_status(text: str) -> Drbd | None:
@@ -70,9 +90,10 @@ def _read_drbd_resource(resource: dict[str, Any]) -> DrbdResource:
     )
 
 
-def _disk_state(device: dict[str, Any]) -> str:
+def _disk_state(device: dict[str, Any], prefix: str = "") -> str:
     """Returns the state of a device's disk, or `DRBD_CLIENT` if the node intentionally has no disk."""
-    return DRBD_CLIENT if device.get("client") is True else _json_string(device.get("disk-state"))
+    is_client = device.get(f"{prefix}client") is True
+    return DRBD_CLIENT if is_client else _json_string(device.get(f"{prefix}disk-state"))
 
 
 def _read_drbd_peer(connection: dict[str, Any]) -> DrbdPeer:
@@ -90,7 +111,6 @@ def _read_drbd_peer(connection: dict[str, Any]) -> DrbdPeer:
         ),
         _json_string(connection.get("peer-role")),
         tuple(
-            _json_string(device.get("peer-disk-state"))
-            for device in _json_objects(connection.get("peer_devices"))
+            _disk_state(device, "peer-") for device in _json_objects(connection.get("peer_devices"))
         ),
     )
