@@ -1,19 +1,23 @@
-"""A node with a kernel of its own, for what a namespace cannot do: load modules. QEMU emulates it, which is
-slow. It has no network, and sees the machine's files through an overlay."""
+"""Nodes with a kernel of their own, for what a namespace cannot do: load modules. QEMU emulates them,
+which is slow. A node reaches only its peer, and sees the machine's files through an overlay."""
 
 from __future__ import annotations
 
+import compileall
 import json
 import shutil
+import socket
 import subprocess
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 from tests.required import require
 
+from .contents import contents
 from .inside import ENVIRONMENT, CommandError, Result
-from .node import Node
+from .node import CHECKOUT, Node
 from .plan import Plan
 from .repository import download
 
@@ -54,11 +58,21 @@ for line in sys.stdin:
     done = subprocess.run(**json.loads(line), capture_output=True, text=True)
     print(json.dumps([done.returncode, done.stdout, done.stderr]), flush=True)
 """
+FILL = "import json, sys; from tests.lab.boot import fill; fill(json.load(sys.stdin))"
+JOIN = """systemctl mask --no-reload systemd-tmpfiles-setup systemd-journal-catalog-update
+systemctl daemon-reload
+hostname {name}
+mkdir -p /run/resource-agents
+modprobe virtio_net
+ip link set lo up
+ip address add {address}/24 dev eth0
+ip link set eth0 up
+"""
 
 
 class VirtualNode(Node):
-    def __init__(self, qemu: subprocess.Popen[str]) -> None:
-        super().__init__("virtual", Plan(nodes=1, full=True), "n1")
+    def __init__(self, qemu: subprocess.Popen[str], plan: Plan, name: str) -> None:
+        super().__init__("virtual", plan, name)
         self._qemu = qemu
 
     def _can_fork_preloaded(self) -> bool:
@@ -76,31 +90,80 @@ class VirtualNode(Node):
 
 @contextmanager
 def booted(folder: Path) -> Iterator[Node]:
-    """With Debian's kernel, and an emulated watchdog whose driver (i6300esb) is not loaded."""
+    """A single node without a network, with an emulated watchdog whose driver (i6300esb) is not loaded."""
+    with _machines(folder, Plan(nodes=1, full=True), [None]) as (node,):
+        yield node
+
+
+@contextmanager
+def booted_pair(folder: Path, plan: Plan) -> Iterator[list[Node]]:
+    """Two nodes with the files of `plan`, and no service started. Their cable is a pair of sockets."""
+    left, right = socket.socketpair()
+    with left, right, _machines(folder, plan, [left, right]) as nodes:
+        on_each(nodes, _join)
+        yield nodes
+
+
+def on_each(nodes: list[Node], action: Callable[[Node], object]) -> None:
+    """Acts on all nodes at the same time, as each has a processor of its own."""
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(action, nodes))
+
+
+def _join(node: Node) -> None:
+    files = json.dumps(contents(node.plan, node.name).as_json())
+    node.run(node.python, "-c", FILL, stdin=files, env={"PYTHONPATH": str(CHECKOUT)}, check=True)
+    node.run("sh", "-ec", JOIN.format(name=node.name, address=node.address()), check=True)
+
+
+@contextmanager
+def _machines(folder: Path, plan: Plan, cables: list[socket.socket | None]) -> Iterator[list[Node]]:
     require(None if shutil.which(QEMU) else f"not installed: {QEMU}")
     tree = folder / "tree"
     for package in download(folder / "packages", "linux-image-amd64", "busybox-static", "kmod"):
         subprocess.run(["dpkg-deb", "--extract", package, tree], check=True)
     (kernel,) = tree.glob("boot/vmlinuz-*")
     initrd = _initrd(tree, kernel.name.removeprefix("vmlinuz-"), folder / "initrd")
+    # Compiling takes minutes under emulation.
+    for sources in "hadoctor", "rules":
+        compileall.compile_dir(CHECKOUT / sources, quiet=1)
     shared = "local,security_model=none,readonly=on,multidevs=remap"
     command = [
         *f"timeout {LIFETIME} {QEMU} -m 1024 -nodefaults -display none -no-reboot".split(),
         # Its clock counts instructions, so that probes don't time out on a busy machine.
         *("-icount", "shift=0"),
-        *("-device", "i6300esb", "-serial", f"file:{folder}/console", "-serial", "stdio"),
         *("-kernel", kernel, "-initrd", initrd, "-append", "console=ttyS0 quiet panic=-1"),
         *("-virtfs", f"{shared},path=/,mount_tag=machine"),
         *("-virtfs", f"{shared},path={tree}/lib/modules,mount_tag=modules"),
+        *("-device", "i6300esb"),
     ]
+    with ExitStack() as stack:
+        started = {
+            name: stack.enter_context(_qemu(command, folder / name, cable))
+            for name, cable in zip(plan.names, cables, strict=True)
+        }
+        for name, qemu in started.items():
+            assert "ready" in qemu.stdout.readline(), (folder / name).read_text()
+        yield [VirtualNode(qemu, plan, name) for name, qemu in started.items()]
+    shutil.rmtree(tree)
+
+
+@contextmanager
+def _qemu(
+    command: list[str | Path], console: Path, cable: socket.socket | None
+) -> Iterator[subprocess.Popen[str]]:
+    options = ["-serial", f"file:{console}", "-serial", "stdio"]
+    ends = [cable.fileno()] if cable else []
+    for end in ends:
+        options += ["-netdev", f"socket,id=cable,fd={end}"]
+        options += ["-device", f"virtio-net-pci,netdev=cable,romfile=,mac=52:54:00:00:00:{end:02x}"]
     pipe = subprocess.PIPE
-    with subprocess.Popen(command, stdin=pipe, stdout=pipe, text=True) as qemu:
+    argv = [*command, *options]
+    with subprocess.Popen(argv, stdin=pipe, stdout=pipe, text=True, pass_fds=ends) as qemu:
         try:
-            assert "ready" in qemu.stdout.readline(), (folder / "console").read_text()
-            yield VirtualNode(qemu)
+            yield qemu
         finally:
             qemu.terminate()
-    shutil.rmtree(tree)
 
 
 def _initrd(tree: Path, release: str, folder: Path) -> Path:
