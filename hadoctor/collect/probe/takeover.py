@@ -17,7 +17,7 @@ from typing import Any, NamedTuple, TypeVar
 from hadoctor.collect.probe.applications.agents import OCF_FOLDER
 from hadoctor.collect.probe.applications.config_digests import host_names_and_addresses
 from hadoctor.collect.probe.commands import run_checked
-from hadoctor.collect.probe.config_tests import CONFIG_ERROR, judge_config_test
+from hadoctor.collect.probe.config_tests import CONFIG_ERROR, service_test
 from hadoctor.collect.probe.declarations import Probe
 from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.local_cluster import LocalCluster, local_cluster
@@ -34,7 +34,6 @@ from hadoctor.collect.probe.tasks.paths import (
     inspect_paths,
     is_below,
 )
-from hadoctor.collect.probe.tasks.sandbox import run_isolated
 from hadoctor.collect.probe.tasks.setting_digests import (
     ComparedFiles,
     digest_settings,
@@ -42,7 +41,6 @@ from hadoctor.collect.probe.tasks.setting_digests import (
 )
 from hadoctor.collect.probe.tasks.units import REQUIRED_BY_UNIT, read_units
 from hadoctor.collect.probe.world import PROCESS_NAME_MAX, PROGRAM_FOLDERS, Mounts, World
-from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.facts.node.readiness import (
@@ -159,7 +157,9 @@ class _NodeInspector:
 
     def readiness(self) -> Readiness:
         units = {resource: unit for resource in self.resources if (unit := _unit(resource))}
-        shown = self._ask(read_units, sorted({*units.values()})) if units else {}
+        shown = (
+            self._ask(read_units, sorted({*units.values()}), self.hidden_folders) if units else {}
+        )
         settings = {
             resource: [*shown.get(units.get(resource, ""), ())] for resource in self.resources
         }
@@ -491,15 +491,11 @@ class _NodeInspector:
     def _test(self, resource: Resource, needs: list[Need], settings: list[ConfigSetting]) -> Need:
         entry = self.entries[resource]
         tester, config, data = map(self._first_existing, (entry.tester, entry.config, entry.data))
-        command = entry.test_command(tester, config, data)
+        test = service_test(entry, (tester, config, data), _unit(resource), settings)
         user = entry.user[0] if entry.test_as_user and entry.user else ""
-        need = Need(NeedKind.TEST, sh("{}", command), config)
         if why := self._why_not_tested(resource, tester, config, user):
-            return need._replace(why_unchecked=why)
-        result = self.world.on_node(run_isolated, command, user, self.hidden_folders)
-        if isinstance(result, Unknown):
-            return need._replace(why_unchecked=result.why)
-        need = judge_config_test(need, result, needs)
+            return test.need._replace(why_unchecked=why)
+        need = test.run(self.world, user, self.hidden_folders, needs)
         if any(map(CONFIG_ERROR.search, need.lines)) and self._has_accepted(
             resource, tester, settings
         ):

@@ -66,6 +66,12 @@ class ServiceEntry(NamedTuple):
     tester: tuple[str, ...] = ()
     """The program that tests the configuration, if that is not `binary`. `test` is the whole command."""
     test: tuple[str, ...] = ()
+    arguments: tuple[str, ...] = ()
+    """What `{arguments}` in `test` stands for, unless the resource's unit has the arguments."""
+    test_passes: str = ""
+    """A text in the output of `test` that means success, whatever the exit code."""
+    invalid_line: str = "hadoctor_invalid_setting = 1"
+    """What `test` must reject at the end of `config`."""
     test_as_user: bool = False
     folders: tuple[str, ...] = ()
     """Patterns for the settings that name a folder which the service does not create."""
@@ -111,7 +117,8 @@ class ServiceEntry(NamedTuple):
         values = {"tester": tester, "config": config, "data": data}
         return tuple(
             _PLACEHOLDER.sub(lambda match: values.get(match[1], match[0]), word)
-            for word in self.test
+            for template in self.test
+            for word in (self.arguments if template == "{arguments}" else (template,))
         )
 
 

@@ -19,6 +19,7 @@ from hadoctor.collect.probe.tasks.config_settings import read_settings
 from hadoctor.collect.probe.tasks.paths import account_ids, foreign_users, inspect_paths
 from hadoctor.collect.probe.tasks.sandbox import ConfigTest, run_isolated
 from hadoctor.collect.probe.tasks.setting_digests import digest_settings
+from hadoctor.collect.probe.tasks.tester import run_config_test
 from hadoctor.collect.remote import route
 from hadoctor.collect.remote.agent_source import PROBE_AGENT
 from hadoctor.collect.remote.connection import connect
@@ -126,7 +127,8 @@ def test_on_another_node(
     config.write_text(f"dir /var/tmp\nrequirepas {SECRET}\n")
     with connect(SshRoute("n1"), PROBE_AGENT) as connection:
         far = RemoteWorld(connection)
-        test = far.on_node(run_isolated, ["/usr/bin/redis-server", str(config)], "nobody", [])
+        command = ["/usr/bin/redis-server", str(config)]
+        test = far.on_node(run_config_test, command, "", "nobody", [], "", {str(config): "port 1"})
         settings = far.on_node(read_settings, [str(config)], [])
         compared = [((str(config),), (), (), (), ())], ["n1"], []
         digests = far.on_node(digest_settings, *compared)

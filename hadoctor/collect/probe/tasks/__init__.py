@@ -9,7 +9,8 @@ against the return type of the task. This package also runs under Python 3.6.
 * `web_ports` finds where a web server or proxy speaks HTTP.
 * `digests` and `excerpts` reduce files to what may leave the node.
 * `redis`, `mysql`, `sudo`, `resolver`, `units` and `processes` each ask one program, or the kernel.
-* `paths`, `config_settings`, `setting_digests` and `sandbox` find out whether a service could start."""
+* `paths`, `config_settings`, `setting_digests`, `unit_arguments`, `tester` and `sandbox` find out
+  whether a service could start."""
 
 from __future__ import annotations
 
@@ -28,9 +29,9 @@ from hadoctor.collect.probe.tasks.recent_logs import read_journal, read_log_file
 from hadoctor.collect.probe.tasks.redis import redis_min_replicas, redis_replication
 from hadoctor.collect.probe.tasks.refusals import read_refusal, redis_refusal
 from hadoctor.collect.probe.tasks.resolver import timed_resolve
-from hadoctor.collect.probe.tasks.sandbox import run_isolated
 from hadoctor.collect.probe.tasks.setting_digests import digest_settings
 from hadoctor.collect.probe.tasks.sudo import refused_by_sudo
+from hadoctor.collect.probe.tasks.tester import run_config_test
 from hadoctor.collect.probe.tasks.units import possible_units, read_units
 from hadoctor.collect.probe.tasks.web_ports import web_ports
 
@@ -63,7 +64,7 @@ TAKEOVER_TASKS = (
     read_settings,
     digest_settings,
     read_units,
-    run_isolated,
+    run_config_test,
 )
 """The tasks that find out whether a service could start on a node, without starting it."""
 

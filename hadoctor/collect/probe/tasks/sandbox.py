@@ -11,7 +11,7 @@ import os
 import re
 import signal
 import stat
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from typing import Any, NamedTuple
@@ -48,7 +48,12 @@ _ALL_SLAVE, _DETACH = 16384 | (1 << 19), 2
 _DROP_CAPABILITY, _NO_NEW_PRIVILEGES = 24, 38
 _KEPT_CAPABILITIES = (0, 1, 3, 6, 7, 10)
 """CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER, CAP_SETGID, CAP_SETUID and CAP_NET_BIND_SERVICE."""
-_NOISE = re.compile(r"(?i)\b(?:notice|note|warn|warning)\b *[\]:]|AH0055[78]|^\*\*\* FATAL")
+_NOISE = re.compile(
+    r"(?i)\b(?:notice|note|warn|warning)\b *[\]:]|AH0055[78]|^\*\*\* FATAL"
+    r"|^(?:WARNING |oO0Oo|Redis version=|Configuration loaded)"
+)
+_LOG_PREFIX = re.compile(r"(?m)^(?:\d+:[A-Z] \d+ \w+ [\d :.]+ [#*] |[\d-]{10}T[\d:.+Z-]+ \d+ )")
+"""Matches the time before a message of Redis or MySQL, by which the same error would differ between nodes."""
 ERROR_LINES_MAX = 4
 
 
@@ -63,9 +68,17 @@ class ConfigTest(NamedTuple):
 
 
 def run_isolated(
-    world: World, command: list[str], user: str, hidden_folders: list[str]
+    world: World,
+    command: list[str],
+    user: str,
+    hidden_folders: list[str],
+    passes: str = "",
+    added_lines: Mapping[str, str] | None = None,
 ) -> ConfigTest | Unknown:
-    """Runs a command in the sandbox, as a user or else as root. Without a sandbox, it does not run."""
+    """Runs a command in the sandbox, as a user or else as root. Without a sandbox, it does not run.
+
+    An output that has the text `passes` counts as the exit code 0. `added_lines` has text to append to the
+    sandbox's copies of files, by their paths."""
     if not world.root:
         return Unknown("only root can create its sandbox", Missing.NO_PERMISSION)
     if user and not account_ids(world, [user], [])[0]:
@@ -90,7 +103,8 @@ def run_isolated(
         path for path in SYSTEM_MOUNTS if path in mounts and not is_below(path, hidden_folders)
     ]
     absent = [*hidden_folders, *sorted(mounts.difference(layers, ["/var/log"]))]
-    enter = partial(_enter_sandbox, call, layers, _log_folders(absent), user_and_group_ids(user))
+    ids = user_and_group_ids(user)
+    enter = partial(_enter_sandbox, call, layers, _log_folders(absent), ids, added_lines or {})
     result = run_program(tuple(command), TEST_TIMEOUT, enter)
     if isinstance(result, Unknown):
         # A slow test says nothing about the rest of the node.
@@ -98,9 +112,12 @@ def run_isolated(
     if result.code == _NO_SANDBOX and result.err.startswith(_SANDBOX_FAILED):
         why = result.err[len(_SANDBOX_FAILED) :][:200]
         return Unknown(f"there is no sandbox for it ({why})", Missing.NOT_SUPPORTED)
+    if passes and passes in result.out + result.err:
+        return ConfigTest(0, (), tuple(absent))
     # Apache and Redis continue a message on the next lines. Of a line that Redis quotes, the keyword is kept.
-    output = re.sub(r":\n\s*", ": ", (result.err.strip() or result.out)[:20000])
-    output = re.sub(r"\n>>> '(\S*?)(?: .*)?'\n", r": '\1': ", output)
+    output = _LOG_PREFIX.sub("", (result.err.strip() or result.out)[:20000])
+    output = re.sub(r"(?m):?\s*>>> '(\S*?)(?: .*)?'$", r": '\1':", output)
+    output = re.sub(r":\n\s*", ": ", output)
     lines = [
         line.strip() for line in output.splitlines() if line.strip() and not _NOISE.search(line)
     ]
@@ -153,6 +170,7 @@ def _enter_sandbox(
     layers: list[str],
     logs: list[tuple[str, os.stat_result]],
     ids: tuple[int, list[int]],
+    added_lines: Mapping[str, str],
 ) -> None:
     """Moves a new process into a sandbox, right before it executes its program. Exits if any step fails."""
     try:
@@ -161,6 +179,8 @@ def _enter_sandbox(
         call("mount", None, "/", None, _ALL_SLAVE, None)
         _continue_in_child()
         _build_root(call, layers, logs)
+        for path, text in added_lines.items():
+            _append(call, path, text)
         for capability in range(64):
             if capability not in _KEPT_CAPABILITIES:
                 try:
@@ -239,6 +259,15 @@ def _build_root(call: Any, layers: list[str], logs: list[tuple[str, os.stat_resu
         with suppress(OSError), open(f"/proc/sys/net/{family}/ip_nonlocal_bind", "wb") as setting:
             setting.write(b"1")
     call("mount", None, "/proc", None, _REMOUNT | _BIND | _READ_ONLY | flags, None)
+
+
+def _append(call: Any, path: str, text: str) -> None:
+    """Appends a line to the sandbox's copy of a file."""
+    # The links in /proc lead to this process's open files, which are those of the node.
+    call("mount", "tmpfs", "/proc", "tmpfs", _READ_ONLY, None)
+    with open(os.open(path, os.O_WRONLY | os.O_APPEND | os.O_NONBLOCK), "wb") as file:
+        file.write(f"\n{text}\n".encode())
+    call("umount2", "/proc", 0)
 
 
 def _copy_folder(path: str, original: os.stat_result) -> None:

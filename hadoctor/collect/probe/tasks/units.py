@@ -3,36 +3,44 @@ secrets, so only the paths leave the node. This module also runs under Python 3.
 
 from __future__ import annotations
 
+import glob
 import os
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from hadoctor.collect.probe.tasks.config_settings import (
     ACCOUNT_NAME,
-    CONFIG_BYTES,
     PATH_VALUE,
     ConfigSetting,
     path_settings,
 )
-from hadoctor.collect.probe.tasks.paths import is_below
+from hadoctor.collect.probe.tasks.paths import FILE, FOLDER, inspect_path, is_below
+from hadoctor.collect.probe.tasks.unit_arguments import (
+    EXEC_COMMAND,
+    environment_files,
+    unit_arguments,
+    unit_text,
+)
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Missing, Unknown
 
 UNIT_PROPERTIES = (
     "LoadState,MainPID,User,Group,DynamicUser,RootDirectory,RootImage,StateDirectory,WorkingDirectory"
     ",ExecStartPre,ExecStart,EnvironmentFiles,Requires,Requisite,BindsTo,FragmentPath,DropInPaths"
+    ",Environment"
 )
 REQUIRED_BY_UNIT = ("program", "environmentfile", "workingdirectory")
 """The keywords of the paths without which systemd does not start a unit."""
-_EXEC_COMMAND = re.compile(r"\{ path=(\S+) ; argv\[\]=\S+(.*?) ; ignore_errors=no")
 _CONDITION = re.compile(r"(?m)^(?:Condition|Assert)(?:PathExists|PathIsDirectory|File\w+)=(/\S+)$")
 
 
-def read_units(world: World, units: list[str]) -> dict[str, tuple[ConfigSetting, ...]]:
+def read_units(
+    world: World, units: list[str], hidden_folders: list[str]
+) -> dict[str, tuple[ConfigSetting, ...]]:
     """Returns the settings of each unit. They begin with its `loadstate`, and end with those of the
-    services that it requires. The `place` of each `unitfile` is a file with settings of the unit. Without
-    systemd, the result is empty."""
-    shown = _show_units(world, units)
+    services that it requires. The `place` of each `unitfile` is a file with settings of the unit, and
+    `starts` is the name of its program. Without systemd, the result is empty."""
+    shown = show_properties(world, units)
     required = {
         unit: [
             name
@@ -43,10 +51,10 @@ def read_units(world: World, units: list[str]) -> dict[str, tuple[ConfigSetting,
         ]
         for unit, properties in shown.items()
     }
-    others = _show_units(world, sorted({name for names in required.values() for name in names}))
+    others = show_properties(world, sorted({name for names in required.values() for name in names}))
     return {
         unit: (
-            *_unit_settings(world, unit, properties),
+            *_unit_settings(world, unit, properties, hidden_folders),
             *(
                 ConfigSetting("loadstate", dict(others[name]).get("LoadState", ""), name)
                 for name in required[unit]
@@ -57,21 +65,21 @@ def read_units(world: World, units: list[str]) -> dict[str, tuple[ConfigSetting,
     }
 
 
-def _show_units(world: World, units: list[str]) -> dict[str, list[tuple[str, str]]]:
+def show_properties(
+    world: World, units: list[str], properties: str = UNIT_PROPERTIES
+) -> dict[str, list[tuple[str, str]]]:
     """Returns the properties of units as pairs, as a unit can have several commands."""
     names = [unit for unit in units if re.fullmatch(r"[\w:.\\-]+(?:@[\w:.\\-]+)?", unit)]
     if not names or not os.path.isdir("/run/systemd/system"):
         return {}
-    result = world.run(
-        "systemctl", "show", "--no-pager", f"--property={UNIT_PROPERTIES}", "--", *names
-    )
+    result = world.run("systemctl", "show", "--no-pager", f"--property={properties}", "--", *names)
     blocks = [] if isinstance(result, Unknown) else result.out.strip().split("\n\n")
     pairs = [re.findall(r"(?m)^(\w+)=(.*)", block) for block in blocks]
     return {name: pairs[number] for number, name in enumerate(names) if len(pairs) == len(names)}
 
 
 def _unit_settings(
-    world: World, unit: str, properties: list[tuple[str, str]]
+    world: World, unit: str, properties: list[tuple[str, str]], hidden_folders: Sequence[str]
 ) -> Iterator[ConfigSetting]:
     known = dict(properties)
     yield ConfigSetting("loadstate", known.get("LoadState", ""), unit)
@@ -94,7 +102,7 @@ def _unit_settings(
         return
     created = [f"/var/lib/{name}" for name in known.get("StateDirectory", "").split()]
     for key, value in properties:
-        place, command, found = f"{key} of {unit}", _EXEC_COMMAND.match(value), []
+        place, command, found = f"{key} of {unit}", EXEC_COMMAND.match(value), []
         if key in ("User", "Group") and ACCOUNT_NAME.fullmatch(value):
             # With DynamicUser, systemd creates the account itself.
             if known.get("DynamicUser") != "yes":
@@ -108,14 +116,39 @@ def _unit_settings(
             arguments = command.group(2) if key == "ExecStart" else ""
             found = [ConfigSetting("program", command.group(1), place)]
             found += path_settings("argument", arguments, place)
-        elif key in ("FragmentPath", "DropInPaths"):
-            texts = (world.read(path, CONFIG_BYTES) for path in value.split())
-            text = b"\n".join(data for data in texts if isinstance(data, bytes))
-            paths = filter(
-                PATH_VALUE.fullmatch, _CONDITION.findall(text.decode("utf-8", "replace"))
-            )
+        elif key == "FragmentPath":
+            paths = filter(PATH_VALUE.fullmatch, _CONDITION.findall(unit_text(world, properties)))
             found = [ConfigSetting("condition", path, f"a condition of {unit}") for path in paths]
         yield from (setting for setting in found if not is_below(setting.value, created))
+    yield from _start_settings(world, unit, properties, hidden_folders)
+
+
+def _start_settings(
+    world: World, unit: str, properties: list[tuple[str, str]], hidden_folders: Sequence[str]
+) -> Iterator[ConfigSetting]:
+    """Yields the name of a unit's program, the paths that its variables add to the arguments, and when the
+    files in the arguments last `changed`."""
+    command = EXEC_COMMAND.match(dict(properties).get("ExecStart", ""))
+    if not command:
+        return
+    place = f"ExecStart of {unit}"
+    yield ConfigSetting("starts", os.path.basename(command.group(1)), place)
+    arguments = unit_arguments(world, properties, hidden_folders)
+    if isinstance(arguments, Unknown):
+        return
+    files = [*environment_files(properties, hidden_folders)]
+    for setting in path_settings("argument", " ".join(arguments), place):
+        kind = inspect_path(setting.value, "", hidden_folders).kind
+        # The value of a variable may be a secret that only looks like a path.
+        if kind in (FILE, FOLDER) and not is_below(setting.value, ("/run", "/var/run")):
+            if setting.value not in command.group(2):
+                yield setting
+            files += [setting.value, *glob.glob(f"{setting.value}/*.c*[fg]")]
+    existing = (
+        path for path in files if inspect_path(path, "", hidden_folders).kind in (FILE, FOLDER)
+    )
+    changed = max((os.stat(path).st_ctime for path in existing), default=0)
+    yield ConfigSetting("changed", str(int(changed)), place)
 
 
 def possible_units(world: World, units: list[str], folders: list[str]) -> tuple[str, ...]:
