@@ -14,7 +14,7 @@ from hadoctor.diagnosis.graph import causal_role, prevents_fencing
 from hadoctor.diagnosis.hints.origins import is_deliberate
 from hadoctor.diagnosis.recent_incidents import bundle_paths
 from hadoctor.diagnosis.run import Diagnosis, source_arguments
-from hadoctor.diagnosis.services import service_overview
+from hadoctor.diagnosis.services import ServiceState, service_overview
 from hadoctor.diagnosis.urgency import count_urgent
 from hadoctor.engine import Cause
 from hadoctor.facts.invariants import Breach
@@ -101,7 +101,9 @@ def _command_that_shows_more(
         if thing.kind is ThingKind.RESOURCE
     }
     for service in service_overview(snapshots).outages:
-        if named.intersection((service.name, *service.parents)):
+        # `why` makes no request, and so would only say where such a service runs.
+        is_refusing = service.state is ServiceState.REFUSING
+        if named.intersection((service.name, *service.parents)) and not is_refusing:
             return NextCommand(sh("hadoctor why {}", [service.name, *sources]))
     if cause.incident and not cause.incident.is_orderly:
         if snapshots.live:

@@ -127,8 +127,8 @@ def combined_requests(facts: Iterable[object]) -> Requests:
     """Returns what several nodes have found, with one result for each instance and port. A fact that is
     unknown adds nothing, so an empty result does not show that the services work."""
     kept: dict[tuple[object, ...], RequestResult] = {}
-    for fact in facts:
-        for result in fact.results if isinstance(fact, Requests) else ():
+    for fact in (fact for fact in facts if isinstance(fact, Requests)):
+        for result in fact.results:
             address = result.address if result.port else ""
             key = result.resource, result.node, address, result.port
             if key not in kept or _WEIGHT[result.outcome] > _WEIGHT[kept[key].outcome]:

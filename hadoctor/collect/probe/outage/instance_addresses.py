@@ -42,7 +42,7 @@ class InstanceAddresses:
                     if address not in self._floating_nodes
                 ]
         if not candidates:
-            return Unknown(f"the address of {target.node} for clients is not known here")
+            return Unknown(f"hadoctor cannot tell at which address clients reach {target.node}")
         return candidates[0]
 
     def of_ports(
