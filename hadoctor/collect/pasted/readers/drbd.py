@@ -57,6 +57,9 @@ def _parse_drbdadm_status(text: str) -> Iterator[DrbdResource]:
         disks = tuple(
             DRBD_CLIENT if client and disk == "Diskless" else disk for disk in resource.disks
         )
+        # DRBD 8.4 omits a peer in the state StandAlone. Only DRBD 9 has these two fields.
+        if not peers and not _values(words, "node-id") and not _values(words, "open"):
+            peers.append(DrbdPeer("", "StandAlone"))
         yield resource._replace(disks=disks, peers=tuple(peers))
 
 
