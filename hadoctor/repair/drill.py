@@ -23,7 +23,7 @@ from hadoctor.model.pacemaker.services import agent_attributes
 from hadoctor.phrase import quoted
 from hadoctor.repair.agent_result import Result, Status
 from hadoctor.repair.client_requests import ask_services, drill_faults
-from hadoctor.repair.drill_aftermath import takeover_faults
+from hadoctor.repair.drill_aftermath import takeover_faults, unusable_services
 from hadoctor.repair.drill_permission import (
     DrillPreview,
     Examination,
@@ -256,17 +256,19 @@ class _Drill:
         if isinstance(after, Unknown):
             why = f"cannot check the cluster after the drill: {after.why}"
             return outcome._replace(problems=(*outcome.problems, why))
+        worse = drill_faults(plan.examination.requests, outcome.back.requests)
+        refusing = {fault.resource for fault in worse if fault.is_certain}
         faults = takeover_faults(plan.examination, after, plan.node, self._away.cluster)
+        faults += (fault for fault in unusable_services(after) if fault.subject not in refusing)
         self.outcome = outcome._replace(
             problems=(*outcome.problems, *(fault.text for fault in faults)),
             unexamined={**after.unexamined, **outcome.unexamined},
         )
         silent = [gap for gap in outcome.gaps if gap.back and not gap.back.ended]
-        refusing = drill_faults(plan.examination.requests, outcome.back.requests)
         broken = {
+            *refusing,
             *(gap.resource for gap in silent),
             *(fault.subject for fault in faults),
-            *(fault.resource for fault in refusing if fault.is_certain),
         }
         places = active_nodes(after.cluster.state, plan.pacemaker)
         moved = stranded(plan.handover, places, with_addresses(after.cluster, broken))

@@ -20,12 +20,19 @@ def test_a_web_server_stays_only_where_it_works(lab: Lab) -> None:
         first, second = NGINX.active(cluster), NGINX.standby(cluster)
         passed = first.hadoctor(*DRILL, timeout=180)
         assert (passed.code, "not examined" in passed.out) == (0, False), passed
+        assert "no request" not in passed.out
         assert NGINX.active(cluster) is second
 
         first.sh(NO_WEB_ROOT, check=True)
-        failed = second.hadoctor(*DRILL, "--allow-down", timeout=240)
+        refused = second.hadoctor(*DRILL, timeout=180)
+        assert (refused.code, "/var/www/html is missing" in refused.out) == (1, True), refused
+
+        # Without ssh, only the request can show that.
+        first.run("systemctl", "stop", "ssh", check=True)
+        failed = second.hadoctor(*DRILL, timeout=240)
         print(passed.out, failed.out)
         assert (failed.code, "moved back" in failed.out) == (1, True), failed
-        assert "/var/www/html is missing" in failed.out
+        assert "status 404, but it answered with 200 before" in failed.out
+        assert "hadoctor-drill" not in second.run("cibadmin", "--query", check=True).out
         assert NGINX.active(cluster) is second
         assert NGINX.answers(cluster)

@@ -13,6 +13,7 @@ from hadoctor.collect.probe.outage.pollers import Silence
 from hadoctor.collect.probe.pacemaker import live_cib, query_cluster
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
+from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.repair import client_requests, drill, drill_permission, drill_return, drill_wait
 from hadoctor.repair.agent_result import Result, Status
 from hadoctor.repair.drill import MAX_RETRIES, DrillOutcome, DrillPlan, run_drill
@@ -27,6 +28,7 @@ from hadoctor.scheduler.plan.stop import Handover
 from hadoctor.scheduler.preview import BusyError
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.scheduler.stopped import DownResource
+from hadoctor.thing import resources
 from tests.repair.drill.examined import (
     DOCUMENTS,
     given_preview,
@@ -61,6 +63,7 @@ class Drill:
         monkeypatch.setattr(client_requests, "send_requests", self._send)
         self.first, self.unreached = examine(self.cluster), ""
         self.away = self.back = self.pinned = lambda cluster: None
+        self.findings: tuple[Reported, ...] = ()
         self.unpinning = Result(Status.UNDONE)
         self.begun, self.endings = Result(Status.WAITING), [Result(Status.UNDONE)]
         self.calls: list[str] = []
@@ -84,7 +87,7 @@ class Drill:
 
     def run(self) -> DrillOutcome:
         expected = given_preview(self.first.cluster, "n1", self.expected)
-        again = partial(examine, self.cluster, unreached=self.unreached)
+        again = partial(examine, self.cluster, unreached=self.unreached, findings=self.findings)
         plan = DrillPlan("n1", "n3", self.first, expected, (), LIMIT, again, allow_down=True)
         return run_drill(self.world, self, plan, [].append)
 
@@ -120,7 +123,7 @@ class Drill:
 STUCK = Result(Status.STUCK, "crm_attribute has failed", "an entry")
 
 
-def examine(cluster: Cluster, local: str = "n3", unreached: str = ""):
+def examine(cluster: Cluster, local: str = "n3", unreached: str = "", findings=()):
     world = cluster.nodes[local]
     status, cib = pacemaker_status(world), live_cib(world)
     if isinstance(status, Unknown) or isinstance(cib, Unknown):
@@ -129,7 +132,7 @@ def examine(cluster: Cluster, local: str = "n3", unreached: str = ""):
     def ask(pacemaker):
         return client_requests.ask_services(world, LocalCluster(pacemaker, status.cluster, local))
 
-    diagnosis = with_findings(snapshots_of(cluster, local, unreached))
+    diagnosis = with_findings(snapshots_of(cluster, local, unreached), *findings)
     return read_examination(diagnosis, status, cib, (), ask)
 
 
@@ -300,6 +303,20 @@ def test_it_is_said_if_the_old_node_refuses_too(trial):
     assert_fails(trial.run(), "problems", "after moving back, 'app' on n1 refuses")
 
 
+@table("code, severity, expected", {
+    "its port is blocked": ("RUN432", Severity.ERROR, "at the end, clients cannot use it (RUN432)"),
+    "it refuses another node": ("RUN435", Severity.ERROR, "RUN435"),
+    "a standby refuses": ("RUN435", Severity.WARNING, ""),
+    "an error of another kind": ("RES001", Severity.ERROR, ""),
+})  # fmt: skip
+def test_what_spares_the_node_of_the_drill_counts_too(trial, code, severity, expected):
+    finding = Finding("clients cannot use it", None, about=resources("app"))
+    trial.findings = (Reported(code, "", severity, finding),)
+    outcome = trial.run()
+    assert_fails(outcome, "problems", expected)
+    assert bool(outcome.brought_back) is bool(expected)
+
+
 def test_a_service_gets_time_to_answer(trial, clock):
     trial.answers = {"n1": SITE, "n2": LOCKED_OUT}
     trial.first = examine(trial.cluster)
@@ -366,8 +383,8 @@ def test_a_primary_stays_if_nothing_is_known_about_its_replica(monkeypatch):
 })  # fmt: skip
 def test_the_scheduler_finds_the_way_back(constraints, returning):
     require()
-    resources = (APP._replace(id=id_, on="2") for id_ in ("app", "disk", "other"))
-    cluster = Cluster("12").running(*resources).having(constraints=constraints)
+    three = (APP._replace(id=id_, on="2") for id_ in ("app", "disk", "other"))
+    cluster = Cluster("12").running(*three).having(constraints=constraints)
     sticky = settled(
         cluster, lambda cib: cib.replace('stickiness" value="1"', 'stickiness" value="INFINITY"')
     )
