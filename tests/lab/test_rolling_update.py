@@ -20,7 +20,7 @@ from .inside import Result
 from .lab import Lab
 from .node import CHECKOUT, Node
 from .polling import until
-from .services import PAF, PGSQL, REDIS, Replicated, options
+from .services import NGINX, PAF, PGSQL, REDIS, Replicated, options
 from .test_playbook import install_hadoctor
 
 __all__ = ["lab"]
@@ -112,6 +112,20 @@ def test_a_broken_replica_stops_it_before_the_primary(database: Cluster) -> None
     assert [node.name for node in database.nodes if node.pid not in before] == ["n3"]
     assert (PAF.active(database).name, PAF.replicas(database)) == ("n1", 1)
     assert PAF.read(database, database["n3"]) < set(confirmed) <= PAF.read(database)
+
+
+@pytest.mark.exhaustive
+def test_a_node_is_not_stopped_if_its_service_answers_worse_elsewhere(lab: Lab) -> None:
+    required.require(None if shutil.which("ansible-playbook") else "ansible-core is not installed")
+    with lab.cluster(**options(NGINX)) as cluster:
+        install_hadoctor(cluster.desk)
+        active, standby = NGINX.active(cluster), NGINX.standby(cluster)
+        # Nothing that is compared between the nodes shows this.
+        standby.sh("cd /var/www/html; mv index.html index.php; rm -f index.nginx*", check=True)
+        ran = play(cluster, f"{active.name},", update="touch /etc/updated", tries=1)
+        assert (ran.code, "To bring the services back" in ran.out) == (2, True)
+        assert active.sh("pgrep pacemakerd && ! test -e /etc/updated").code == 0
+        assert "standby" not in active.run("crm_mon", "-1", check=True).out
 
 
 @pytest.mark.exhaustive
