@@ -32,6 +32,7 @@ _HARMLESS_OPTIONS |= {
     "valkey-cli": _HARMLESS_OPTIONS["redis-cli"],
 }
 """The options of the usual clients that take no password."""
+_CLIENT_WITH_PASSWORD_FILE = re.compile(r"\w+=\$\(cat [\w./-]+\) (\w[\w $./-]*)")
 _MAY_BE_SECRET = re.compile(r"(?i)pass|pwd|auth|secret|token|identified|://.*[@?]")
 
 
@@ -97,6 +98,9 @@ def may_be_printed(request: Sequence[str]) -> bool:
     """Returns whether the site's request plainly has no password. Any argument of an unknown program may be
     one."""
     program, *arguments = request
+    if program == "sh" and arguments[:1] == ["-c"] and arguments[2:] == [ADDRESS]:
+        script = _CLIENT_WITH_PASSWORD_FILE.fullmatch(arguments[1])
+        return bool(script and may_be_printed(script[1].split()))
     harmless = _HARMLESS_OPTIONS.get(posixpath.basename(program))
     if harmless is None:
         return arguments == [ADDRESS]
