@@ -32,7 +32,13 @@ class Failed(SystemExit):
 def say(message: str | list[str]) -> None:
     """Prints an error or a notice. Line breaks in a string are escaped, as a path can contain any
     character: pass a list for several lines."""
-    lines = [message] if isinstance(message, str) else message
+    from hadoctor.util.secrets import mask_named_secrets
+
+    # A message may repeat an argument, and that may be a command with a password.
+    lines = [
+        mask_named_secrets(line.encode(errors="surrogateescape")).decode(errors="surrogateescape")
+        for line in ([message] if isinstance(message, str) else message)
+    ]
     print_text("hadoctor: " + "\n".join(map(printable, lines)), sys.stderr)
 
 

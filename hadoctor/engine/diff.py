@@ -26,6 +26,10 @@ def masked_diff(
 ) -> list[str]:
     """Returns a unified diff without secrets. `is_own_edit` says that hadoctor has written the lines that
     are inserted, so they are not commands of an unknown program."""
+    from hadoctor.collect.inputs.embedded import container_kind
+
+    # The other lines of a script, a playbook or a document can have a secret in any form.
+    context = 0 if container_kind(Source(old_name, before)) else context
     own_lines = _inserted_lines(before, after) if is_own_edit else ()
     hunks = list(unified_hunks(*_lines_to_show(before, after, old_name, own_lines), context))
     lines = [line for hunk in hunks for line in hunk.split("\n")]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from typing import TYPE_CHECKING, Any, TextIO
 from urllib.parse import quote
 
@@ -112,6 +113,9 @@ def _notice(level: str, text: str) -> dict[str, Any]:
 def _message(text: str) -> dict[str, str]:
     """Returns a SARIF message with doubled braces, as a single brace would begin a placeholder (section
     3.11.5 of the standard)."""
+    # A viewer shows `[text](address)` as a link (section 3.11.6), and a message may quote a log.
+    if "](" in text:
+        text = re.sub(r"[][\\]", r"\\\g<0>", text)
     return {"text": text.replace("{", "{{").replace("}", "}}")}
 
 

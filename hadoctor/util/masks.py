@@ -1,7 +1,7 @@
 """Removes secrets from what leaves a node: its answers over ssh, and its saved facts.
 
-Unlike the texts that `mask_secrets` prepares for people, these are still to be parsed and checked:
-their syntax and positions stay valid, and different keys stay different. This module also runs under
+Files and the output of commands are still to be parsed and checked: their syntax and positions stay valid,
+and different keys stay different. Messages get the same masks as in a report. This module also runs under
 Python 3.6."""
 
 from __future__ import annotations
@@ -10,13 +10,14 @@ import re
 from collections.abc import Iterable
 from hashlib import shake_256
 
+from hadoctor.util.known_passwords import any_of, known_passwords, unquoted
 from hadoctor.util.secret_names import is_secret_name
 from hadoctor.util.secret_values import (
     corosync_key_places,
-    damaged_value_place,
     secret_value_places,
     starred,
 )
+from hadoctor.util.secrets import exit_reason_places, mask_line, mask_secrets
 
 _MASKING_WORD = re.compile(rb"\"(?:[^\"\\\n]|\\.)*\"|'[^'\n]*'|[^\s\"<]+|\".*")
 _MOUNT_OPTION = re.compile(rb"[^\s,]+")
@@ -28,8 +29,6 @@ _KEY_SYNTAX = re.compile(rb"[\s{}]|(?<=\s)#")
 _SECRET_CHARACTER = re.compile(rb"(\xc2\xa0|\xe2\x80[\x8b-\x9f]|[\r\n])|.", re.S)
 """Matches each character of a secret. Group 1 has those that get no star: line ends, and typographic
 quotes, dashes and spaces, which come from a web page and must still be found by the rules."""
-EXIT_REASON = re.compile(rb"(?:exit-?reason|exit_reason)=(\"[^\"]*\")")
-_ENTITIES = {b"lt": b"<", b"gt": b">", b"quot": b'"', b"apos": b"'", b"amp": b"&"}
 KEY_MIN = 128
 """The shortest key that corosync accepts. A shorter one might be guessed from its digest."""
 CUT_MIN = 80
@@ -44,23 +43,8 @@ class Masks:
     would show which word the password is."""
 
     def __init__(self, cibs: Iterable[bytes], vocabulary: Iterable[bytes] = ()) -> None:
-        known: set[bytes] = set()
-        public = set(vocabulary)
-        for cib in cibs:
-            if b"<nvpair" in cib:
-                places = list(secret_value_places(cib, lambda _: (0, 0)))
-            else:
-                # In crm or pcs text, names cannot be told from other words without a parser.
-                places = list(secret_value_places(cib, damaged_value_place))
-                public.update(re.findall(rb"[\w.-]+", starred(cib, places)))
-            known.update(_unquoted(cib[start:end]) for start, end in places)
-            public.update(re.findall(rb'\s(?:id|uname|type)="([^"]*)"', cib))
-            public.update(re.findall(rb'"(?:cluster-name|username|login)" value="([^"]*)"', cib))
-        # A password of up to three characters would match too many other words.
-        known = {
-            password for password in known | set(map(_unescaped, known)) if len(password) > 3
-        } - public
-        self.in_messages = _any_of(known)
+        known = known_passwords(cibs, vocabulary)
+        self.in_messages = any_of(known)
         """Matches every known password."""
         self._beginnings = tuple(
             {password[:n] for password in known for n in range(4, min(len(password), 200))}
@@ -68,25 +52,26 @@ class Masks:
         """The beginnings of the passwords, for a line that was cut within one."""
         # Outside messages, a simple word or a number is more likely to mean something else.
         simple = re.compile(rb".{,7}|[a-z]+|[\d.]+")
-        self._anywhere = _any_of({password for password in known if not simple.fullmatch(password)})
+        self._anywhere = any_of({password for password in known if not simple.fullmatch(password)})
         """Matches the passwords that are unusual enough to be masked in any text."""
 
     def text(self, data: bytes, path: str = "") -> bytes:
         """Masks the secrets in a file, or in the output of a command."""
         data = _mask_by_name(data, _MOUNT_OPTION if path == "/etc/fstab" else _MASKING_WORD)
-        data = EXIT_REASON.sub(
-            lambda reason: _replace_last_group(reason, 1, _hide(self.in_messages, reason[1])), data
-        )
+        data = starred(data, exit_reason_places(data, self.in_messages))
         return _hide(self._anywhere, data)
 
     def messages(self, data: bytes) -> bytes:
-        """Masks the secrets in a log, error messages or a command line."""
+        """Masks the secrets in a log or in error messages."""
+        return mask_secrets(self.words(data))
+
+    def words(self, data: bytes) -> bytes:
+        """Masks the known passwords and the values of secret names, and leaves the rest for parsing."""
         return _mask_by_name(_hide(self.in_messages, data), _MASKING_WORD)
 
     def line(self, text: str) -> str:
         """Masks the secrets in a line that is already decoded, and may have been cut within a password."""
-        data = self.passwords(text).encode("utf-8", "replace")
-        return _mask_by_name(data, _MASKING_WORD).decode("utf-8", "replace")
+        return mask_line(self.passwords(text))
 
     def passwords(self, text: str) -> str:
         """Masks only the known passwords in a message, which may have been cut within one."""
@@ -101,6 +86,10 @@ def _mask_by_name(data: bytes, word: re.Pattern[bytes]) -> bytes:
     """Masks the values of secret names, and replaces corosync keys. `word` matches one value."""
 
     def value_after(name: re.Match[bytes]) -> tuple[int, int]:
+        # In an INI file, the value is the rest of the line.
+        setting = re.compile(rb"[ \t]+=[ \t]*([^\r\n]*)").match(data, name.end())
+        if setting and is_secret_name(name[0]):
+            return setting.span(1)
         sign = re.compile(rb"=| +" if name[0][:2] == b"--" else rb"=").match(data, name.end())
         value = word.match(data, sign.end()) if sign and is_secret_name(name[0]) else None
         return value.span() if value else (0, 0)
@@ -130,38 +119,10 @@ def _replacement_key(key: bytes) -> bytes:
     return bytes(replacement)
 
 
-def _unquoted(value: bytes) -> bytes:
-    quoted = len(value) > 1 and value[:1] == value[-1:] and value[:1] in b"\"'"
-    return value[1:-1] if quoted else value
-
-
-def _unescaped(value: bytes) -> bytes:
-    def character(entity: re.Match[bytes]) -> bytes:
-        if entity[3]:
-            return _ENTITIES.get(entity[3], entity[0])
-        return chr(int(entity[1], 16) if entity[1] else int(entity[2])).encode("utf-8", "replace")
-
-    return re.sub(rb"&(?:#x([\dA-Fa-f]{1,5})|#(\d{1,6})|(\w+));", character, value)
-
-
 def _stars(value: bytes) -> bytes:
-    inner = _unquoted(value)
+    inner = unquoted(value)
     quote = value[:1] if inner != value else b""
     return quote + _SECRET_CHARACTER.sub(lambda match: match[1] or b"*", inner) + quote
-
-
-def _replace_last_group(match: re.Match[bytes], last_group: int, new: bytes) -> bytes:
-    return match.string[match.start() : match.start(last_group)] + new
-
-
-def _any_of(texts: set[bytes]) -> re.Pattern[bytes] | None:
-    """Returns a pattern for any of these texts. Short ones only match as whole words; longer ones also in
-    `-Psecret`."""
-    forms = [
-        re.escape(text) if len(text) > 7 else rb"(?<!\w)" + re.escape(text) + rb"(?!\w)"
-        for text in sorted(texts, key=len, reverse=True)
-    ]
-    return re.compile(b"|".join(forms)) if forms else None
 
 
 def _hide(known: re.Pattern[bytes] | None, data: bytes) -> bytes:

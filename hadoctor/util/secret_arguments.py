@@ -23,7 +23,8 @@ _UNDERSTOOD_PROGRAM = (
     rb"|ip|tc|if(?:up|down|config|reload)|ethtool|nmcli|netplan|networkctl|nft|ip6?tables[\w-]*|ufw"
     rb"|firewall-cmd|apt(?:-get)?|dpkg|dnf|yum|rpm|zypper|needrestart|date|timedatectl|hostnamectl|sysctl"
     rb"|modprobe|setenforce|u?mount|[lv][vg](?:change|remove)|rm|mv|cp|ln|mkdir|ch(?:mod|own|grp|attr)"
-    rb"|exportfs|fuser|hdbnsutil|cat|head|tail|tee|truncate"
+    rb"|exportfs|fuser|hdbnsutil|cat|head|tail|tee|truncate|(?:sha\d+|md5)sum|ls|df|findmnt|lsblk"
+    rb"|restorecon|semanage|setsebool|ausearch|sealert"
     rb"|cd|set|sleep|exit|return|export|local|readonly|declare|test|\[|op|meta"
 )
 """Matches the programs whose arguments are shown: the cluster's tools, commands that help to explain an
@@ -53,9 +54,15 @@ _BEFORE_OPTION = (
 sentence may mention one, as in "no -T specified"."""
 _COMMAND_WORD = (
     rb"(?:[ \t]|\\\r?\n)*(?!(?:[]|;]|&&|\|\||failed|returned|exited)[:,.]?(?!\S)|\(code=)"
-    rb"((?:-\w|[\w-]{1,99}=)?(?:%s)[^\s;:]*|\S*[^\s\"'`)\],;:])([\"'`)\],;:]*)" % QUOTED_STRING
+    rb"([\w./${-]{1,200}\}?\"(?=[ \t]+-)|(?:-\w|[\w-]{1,99}=)?(?:%s)[^\s;:]*"
+    rb"|\S*[^\s\"'`)\],;:])([\"'`)\],;:]*)" % QUOTED_STRING
 )
-"""A word of a command within other text, and the punctuation after it."""
+"""A word of a command within other text, and the punctuation after it. The first form is the end of a quoted
+program, as in `"${TOOL}" -p`."""
+_LIST_ITEM = rb"[ub]?(?:'([^'\n]*)'|\"([^\"\n]*)\")"
+_WORD_LIST = rb"\[%s(?:, ?%s){1,200}" % (_LIST_ITEM, _LIST_ITEM)
+"""Matches a command as a list of words, as Python and JSON print it."""
+_OPTION = rb"--[\w-]*=?|-[A-Za-z]"
 _PATH = rb"\d?>{0,2}(?:/[\w.-]+){2,}/?"
 
 
@@ -64,6 +71,7 @@ def quoted_argument_places(text: bytes) -> Iterator[tuple[int, int]]:
 
     A command that the text does not announce is recognised by an option. Its end is unknown, so the words
     that may belong to the sentence around it are not masked."""
+    yield from _listed_argument_places(text)
     if not re.search(rb"[ \t]--?[A-Za-z]|[ =:(\"'`\[]/|Executing: |COMMAND=", text):
         return
     starts = re.compile(
@@ -78,6 +86,19 @@ def quoted_argument_places(text: bytes) -> Iterator[tuple[int, int]]:
         else:
             yield from _without_prose(text, places)
         start = starts.search(text, words[-1][1] if words else start.end() + 1)
+
+
+def _listed_argument_places(text: bytes) -> Iterator[tuple[int, int]]:
+    """Yields the places of the arguments in the lists of words that have an option, except the options."""
+    if b"'-" not in text and b'"-' not in text:
+        return
+    for listed in re.finditer(_WORD_LIST, text):
+        items = re.compile(_LIST_ITEM).finditer(text, *listed.span())
+        words = [item.span(item.lastindex or 0) for item in items]
+        if any(text.startswith(b"-", start) for start, _ in words):
+            for start, end in unknown_argument_places(text, words):
+                option = re.match(_OPTION, text[start:end])
+                yield start + (option.end() if option else 0), end
 
 
 def _command_words(text: bytes, at: int) -> Iterator[tuple[int, int]]:
@@ -124,7 +145,7 @@ def _without_prose(text: bytes, arguments: list[tuple[int, int]]) -> Iterator[tu
     for start, end in arguments:
         word = text[start:end]
         is_value = takes_value and not text[previous_end:start].strip(b" \t\\\r\n")
-        option = re.match(rb"--[\w-]*=?|-[A-Za-z]", word)
+        option = re.match(_OPTION, word)
         if option:
             yield start + option.end(), end
         elif is_value or not re.fullmatch(rb"\(?(?:[A-Za-z][a-z']*|\d{1,3}|rc=\d+)\.?", word):

@@ -9,7 +9,10 @@ from functools import lru_cache
 
 from hadoctor.util.edit_distance import edit_distance
 
-CERTAIN_SECRET_NAME = rb"passw|passphrase|secret|credential|(?:api|access|private|token)_?key"
+CERTAIN_SECRET_NAME = (
+    rb"passw|passphrase|secret|credential|(?:api|access|private|token)_?key"
+    rb"|(?:[_-]cookie|requirepass|masterauth|sst_auth|bindpw|rootpw)$"
+)
 _NAME = CERTAIN_SECRET_NAME + rb"|(?:token|community|(?<![a-z])(?:pass|pwd))$"
 _HARMLESS = rb"[_-](?:script|file|path|dir|url|method|profile|use_empty)$"
 """Matches the end of a name that only says where a secret is or how it is used, as in `passwd_script`."""

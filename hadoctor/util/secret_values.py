@@ -16,6 +16,8 @@ _LOGIN_WITHOUT_SCHEME = (
 )
 """Matches `user:password@host`, as programs quote a URL. The host needs a dot or a port. The agent of a
 template unit, such as `systemd:postgresql@15-main.service`, only looks like a login."""
+_SIGNATURE_IN_URL = rb"[?&;](?i:sig|(?:x-[a-z]+-)?signature|key|auth)=([^\s&\"'<]+)"
+"""Matches a part of a URL's query that grants access, and whose name is harmless elsewhere."""
 _MAX_LOOKBACK = 2048
 """How far the beginning of a statement or a tag is searched for."""
 QUOTED_STRING = rb"\"(?:[^\"\\\n]|\\\r?[\s\S])*\"|'(?:[^'\\\n]|\\\r?\n?)*'"
@@ -77,6 +79,8 @@ def secret_value_places(
     if b"@" in text:
         yield from (url.span(1) for url in re.finditer(rb"://[\w.%-]*:([^\s/@\"']+)@", text))
         yield from (login.span(1) for login in re.finditer(_LOGIN_WITHOUT_SCHEME, text))
+    if b"://" in text:
+        yield from (query.span(1) for query in re.finditer(_SIGNATURE_IN_URL, text))
     position, has_corosync_conf = 0, _is_conf(text)
     for name in suspect_names(text):
         if (

@@ -8,10 +8,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from functools import lru_cache
 
-from hadoctor.util.masks import EXIT_REASON, Masks
+from hadoctor.util.known_passwords import any_of, known_passwords
 from hadoctor.util.secret_arguments import quoted_argument_places
 from hadoctor.util.secret_names import CERTAIN_SECRET_NAME, is_secret_name
+from hadoctor.util.secret_phrases import phrase_places, secret_word_places
 from hadoctor.util.secret_values import (
     BLANKS,
     QUOTED_STRING,
@@ -26,6 +28,7 @@ from hadoctor.util.secret_values import (
 
 _ORACLE_CLIENTS = (b"sqlplus", b"rman", b"dgmgrl", b"expdp", b"impdp", b"sqlldr")
 """The programs that take a login as `user/password@database`."""
+_EXIT_REASON = re.compile(rb"(?:exit-?reason|exit_reason)=\"([^\"]+)\"")
 
 
 def secret_places(text: bytes) -> list[tuple[int, int]]:
@@ -38,6 +41,7 @@ def secret_places(text: bytes) -> list[tuple[int, int]]:
         *_positional_passwords(text),
         *_passwords_in_commands(text),
         *_secrets_in_messages(text),
+        *secret_word_places(text),
     ]
     for start, end in sorted((*places, *_variable_values(text, places))):
         if merged and start <= merged[-1][1]:
@@ -48,8 +52,9 @@ def secret_places(text: bytes) -> list[tuple[int, int]]:
 
 
 def _positional_passwords(text: bytes) -> Iterator[tuple[int, int]]:
-    """Yields the places of passwords without a name before them: the option -p of pcs, the input of passwd,
-    and a new value in Pacemaker's log, where only the ID of the nvpair hints at its name."""
+    """Yields the places of passwords without a name before them: the option -p of pcs and sshpass, a
+    login in HAProxy or SQL, the input of passwd, and a new value in Pacemaker's log, where only the ID of the
+    nvpair hints at its name."""
     if b"@value=" in text:
         for change in re.finditer(
             rb"nvpair\[@id='([^'\n]{1,300})'\]:[^\n]{0,300}?@value=(.*)", text
@@ -65,9 +70,19 @@ def _positional_passwords(text: bytes) -> Iterator[tuple[int, int]]:
             REST_OF_LINE,
         )
         for command in re.finditer(auth, text):
-            option = re.compile(rb"\s-p" + BLANKS).search(text, *command.span())
-            if option:
-                yield option.end(), value_end(text, option.end(), in_params=False)
+            given = re.compile(rb"\s-p" + BLANKS).search(text, *command.span())
+            if given:
+                yield given.end(), value_end(text, given.end(), in_params=False)
+    if b"auth " in text:
+        yield from (login.span(1) for login in re.finditer(rb"\bauth +[\w.@-]+:([^\s\"']+)", text))
+    if b"sshpass" in text:
+        option = rb"sshpass(?:%s-[a-oq-z]\w*)*%s-p%s(%s)" % (BLANKS, BLANKS, BLANKS, SHELL_WORD)
+        yield from (match.span(1) for match in re.finditer(option, text))
+    if b"IDENTIFIED " in text or b"dentified " in text:
+        clause = (
+            rb"(?i)\bidentified (?:with \S+ )?(?:by|as) +(?:password +)?([\"'])(.*?)(?:\1(?!\w)|$)"
+        )
+        yield from (match.span(2) for match in re.finditer(clause, text, re.M))
     if b"passwd" in text:
         piped = rb"\b(?:echo|printf) ([^\n]{1,200}?) ?\| ?(?:(?:sudo|ssh) [^|\n]{0,60}?)?"
         program = rb"(?:/[a-z/]{1,12}/)?(?:ch)?passwd\b"
@@ -120,13 +135,22 @@ def _secrets_in_messages(text: bytes) -> Iterator[tuple[int, int]]:
         for pair in re.finditer(rb"[\"']([\w.-]{1,99})[\"']: ?(%s)" % QUOTED_STRING, text):
             if re.search(CERTAIN_SECRET_NAME, pair[1].lower()) and is_secret_name(pair[1]):
                 yield pair.start(2) + 1, pair.end(2) - 1
-    if b"reason=" not in text:
-        return
-    reasons = [reason.span(1) for reason in EXIT_REASON.finditer(text) if reason[1] != b'""']
-    known = Masks([text]).in_messages if reasons else None
-    if known:
-        for reason in reasons:
-            yield from (match.span() for match in known.finditer(text, *reason))
+    if b"reason=" in text and _EXIT_REASON.search(text):
+        yield from exit_reason_places(text, any_of(known_passwords([text])))
+
+
+def exit_reason_places(text: bytes, known: re.Pattern[bytes] | None) -> Iterator[tuple[int, int]]:
+    """Yields the places of the secrets in the exit reasons of a CIB or a status, which are quoted lines.
+    `known` matches the passwords of the configuration. The XML stays valid."""
+    for reason in _EXIT_REASON.finditer(text):
+        # Blanks fill up the place of an entity, so that positions stay valid.
+        line = re.sub(rb"&(?:quot|apos);", b"     '", reason[1])
+        repeated = [match.span() for match in known.finditer(reason[1])] if known else []
+        entities = [entity.span() for entity in re.finditer(rb"&#?\w+;", reason[1])]
+        for start, end in (*repeated, *_line_places(line)):
+            cut = [(first, last) for first, last in entities if first < end and start < last]
+            for first, last in ((start, end), *cut):
+                yield reason.start(1) + first, reason.start(1) + last
 
 
 def _variable_values(text: bytes, places: list[tuple[int, int]]) -> Iterator[tuple[int, int]]:
@@ -162,6 +186,16 @@ def mask_named_secrets(text: bytes) -> bytes:
 
 
 def mask_secrets(text: bytes) -> bytes:
-    """Returns a message without its secrets, and without the arguments of the unknown programs that it
-    quotes. Positions and line numbers stay valid."""
-    return starred(text, (*secret_places(text), *quoted_argument_places(text)))
+    """Returns quoted lines, such as those of a log, without their secrets and without the arguments of
+    unknown programs. Positions and line numbers stay valid."""
+    return starred(text, _line_places(text))
+
+
+@lru_cache(maxsize=2048)
+def mask_line(line: str) -> str:
+    """Applies `mask_secrets` to a line that is already decoded."""
+    return mask_secrets(line.encode("utf-8", "replace")).decode("utf-8", "replace")
+
+
+def _line_places(text: bytes) -> list[tuple[int, int]]:
+    return [*secret_places(text), *phrase_places(text), *quoted_argument_places(text)]

@@ -1,12 +1,14 @@
 """No command shows a made-up password, in any of its forms and in any format."""
 
 import bz2
+import json
 import shutil
 import tarfile
 from pathlib import Path
 
 import pytest
 
+from hadoctor.cli import main
 from hadoctor.collect.logs.live import fetch_logs, join_live_logs
 from hadoctor.collect.logs.period import ALL_TIME
 from hadoctor.collect.probe.machine import Machine
@@ -127,7 +129,7 @@ def test_a_script_with_several_passwords(cli, shown, line_end):
     Path("setup.sh").write_bytes(script.replace(b"\n", line_end))
     assert "sshpass" in shown("check --no-config setup.sh")
     diff = cli("check --no-config --diff --unsafe-fixes setup.sh").out
-    assert "fence_ipmilan" in diff
+    assert "cidr_netmask=24" in diff
     assert "SEK0" not in diff
 
 
@@ -258,3 +260,44 @@ def test_a_password_recurs_in_the_logs_of_this_node(tmp_path, monkeypatch):
     monkeypatch.setattr("hadoctor.collect.probe.tasks.old_logs._journal", lambda *_: iter(()))
     logs = repr(join_live_logs({"node1": fetch_logs(ALL_TIME, Machine())}))
     assert ("no *********" in logs, KNOWN in logs) == (True, False)
+
+
+@pytest.mark.parametrize(
+    "log", sorted((FIXTURES / "unread-lines").iterdir()), ids=lambda log: log.stem
+)
+def test_a_line_that_no_message_matches(shown, log):
+    assert "***" in shown(f"diagnose --no-config {log}")
+    shown(f"history {log}")
+
+
+@pytest.mark.parametrize(
+    "file", sorted((FIXTURES / "around-a-fix").iterdir()), ids=lambda file: file.name
+)
+def test_a_diff_of_commands_has_no_unchanged_lines(cli, file):
+    diff = cli(f"check --no-config --diff --unsafe-fixes {file}").out.partition("\n\n")[0]
+    assert [line[0] for line in diff.splitlines()[2:5]] == ["@", "-", "+"]
+    assert "SEK" not in diff
+
+
+def test_a_diff_of_a_configuration_keeps_its_unchanged_lines(cli):
+    Path("a.crm").write_text(
+        "node n1\n# the password is SEK01made\nprimitive v IPaddr2 params ip=192.0.2.5 cidr_netmaks=24\n"
+    )
+    diff = cli("check --no-config --diff --unsafe-fixes a.crm").out
+    assert " node n1\n # the password is *********\n" in diff
+
+
+def test_a_password_in_the_argument_of_plan(capsys, tmp_path):
+    (tmp_path / "cib.xml").write_text(CIB)
+    for command in ("sshpass -p SEK01made ssh n1 pcs resource", "sshpass -pSEK01made reboot"):
+        with pytest.raises(SystemExit):
+            main(["plan", command, "--against", str(tmp_path / "cib.xml")])
+        output = "".join(capsys.readouterr())
+        assert (bool(output), "SEK0" in output) == (True, False)
+
+
+def test_a_link_in_a_log_stays_text_in_sarif(cli):
+    Path("a.crm").write_text('primitive v IPaddr2 params ip="[a](http://b)"\n')
+    results = json.loads(cli("check --no-config --format sarif a.crm").out)["runs"][0]["results"]
+    messages = " ".join(result["message"]["text"] for result in results)
+    assert ("\\[a\\](" in messages, "[a](" in messages) == (True, False)

@@ -16,7 +16,7 @@ def cib(*passwords, rest=""):
 
 def in_each_kind_of_message(masks, text):
     return {
-        masks.messages(text),
+        masks.words(text),
         masks.line(text.decode()).encode(),
         masks.passwords(text.decode()).encode(),
     }
@@ -33,7 +33,7 @@ def test_a_password_of_four_or_more_characters_is_masked_in_messages(length):
 def test_a_shorter_password_is_masked_only_after_its_name(length):
     password = PASSWORD[:length]
     text = f"{password} was rejected: password=«{password}»"
-    assert Masks([cib(password)]).messages(plain(text)) == masked(text)
+    assert Masks([cib(password)]).words(plain(text)) == masked(text)
 
 
 @table(
@@ -61,18 +61,18 @@ def test_where_a_password_is_recognised(text):
 )  # fmt: skip
 def test_a_password_is_masked_with_and_without_xml_escapes(entity, character):
     text = f"«ab{entity}c&amp;d» or «ab{character}c&d», not abc&d"
-    assert Masks([cib(f"ab{entity}c&amp;d")]).messages(plain(text)) == masked(text)
+    assert Masks([cib(f"ab{entity}c&amp;d")]).words(plain(text)) == masked(text)
 
 
 def test_a_cib_that_also_has_a_password_within_options():
     configuration = cib("abcd", rest='<nvpair name="options" value="password=efgh"/>')
-    assert Masks([configuration]).messages(b"abcd password=efgh") == b"**** password=****"
+    assert Masks([configuration]).words(b"abcd password=efgh") == b"**** password=****"
 
 
 @pytest.mark.parametrize("value", ["abcd", "'abcd'", '"abcd"'])
 def test_the_passwords_of_crm_text_are_known(value):
     masks = Masks([f"primitive a b params passwd={value} login=efgh".encode()])
-    assert masks.messages(b"efgh abcd") == b"efgh ****"
+    assert masks.words(b"efgh abcd") == b"efgh ****"
 
 
 @pytest.mark.parametrize(
@@ -92,11 +92,11 @@ def test_the_passwords_of_crm_text_are_known(value):
 )
 def test_stars_do_not_show_that_a_password_is_a_known_name(configuration, is_public):
     expected = b"abcd pwd=****" if is_public else b"**** pwd=****"
-    assert Masks([configuration]).messages(b"abcd pwd=abcd") == expected
+    assert Masks([configuration]).words(b"abcd pwd=abcd") == expected
 
 
 def test_stars_do_not_show_that_a_password_is_a_word_of_the_logs():
-    assert Masks([cib("fence", "hedge")], [b"fence"]).messages(b"fence hedge") == b"fence *****"
+    assert Masks([cib("fence", "hedge")], [b"fence"]).words(b"fence hedge") == b"fence *****"
 
 
 @table(
@@ -167,8 +167,7 @@ def test_a_line_that_was_cut_within_a_password(text):
 def test_a_secret_is_masked_by_its_name_and_keeps_its_syntax(text):
     masks = Masks([])
     assert masks.text(plain(text)) == masked(text)
-    assert masks.messages(plain(text)) == masked(text)
-    assert masks.line(plain(text).decode()).encode() == masked(text)
+    assert masks.words(plain(text)) == masked(text)
 
 
 def test_masking_only_passwords_ignores_names():

@@ -12,7 +12,7 @@ from hadoctor.finding import Applicability
 from hadoctor.report import FORMATS, renderer
 from hadoctor.report.text import difference
 from hadoctor.util.secret_names import is_secret_name
-from hadoctor.util.secrets import mask_secrets
+from hadoctor.util.secrets import mask_named_secrets, mask_secrets
 from tests.cli.conftest import cli
 from tests.examples import check
 from tests.generated import rounds
@@ -82,7 +82,7 @@ def test_every_damaged_line_is_masked(form):
     shown = [
         one
         for one in damaged(line)
-        if leaks(mask_secrets(frame.format(one).encode()).decode("latin-1"))
+        if leaks(mask_named_secrets(frame.format(one).encode()).decode("latin-1"))
     ]
     assert shown == []
 
@@ -138,7 +138,7 @@ def test_no_option_shows_a_secret(cli, name, text):
     ],
 )
 def test_what_is_no_secret_is_shown(text):
-    assert mask_secrets(text.encode()).decode() == text
+    assert mask_named_secrets(text.encode()).decode() == text
 
 
 @pytest.mark.parametrize(
@@ -152,7 +152,7 @@ def test_a_login_without_a_scheme_is_masked(host):
 def test_the_parameters_after_a_secret_are_shown():
     line = b'params options="user=a,password=b" passwd="c d" ip="1" token=e op monitor'
     assert (
-        mask_secrets(line)
+        mask_named_secrets(line)
         == b'params options="user=a,password=*" passwd=***** ip="1" token=* op monitor'
     )
 
@@ -165,8 +165,8 @@ def test_the_secret_parameters_of_real_agents():
     names = {row[1] for row in rows if row[0] == b"parameter"}
     assert b" ".join(sorted(filter(is_secret_name, names))).decode() == (
         "access_key admin_password api_key api_token apikey check_passwd community db_passwd"
-        " ilo_password incoming_password monitor_password monpassword os_password passwd password"
-        " replication_passwd secret secret_key snmp_priv_passwd test_pass test_passwd token"
+        " erlang_cookie ilo_password incoming_password monitor_password monpassword os_password passwd"
+        " password replication_passwd secret secret_key snmp_priv_passwd test_pass test_passwd token"
     )
 
 

@@ -22,6 +22,9 @@ from hadoctor.util.formats import FACTS
 from hadoctor.util.masks import Masks
 from hadoctor.util.package_files import list_folder
 
+_QUOTING_FIELDS = ("line", "cause", "reason", "logged", "logged_before", "before", "errors")
+"""The stored names of the fields that quote a log or the error message of a program."""
+
 
 def dump_facts(node: NodeSnapshot) -> str:
     """Returns the facts as JSON text, without passwords and keys."""
@@ -56,14 +59,18 @@ def _masked(fact: Any, masks: Masks, field: str = "") -> Any:
     if isinstance(fact, dict):
         return {name: _masked(value, masks, name) for name, value in fact.items()}
     if isinstance(fact, list):
-        return [_masked(item, masks) for item in fact]
+        return [_masked(item, masks, field) for item in fact]
     if not isinstance(fact, str):
         return fact
     data = fact.encode("utf-8", "replace")
-    # `Masks.messages` also hides simple passwords, so it is not used for names and paths, which could match
-    # one by coincidence.
-    message = " " in fact or field in ("line", "text", "cause")
-    masked = masks.messages(data) if message else masks.text(data)
+    if field in _QUOTING_FIELDS:
+        masked = masks.messages(data)
+    # `Masks.words` also hides simple passwords, so it is not used for names and paths, which could match one
+    # by coincidence.
+    elif " " in fact or field == "text":
+        masked = masks.words(data)
+    else:
+        masked = masks.text(data)
     return fact if masked == data else decode_for_display(masked)
 
 

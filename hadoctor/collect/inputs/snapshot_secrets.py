@@ -8,10 +8,8 @@ from typing import Any, TypeVar, cast
 
 from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText
 from hadoctor.facts import Unknown
-from hadoctor.source import decode_for_display
 from hadoctor.util.masks import Masks
 from hadoctor.util.secret_names import mentions_secret
-from hadoctor.util.secrets import mask_secrets
 
 _T = TypeVar("_T")
 
@@ -30,9 +28,7 @@ def without_passwords(facts: _T, masks: Masks) -> _T:
 
     def masked(value: Any, field: str = "") -> Any:
         if isinstance(value, str) and field == "reason":
-            return decode_for_display(
-                mask_secrets(masks.passwords(value).encode("utf-8", "replace"))
-            )
+            return masks.line(value)
         if type(value) is str:
             # A single word is a name or a path. It is not masked, as it could match a simple password by
             # coincidence.

@@ -188,4 +188,4 @@ def _is_secret(item: SnapshotItem, masks: Masks) -> bool:
     # `totem.token` sounds like a secret, but is a timeout.
     named = is_secret_name(name.encode("utf-8", "replace")) and not name.endswith("totem.token")
     hidden = b"***" in text or name == "totem.key"
-    return named or hidden or bool(secret_places(text)) or masks.messages(text) != text
+    return named or hidden or bool(secret_places(text)) or masks.words(text) != text

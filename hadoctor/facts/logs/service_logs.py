@@ -7,6 +7,7 @@ import re
 
 from hadoctor.facts.logs.records import LINE_MAX, Record
 from hadoctor.facts.logs.timestamps import line_time
+from hadoctor.util.secrets import mask_line
 
 SERVICE_STAMP = (
     r"(?P<iso>2\d{3}[-/]\d\d[-/]\d\d)[ T] ?(?P<clock>\d\d?:\d\d:\d\d)[.,\d]{0,10}"
@@ -23,28 +24,20 @@ _LINE_PREFIX = re.compile(
     r"|\w*:?(?i:emerg|alert|crit|error|warn|warning|notice|note))\]"
     r"|\d+#\d+:|\(\d+\) :|nginx:(?= \[)|(?:\S+@\S* )?(?:LOG|FATAL|PANIC|ERROR|WARNING):)\s*"
 )
-_SECRET_VALUE = re.compile(
-    r"(?i)(?:>>> '\S+ +|unknown (?:variable|option) '[^'=]{1,100}=)"
-    r"(?!(?:\d{1,5}[kmg]?b?|yes|no|on|off|/\S*)(?:'|$))"
-    r"(.+?)(?='(?: |$)|$)"
-    r"|'\S{0,40}(?:pass|auth|secret)\S{0,20}[ =]+([^']+)'"
-    r"|\b(?:password|identified (?:with \S+ )?by) +'([^']*)|\b(?:auth|insecure-password) +(\S+:\S+|\S+$)"
-)
-"""Matches where a service repeats a line of its configuration, or a statement with a password. The name of a
-setting may be misspelt, so its value is shown only if it is plainly harmless."""
 
 
 def message_of(line: str) -> str:
     """Returns a line of a service without its time, process and level, and without the secrets that it
     repeats."""
+    return mask_line(_without_prefix(line))
+
+
+def _without_prefix(line: str) -> str:
     text = " ".join(line[:LINE_MAX].split())
     prefix = _LINE_PREFIX.match(text)
     while prefix:
         text = text[prefix.end() :]
         prefix = _LINE_PREFIX.match(text)
-    for match in _SECRET_VALUE.finditer(text):
-        start, end = match.span(match.lastindex or 0)
-        text = text[:start] + "*" * (end - start) + text[end:]
     return text
 
 
@@ -84,4 +77,4 @@ def service_records(text: str, now: float, zone: int | None) -> list[Record]:
 
 def message_shape(line: str) -> str:
     """Returns the message of a line without digits and blanks, so that repeated messages compare equal."""
-    return re.sub(r"[\d\s]+", "", message_of(line))
+    return re.sub(r"[\d\s]+", "", _without_prefix(line))

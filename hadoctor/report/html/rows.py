@@ -3,6 +3,7 @@ they start."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from itertools import islice, product
 from typing import NamedTuple
@@ -99,6 +100,8 @@ def _is_clone(resource: Resource) -> bool:
 
 def _row(resource: Resource) -> Row:
     kind = resource.agent.type if resource.agent else resource.kind
+    # In a damaged statement, any word can be in the place of the agent.
+    kind = kind if re.fullmatch(r"[\w.-]+(?:@[\w-]*(?:\.service)?)?", kind) else "?"
     parent = resource.parent
     clone = parent if parent is not None and _is_clone(parent) else None
     return Row(

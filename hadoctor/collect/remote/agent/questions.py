@@ -108,7 +108,7 @@ class Node:
     def _arguments(self, words: tuple[str, ...]) -> tuple[str, ...]:
         """Masks the arguments of a process as one line, because an option and its value can be two words.
         Masking keeps the length, so the line is then cut at the original offsets."""
-        line = self._masks.messages(" ".join(words).encode())
+        line = self._masks.words(" ".join(words).encode())
         masked = []
         for word in words:
             length = len(word.encode())

@@ -78,10 +78,8 @@ class ClusterView:
     def mask_message(self, message: str) -> str:
         """Returns an agent's error message with passwords masked, as the agent may repeat them."""
         from hadoctor.util.masks import Masks
-        from hadoctor.util.secrets import mask_secrets
 
-        masked = Masks([self.pacemaker.source.data]).messages(message.encode())
-        return mask_secrets(masked).decode(errors="replace")
+        return Masks([self.pacemaker.source.data]).line(message)
 
     def describe_resource(self, name: str) -> str:
         """Returns the name of a resource with its state, such as `'db', which is stopped`."""

@@ -1,0 +1,140 @@
+"""Finds the secrets in free text, such as a log line or a comment, by the words before them. This module also
+runs under Python 3.6.
+
+Nothing shows where such a secret ends, so it extends to the end of the line, or of the brackets or quotes
+around its name."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from hadoctor.util.secret_names import is_secret_name, suspect_names
+from hadoctor.util.secret_values import QUOTED_STRING, SHELL_WORD
+
+_PASSWORD = (
+    rb"(?:passw(?:or)?d|passphrase|secret|requirepass|masterauth|(?:api|access)_?(?:key|token))$"
+)
+"""Matches the end of a name that a secret may follow after a mere blank."""
+_AMBIGUOUS = rb"(?:token|community|pass|pwd|pw|cookie|credentials?|key|auth)$"
+"""Matches the end of a name that also is an ordinary word. It needs a colon, or a value like a secret."""
+_SEPARATOR = rb"(?P<quote>\\?[\"'],?)?(?:[ \t]*(?P<sign>=>?|:)[ \t]*|[ \t]+)"
+_LINKING_WORDS = (
+    rb"(?i)(?:for|of) [^\n:=]{1,60}?(?:[:=] *| (?:is|was|to) +)"
+    rb"|(?:(?:is|was|has|been|set|changed|reset|to|now):? +){1,4}"
+)
+"""Matches the words between a name and its value, as in "the password of root is"."""
+_ORDINARY_WORDS = """
+    accepted access after again already and are as at attribute auth authentication be because before but by
+    can cannot change changes check contains could denied did does empty entry error expired expires failed
+    failure fatal field file for found from given hash if in incorrect instead invalid is key length match
+    matches may mismatch missing must needed needs no none not of on only option or other parameter
+    permission please policy prompt provided psql rejected removed required requires script set should
+    specified stored su successfully sudo supplied that the to too unable unknown update used using valid
+    validation verification via was when will with without wrong yes
+""".split()
+"""The words with which a sentence about a password goes on, as in "password authentication failed"."""
+_NO_VALUE = (
+    rb"(?i:%s)[.,:;!)\"']{0,3}(?!\S)|--?[a-z][a-z-]*[ =]|\([a-z]* |lrm://"
+    % "|".join(_ORDINARY_WORDS).encode()
+)
+_LIKE_A_SECRET = (
+    rb"[\"']?(?![/$<{%(-]|0x|\d+[a-z]{0,3}\b)(?=[^\s=]{0,99}\d)(?=\S{0,99}[A-Za-z])"
+    rb"[^\s=:\"']{6,}(?![^\s\"'])"
+)
+"""Matches a word of letters and digits that is not a path, a variable, a quantity or a setting."""
+_FINAL_REASON = rb": (?:Permission denied|No such file or directory|Operation not permitted)\.?$"
+_CLUSTER_COMMAND = (
+    rb"(?:\b(?:pcs|crm) (?:-\S+ )*(?:resource|stonith|configure|node) |\bcibsecret"
+    rb"|\b(?:crm_[a-z]+|stonith_admin|attrd_updater) +-)(?:(?!: )[^;|&#\n])*\Z"
+)
+"""Matches a command of the cluster up to the end of a text. Its syntax shows where a secret ends."""
+_CLOSERS = {b"(": b")", b"[": b"]", b"'": b"'", b'"': b'"'}
+_MAX_LOOKBACK = 500
+_REJECTED_SETTING = (
+    rb"(?im)(?:>>> '\S+ +|unknown (?:variable|option) '[^'=\n]{1,100}=)"
+    rb"(?!(?:\d{1,5}[kmg]?b?|yes|no|on|off|/\S*)(?:'|$))(.+?)(?='(?: |$)|$)"
+    rb"|'[\w-]{0,40}(?:pass|auth|secret)[\w-]{0,20}(?:=| +(?!%s))([^'\n]+)'" % _NO_VALUE
+)
+"""Matches where a service repeats a line of its configuration. The name of the setting may be misspelt, so
+its value is shown only if it is plainly harmless."""
+
+
+def phrase_places(text: bytes) -> Iterator[tuple[int, int]]:
+    """Yields the places of all that may be a secret in lines of free text."""
+    if b"'" in text:
+        yield from (
+            match.span(match.lastindex or 0) for match in re.finditer(_REJECTED_SETTING, text)
+        )
+    end = 0
+    for name in suspect_names(text):
+        start = _value_start(name, is_free_text=True) if name.start() >= end else 0
+        if not start:
+            continue
+        before = text[max(0, name.start() - _MAX_LOOKBACK) : start].rpartition(b"\n")[2]
+        item = re.compile(rb"(?:%s)(?=[,}])" % QUOTED_STRING).match(text, start)
+        if item:
+            # In JSON, too, the end of a value is known.
+            yield item.start() + 1, item.end() - 1
+        elif not re.search(_CLUSTER_COMMAND, before):
+            end = _phrase_end(text, before, start)
+            yield start, end
+
+
+def secret_word_places(text: bytes) -> Iterator[tuple[int, int]]:
+    """Yields the places of the words that follow the name of a secret without `=`, and look like one. In a
+    configuration or a command, the rest of the line must stay readable."""
+    for name in suspect_names(text):
+        start = _value_start(name, is_free_text=False)
+        word = re.compile(SHELL_WORD + rb"|\S+").match(text, start) if start else None
+        if word:
+            yield word.span()
+
+
+def _value_start(name: re.Match[bytes], *, is_free_text: bool) -> int:
+    """Returns where the value of a name begins; 0 if no secret follows it."""
+    text, word = name.string, name[0].lower()
+    separator = re.compile(_SEPARATOR).match(text, name.end())
+    if not separator or not is_secret_name(word):
+        return 0
+    at, sign, before = separator.end(), separator["sign"], text[name.start() - 1 : name.start()]
+    # These are corosync's timeout, and the working directory in a line of sudo.
+    if re.match(rb".*token\W+\d{1,7}[a-z]{0,3}\b|PWD=/", text[name.start() : at + 12], re.I):
+        return 0
+    if sign and sign != b":":
+        return at if is_free_text and not text.startswith(b"lrm://", at) else 0
+    if before == b"/":
+        return 0
+    is_password = re.search(_PASSWORD, word)
+    link = re.compile(_LINKING_WORDS).match(text, at) if is_password else None
+    at = link.end() if link else at
+    if re.compile(_NO_VALUE).match(text, at):
+        return 0
+    # In `name=passwd` and "the parameter 'passwd'", the word is itself a value.
+    is_mentioned = before == b"=" or (separator["quote"] in (b"'", b'"') and not sign)
+    is_introduced = not is_mentioned and (is_password or (sign and re.search(_AMBIGUOUS, word)))
+    is_quoted = is_password and not sign and text[at : at + 1] in (b"'", b'"')
+    if is_introduced and (is_free_text or is_quoted):
+        return at
+    return at if re.compile(_LIKE_A_SECRET).match(text, at) else 0
+
+
+def _phrase_end(text: bytes, before: bytes, start: int) -> int:
+    """Returns the end of the secret that begins at `start`. What follows the brackets or quotes that are
+    open `before` it stays, as log messages are recognised by it."""
+    line = re.compile(rb"[^\r\n]*").match(text, start)
+    rest = line[0] if line else b""
+    closer = _open_closer(before)
+    closed = re.match(rb"(.*\S) ?%s(?![^\s.,:;)\]])" % re.escape(closer), rest) if closer else None
+    return start + len(re.sub(_FINAL_REASON, b"", closed[1] if closed else rest.rstrip()))
+
+
+def _open_closer(before: bytes) -> bytes:
+    """Returns what closes the outermost bracket or quote that a text leaves open; empty if none is."""
+    closers: list[bytes] = []
+    for mark in re.finditer(rb"[][()]|(?<!\w)[\"']|[\"'](?!\w)", before):
+        if closers and mark[0] == closers[-1]:
+            closers.pop()
+        elif mark[0] in _CLOSERS:
+            closers.append(_CLOSERS[mark[0]])
+    return closers[0] if closers else b""

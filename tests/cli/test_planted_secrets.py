@@ -1,0 +1,81 @@
+"""A made-up secret in any line of any fixture is in no output, whatever the command and the format."""
+
+import json
+import random
+from pathlib import Path
+
+import pytest
+
+from hadoctor.collect.inputs.saved_facts import dump_facts, load_facts
+from tests.generated import rounds
+
+FIXTURES = Path(__file__).parents[2] / "fixtures"
+SECRET = "Zq7Xw9Kv4J"
+PHRASES = [
+    "password={}",
+    "with password {}",
+    "db_password: {}",
+    "secret = {}",
+    "erlang_cookie={}",
+    "IDENTIFIED BY '{}'",
+    "https://me:{}@example.com/",
+    "https://example.com/a?sig={}",
+    "sshpass -p {}",
+]
+FORMATS = {
+    "check": ("human -v --full", "json", "sarif", "html", "github", "junit"),
+    "diagnose": ("human -v", "json", "html"),
+    "history": ("human -v", "json", "html"),
+}
+MAX_SIZE = 6000
+"""Larger fixtures are cut, which keeps the test quick."""
+EVERY_LINE = 1.0
+
+
+def text_fixtures():
+    files = (path for path in sorted(FIXTURES.rglob("*")) if path.is_file())
+    return [path for path in files if path.suffix not in (".xz", ".gz", ".bz2", ".json", ".py")]
+
+
+def planted(text, chance):
+    """Returns a text with a secret at the end of some of its lines, or of all."""
+    share = chance.choice((0.05, 0.3, EVERY_LINE))
+    return "".join(
+        f"{line} {chance.choice(('', '', '# '))}{chance.choice(PHRASES).format(SECRET)}\n"
+        if chance.random() < share
+        else f"{line}\n"
+        for line in text.splitlines()
+    )
+
+
+def leaks(output):
+    return [line[:300] for line in output.splitlines() if SECRET[:6].lower() in line.lower()]
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("seed", range(rounds(25)))
+def test_no_command_shows_it(cli, seed):
+    chance = random.Random(seed)
+    files = text_fixtures()
+    # Each folder is as likely as any other, however many files it has.
+    folder = chance.choice(sorted({path.relative_to(FIXTURES).parts[0] for path in files}))
+    fixture = chance.choice([path for path in files if path.is_relative_to(FIXTURES / folder)])
+    name = fixture.name.replace(" ", "_")
+    Path(name).write_text(planted(fixture.read_text(errors="replace")[:MAX_SIZE], chance))
+    lines = [
+        f"check --no-config --diff --unsafe-fixes {name}",
+        *(f"{command} --format {chance.choice(FORMATS[command])} {name}" for command in FORMATS),
+    ]
+    for line in lines:
+        done = cli(line)
+        assert done.out or done.err
+        assert leaks(done.out + done.err) == [], f"{line} ({fixture})"
+
+
+@pytest.mark.parametrize("phrase", PHRASES)
+def test_saved_facts_lack_it(phrase):
+    saved = json.loads((FIXTURES / "bundles/fenced-live2.json").read_text())
+    line = f"a message {phrase.format(SECRET)}"
+    saved["facts"]["Log"]["symptoms"] = [{"kind": "denied", "times": 1, "line": line, "origin": ""}]
+    assert leaks(json.dumps(saved))
+    assert leaks(dump_facts(load_facts(json.dumps(saved).encode()))) == []
