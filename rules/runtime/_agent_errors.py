@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from hadoctor.facts import Unknown
+from hadoctor.facts.logs.denials import parse_denial
 from hadoctor.facts.logs.failed_actions import STOPPED
 from hadoctor.facts.logs.quoting import quote_line
 from hadoctor.facts.node.action_failures import headline_of, leading_failure
@@ -31,6 +32,9 @@ def with_agent_error(
         if failure.ending == STOPPED:
             message = f"{finding.message}; someone had stopped it outside the cluster"
             finding = finding._replace(message=message, common=finding.message)
+        elif headline and parse_denial(headline.line):
+            message = f"{finding.message}; {quote_line(headline.line)}"
+            finding = finding._replace(message=message, common=finding.common or finding.message)
         # The message already has the exit reason.
         elif headline and headline.is_logged:
             program = "the service" if failure.by_service else "its agent"

@@ -16,6 +16,7 @@ from hadoctor.collect.bundle.collected_node import (
 from hadoctor.collect.bundle.tree import BundleFile, FileTree
 from hadoctor.collect.probe.commands import field_value
 from hadoctor.collect.probe.tasks.cib_backups import SCHEDULER_INPUTS
+from hadoctor.facts.logs.denials import AUDIT_LOG
 from hadoctor.facts.logs.timestamps import infer_zone, stated_zone, wall_time
 
 CLUSTER_REPORT_MARKERS = ("sysstats.txt", "RUNNING", "STOPPED")
@@ -27,7 +28,7 @@ CLUSTER_REPORT_FILES = (
 )
 _JOURNALS = ("journal.log", "messages.extract.txt", "syslog.extract.txt", "messages", "ha-log.txt")
 CLUSTER_REPORT_LOGS = (
-    r"(?:pacemaker|corosync)\.log(?:\.extract\.txt)?",
+    r"(?:pacemaker|corosync|audit)\.log(?:\.extract\.txt)?",
     *map(re.escape, _JOURNALS),
 )
 _NODE_PATH_BY_FILE = {
@@ -35,6 +36,8 @@ _NODE_PATH_BY_FILE = {
     "sbd": "etc/sysconfig/sbd",
     "pacemaker.log": PACEMAKER_LOG,
     "pacemaker.log.extract.txt": PACEMAKER_LOG,
+    "audit.log": AUDIT_LOG[1:],
+    "audit.log.extract.txt": AUDIT_LOG[1:],
     "corosync.log": COROSYNC_LOG,
     "corosync.log.extract.txt": COROSYNC_LOG,
 }

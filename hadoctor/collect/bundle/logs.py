@@ -13,6 +13,8 @@ from hadoctor.collect.inputs.restore_lines import restored_stream
 from hadoctor.collect.probe.tasks.recent_logs import TAIL_BYTES
 from hadoctor.facts.logs import events as log_events
 from hadoctor.facts.logs.catalogue import clues
+from hadoctor.facts.logs.denials import AUDIT_LOG, DENIAL_CLUES, audit_records
+from hadoctor.facts.logs.failed_actions import LogRecords
 from hadoctor.facts.logs.records import LINE_MAX, Record, read_text_log
 
 SEARCHED_MAX = 32 * MIB
@@ -23,9 +25,9 @@ add up to this many bytes."""
 _DAEMONS = "corosync|pacemaker|sbd|crmd|pengine|stonith-ng|lrmd|chronyd|kernel|audit"
 _RELEVANT = re.compile(_DAEMONS.encode())
 _CLUSTER_LINE = re.compile(
-    rf"{_DAEMONS}|[\w.-]+\([^ )]+\): |\S+: (?:corosync|pacemaker|sbd)\.service: "
+    rf"{_DAEMONS}|[\w.-]+\([^ )]+\): |\S+: (?:corosync|pacemaker|sbd)\.service: |setroubleshoot: "
 )
-"""The lines of the daemons, of resource agents, and of systemd about the daemons."""
+"""The lines of the daemons, of resource agents, of systemd about the daemons, and about SELinux."""
 
 
 def condense_log(content: Iterable[bytes], alterations: set[Alteration]) -> bytes:
@@ -57,13 +59,29 @@ def condense_log(content: Iterable[bytes], alterations: set[Alteration]) -> byte
 def logged_events(node: CollectedNode) -> list[log_events.Event]:
     """Returns the known events in all logs of a node. The logs are only searched for the messages that the
     diagnosis of a node uses, which the catalogue of log messages lists under "node"."""
+    logs = [
+        LogRecords(origin, list(cluster_records(node, text, clues("node"))))
+        for origin, text in node.logs.items()
+    ]
     return [
         event
-        for origin, text in node.logs.items()
-        for event in log_events.read_events(
-            origin, cluster_records(node, text, clues("node")), node.zone
-        )
+        for origin, records in (*logs, _audit_log(node))
+        for event in log_events.read_events(origin, records, node.zone)
     ]
+
+
+def denial_logs(node: CollectedNode) -> list[LogRecords]:
+    """Returns the denials of SELinux in the audit log of a node, and those in its journal."""
+    in_journal = list(cluster_records(node, node.journal, DENIAL_CLUES))
+    return [_audit_log(node), LogRecords("journalctl", in_journal)]
+
+
+def _audit_log(node: CollectedNode) -> LogRecords:
+    """Returns the denials in audit.log, or else in the output of ausearch."""
+    for text in (node.files.text(AUDIT_LOG[1:]), *node.all_outputs("ausearch_.*")):
+        if records := audit_records(text, node.collected_at, node.zone):
+            return LogRecords(AUDIT_LOG, records)
+    return LogRecords(AUDIT_LOG, ())
 
 
 def cluster_records(

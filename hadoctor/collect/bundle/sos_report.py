@@ -35,8 +35,9 @@ SOS_FILES = (
 )
 SOS_LOGS = (
     r"journalctl_--no-pager(?:_--catalog)?(?:_--boot(?:_-1)?|_--since[^/]*)?(?:\.tailed)?",
-    r"var/log/(?:messages|syslog)",
-    r"var\.log\.[\w.]*(?:messages|syslog|pacemaker\.log|corosync\.log)\.tailed",
+    r"var/log/(?:messages|syslog|audit/audit\.log)",
+    r"sos_commands/\w+/ausearch_[^/]*",
+    r"var\.log\.[\w.]*(?:messages|syslog|pacemaker\.log|corosync\.log|audit\.log)\.tailed",
 )
 SOS_CLUSTER_REPORT = "sos_commands/pacemaker/crm_report"
 _ALTERNATIVE_LOG_PATHS = {

@@ -18,7 +18,7 @@ from hadoctor.facts.logs.timestamps import stated_zone, wall_time
 SUPPORTCONFIG_MARKER = "basic-environment.txt"
 _TOPICS = (
     "basic-environment basic-health-check ha network net ntp systemd rpm sysconfig memory fs-diskio"
-    " env drbd"
+    " env drbd security-audit security-selinux"
 ).split()
 SUPPORTCONFIG_FILES = (rf"(?:{'|'.join(_TOPICS)})\.txt",)
 SUPPORTCONFIG_LOGS = (r"messages\.txt",)

@@ -41,6 +41,7 @@ from hadoctor.facts.logs.actions_in_text import (
     with_action_logs,
 )
 from hadoctor.facts.logs.catalogue import search_keys
+from hadoctor.facts.logs.denials import AUDIT_RECORD, MAX_DENIALS, audit_records
 from hadoctor.facts.logs.events import NodeLog, read_events
 from hadoctor.facts.logs.executions import FAILED_RESULT
 from hadoctor.facts.logs.failed_actions import ActionLog
@@ -59,7 +60,7 @@ def read_log_folder(folder: Path) -> list[NodeLog]:
 
 STDIN = "<stdin>"
 _LOG_NAME = re.compile(
-    r"(?:var\.log\.[\w.]*)?(?:messages|syslog|secure|(?:pacemaker|corosync|daemon|kern|auth|sbd)\.log)"
+    r"(?:var\.log\.[\w.]*)?(?:messages|syslog|secure|(?:pacemaker|corosync|daemon|kern|auth|sbd|audit)\.log)"
     r"(?:[.-].*)?|(?:ha-log|cluster-log|journal)(?:\.[\w.]*)?|(?:ha|boot)\.txt"
     r"|journalctl_--no-pager(?:_--catalog)?(?:_--(?:boot|since|unit_(?:corosync|pacemaker|sbd)).*)?(?:\.tailed)?"
 )
@@ -128,6 +129,8 @@ def read_log_files(
     gaps = [*reader.gaps[:_MAX_GAPS], *node_logs.gaps]
     if len(reader.gaps) > _MAX_GAPS:
         gaps.append(f"{len(reader.gaps) - _MAX_GAPS} more files could not be read")
+    if not nodes and not gaps:
+        gaps.append("an audit log alone shows no incident; hadoctor diagnose explains its denials")
     if nodes and not any(log.events for log in nodes.values()):
         gaps.append("these logs have no known message of a cluster")
     # Each file of saved facts adds a note to the gaps, although it was read. Any gap beyond these notes means
@@ -168,6 +171,8 @@ class _LogReader:
         self._scheduler_inputs = 0
         self._excerpts: dict[str, deque[bytes]] = {}
         """The text around the last failed actions, by the name of the log."""
+        self._denials: dict[str, deque[Record]] = {}
+        """The last denials of SELinux in audit logs, by the folder of the node."""
         self._input = ""
         """The path of the input that is being read."""
 
@@ -276,6 +281,8 @@ class _LogReader:
             raise UnpackError("the compression method is not supported: unpack it first")
         if is_saved_facts(head):
             self._read_saved_facts(name, content)
+        elif re.match(AUDIT_RECORD, head[:400].decode("utf-8", "replace")):
+            self._read_audit_log(name, content)
         elif basename(name) == "corosync.conf":
             self._read_metadata(name, next(content, b""))
             # It is listed as an empty log, so that `explain_missing_log` sees its first bytes.
@@ -298,6 +305,29 @@ class _LogReader:
             # Reading the rest of a CIB passes it to `self.configurations`.
             deque(content, maxlen=0)
 
+    def _read_audit_log(self, name: str, content: Iterable[bytes]) -> None:
+        """Keeps the last denials of SELinux. They show no incident, but can explain a failed action."""
+        kept = self._denials.setdefault(
+            _node_folder(name, is_input=False), deque(maxlen=MAX_DENIALS)
+        )
+        partial_line = b""
+        for chunk in chain(content, [b"\n"]):
+            lines, _, partial_line = (partial_line[-MIB:] + chunk).rpartition(b"\n")
+            if b"avc: " in lines:
+                kept += audit_records(lines.decode("utf-8", "replace"), 0, 0)
+        self.files += [name, os.path.join(self._input, name)]
+        if name in (self._input, STDIN):
+            self.explained_inputs.add(self._input)
+
+    def _denials_of(self, name: str, host: str) -> list[Record]:
+        """Returns the denials from the node of a log. A single audit log apart from them fits all."""
+        folder = _node_folder(name, is_input=False)
+        if len(self._denials) == 1 and self._denials.keys().isdisjoint(
+            _node_folder(other, is_input=False) for other in self._excerpts
+        ):
+            folder = next(iter(self._denials))
+        return [record for record in self._denials.get(folder, ()) if record.host in ("", host)]
+
     def action_logs(self, now: float, masks: Masks) -> Iterator[ActionLog]:
         """Yields what the logs say about their last failed actions."""
         for name, excerpts in self._excerpts.items():
@@ -308,6 +338,7 @@ class _LogReader:
                 for run in failed_executions(records)[-_MAX_EXCERPTS:]:
                     host = records[run.position].host
                     own = [record for record in records if record.host in ("", host)]
+                    own += self._denials_of(name, host)
                     yield read_action_in_text(run.action(), name, own)
 
     def _counted(self, packed: Iterator[bytes], budget: UnpackBudget) -> Iterator[bytes]:

@@ -17,6 +17,8 @@ from hadoctor.facts.logs.trouble import is_from_cluster
 MAX_HEADLINES = 20
 _FAILED, _STOP_FAILED, _TIMED_OUT = "action-failed", "stop-failed", "action-timed-out"
 _BANNED = "failure-limit"
+_DENIAL = "selinux"
+"""The kind of all denials of SELinux. It does not say whether one is a cause."""
 _RESULT_KINDS = _STOP_FAILED, _TIMED_OUT, _FAILED, "agent-not-installed"
 """The kinds of messages in which Pacemaker reports a failed action."""
 _RECALLED_ACTION = re.compile(r"Unexpected result \([^:]{1,40}(?:: (.*))?\) was recorded for (\w+)")
@@ -117,7 +119,7 @@ def _with_headline(
     if headline.meaning and any(
         has_line(complaint)
         and not is_unrecognised(complaint)
-        and complaint.kind not in _RESULT_KINDS
+        and complaint.kind not in (*_RESULT_KINDS, _DENIAL)
         for complaint in complaints
     ):
         return list(complaints)

@@ -34,7 +34,7 @@ ORIGIN = "the pasted log"
 MAX_EXPLAINED_FAILURES = 20
 _RELEVANT_PROGRAM = re.compile(
     rf"/?(?:{CLUSTER_PROGRAMS})|chronyd|audit|httpd|apache|nginx|rpc\.idmapd|{AGENT_LOG_TAG}: "
-    "|haproxy: .{0,40}Server "
+    r"|haproxy: .{0,40}Server |\S+: SELinux is preventing "
     "|emerg:|crit:|error:|warning:|notice:|Error:|ERROR:|Warning: Agent '"
     "|.{1,450}: (?:bad interpreter|cannot execute): "
     r"|\S+: (?:Failure|State change failed): \("

@@ -6,6 +6,7 @@ These modules parse and search, on the node that has the log:
   log.
 * `scan` finds the lines for `hadoctor history` in logs of any size.
 * `trouble` tells whether a line looks like trouble.
+* `denials` parses the denials of SELinux, which `denial_advice` later puts into words.
 * `failures` picks the lines that say why an action failed (`failed_actions`). It finds the action with
   `executions`, and the lines with `agent_output`, `unit_runs` and `service_errors`.
 

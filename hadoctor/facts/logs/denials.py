@@ -21,7 +21,10 @@ DENIAL_CLUES = {"avc: ": 0, "selinux is preventing": 0}
 """The texts by which a log is searched for denials, each without lines of context."""
 MAX_DENIALS = 500
 """How many denials are read from the end of an audit log."""
-AUDIT_RECORD = r"(?:node=(?P<host>\S{1,253}) )?type=[\w\[\]]{1,40} (?:msg=)?audit\((?P<stamp>[^()]{1,60}):\d+\) ?:"
+AUDIT_RECORD = (
+    r"(?:node=(?P<host>\S{1,253}) )?"
+    r"type=[\w\[\]]{1,40} (?:msg=)?audit\((?P<stamp>[^()]{1,60}):\d+\) ?:"
+)
 """Matches the start of a record in audit.log, in the output of ausearch, or in the kernel's log."""
 _AVC = re.compile(r"avc: +denied +\{ ?([\w ]{1,300}?) ?\} +for .*")
 _FIELD = re.compile(r"(\w+)=(?:\"([^\"]*)\"|([^\s']+))")

@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
+from hadoctor.facts.logs.denial_advice import describe_denial
+from hadoctor.facts.logs.denials import parse_denial
 from hadoctor.facts.logs.service_errors import HARMLESS, SYSTEM_ERROR
 
 MAX_HEADLINE_QUOTE = 160
@@ -41,7 +43,10 @@ def quote_best_line(lines: Iterable[str]) -> str:
 
 
 def quote_line(line: str) -> str:
-    """Returns the message of a line for a headline: shortened, and in quotation marks."""
+    """Returns the message of a line for a headline: shortened, and in quotation marks. A denial of SELinux is
+    put into words instead."""
+    if denial := parse_denial(line):
+        return describe_denial(denial)
     text = strip_log_prefix(line)
     if len(text) > MAX_HEADLINE_QUOTE:
         text = text[:MAX_HEADLINE_QUOTE].rsplit(" ", 1)[0] + " …"

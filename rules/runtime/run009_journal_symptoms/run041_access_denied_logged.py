@@ -1,10 +1,14 @@
 """# RUN041 access-denied-logged
 
-SELinux or AppArmor denied something to the cluster.
+SELinux or AppArmor denied something to the cluster, or to one of its services.
 
 ## Why
 
 An agent or a daemon then fails in a way that its own messages do not explain.
+
+On a node, denials count if they hit the cluster's own programs or the service of a resource; in pasted text, all
+count. One with `permissive=1` has blocked nothing, and is left out. One that made an action fail is reported as the
+cause of that failure instead.
 
 ## When to ignore it
 
@@ -27,14 +31,26 @@ When the denied access is not needed.
 
 ## Sources
 
-* the messages of the kernel and of auditd
+* the messages of the kernel, auditd and setroubleshoot
+* the modules of Fedora's selinux-policy
 """
 
+from hadoctor.facts import Unknown
+from hadoctor.facts.logs.actions_in_text import with_service
+from hadoctor.facts.logs.denial_advice import advice_for_denial, describe_denial
+from hadoctor.facts.logs.denials import Denial, is_denial_of, parse_denial, service_names
+from hadoctor.facts.logs.events import Event
+from hadoctor.facts.logs.failed_actions import FailedAction
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
-from hadoctor.finding import Severity
+from hadoctor.facts.node.wording import ago, evidence
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
+from hadoctor.thing import log as log_thing
 
-from . import log_findings
+from . import RECENT_SECONDS, log_findings
+
+MAX_REPORTED = 5
 
 
 @rule(
@@ -44,5 +60,61 @@ from . import log_findings
     when=When.PAST,
     advice="see what was denied: journalctl -b | grep -i denied (SELinux: ausearch -m avc)",
 )
-def access_denied_logged(log: Log) -> Findings:
+def access_denied_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
     yield from log_findings(log, "denied", layer="host")
+    state = None if isinstance(cluster, Unknown) else cluster
+    agents = {resource.agent for resource in state.resources} if state else set()
+    services = {
+        name
+        for agent in agents
+        for name in service_names(with_service(FailedAction("", ""), agent))
+    }
+    logged = [complaint.values.get("logged", "") for complaint in log.complaints]
+    failures = state.failures if state else ()
+    logged += [line for failure in failures for line in failure.logged]
+    causes = {_subject(denial) for denial in map(parse_denial, logged) if denial}
+    # Beside a failure, a pasted denial that is not its cause is only a remark.
+    has_failure = failures or any("resource" in complaint.values for complaint in log.complaints)
+    findings = []
+    for denial, event in _last_denials(log):
+        is_own = denial.concerns_cluster or is_denial_of(denial, services)
+        if _subject(denial) in causes or not (is_own or log.pasted):
+            continue
+        if log.pasted:
+            when, is_warning = "", denial.concerns_cluster or not has_failure
+        else:
+            age = log.now - (event.time or log.now)
+            when, is_warning = f", the last time {ago(age)}", age <= RECENT_SECONDS
+        findings.append(
+            Finding(
+                describe_denial(denial) + when,
+                at=evidence(event.origin, event.line),
+                severity=Severity.WARNING if is_warning else Severity.INFO,
+                fix=guided(advice_for_denial(denial)),
+                layer="host",
+                about=(log_thing("denied"),),
+            )
+        )
+    yield from findings[:MAX_REPORTED]
+
+
+def _subject(denial: Denial) -> tuple[str, str]:
+    """Returns who was denied what, in a form that is the same for the kernel's line and for setroubleshoot's."""
+    return denial.program[:15], denial.port or denial.name.rpartition("/")[2] or denial.object_class
+
+
+def _last_denials(log: Log) -> list[tuple[Denial, Event]]:
+    """Returns the last denial of each `_subject` in the current period, the cluster's own first. The kernel's line
+    is preferred, as it says more than setroubleshoot's."""
+    parsed = (
+        (parse_denial(event.line), event)
+        for event in log.events_between(log.since)
+        if event.kind in ("selinux", "selinux-permissive")
+    )
+    denials = sorted(
+        ((denial, event) for denial, event in parsed if denial),
+        key=lambda pair: (bool(pair[0].domain), pair[1].kind == "selinux"),
+    )
+    last = {_subject(denial): (denial, event) for denial, event in denials}
+    blocked = (pair for pair in last.values() if pair[1].kind == "selinux")
+    return sorted(blocked, key=lambda pair: (not pair[0].concerns_cluster, not pair[0].port))

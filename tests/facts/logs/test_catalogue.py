@@ -78,11 +78,15 @@ def test_kinds_are_complete():
         "pacemaker-controld: info: Transition 37 aborted: Quorum lost | complete=true",
         "lrmd: debug: operation_finished: vip_stop_0:4743:stderr [ -- empty -- ]",
         "chronyd: System clock was stepped by -0.000236 seconds",
-        "audit: avc:  denied  { map } for scontext=system_u:system_r:pacemaker_t:s0 permissive=1",
     ],
 )
 def test_ordinary_lines_tell_nothing(line):
     assert read(line) == []
+
+
+def test_a_permissive_denial_is_harmless():
+    line = "audit: avc:  denied  { map } for scontext=system_u:system_r:pacemaker_t:s0 permissive=1"
+    assert [message_kinds()[event.kind].harmless for event in read(line)] == [True]
 
 
 def test_newer_pacemaker_archives_in_the_past_tense():

@@ -1,5 +1,6 @@
 """Recognises and reads each kind of pasted output, in a module for each tool."""
 
+from hadoctor.collect.pasted.readers.audit import AUDIT_READERS
 from hadoctor.collect.pasted.readers.configurations import CIB_READERS, CONFIGURATION_READERS
 from hadoctor.collect.pasted.readers.corosync_cmap import CMAP_READERS
 from hadoctor.collect.pasted.readers.corosync_errors import COROSYNC_ERROR_READERS
@@ -16,6 +17,7 @@ from hadoctor.collect.pasted.readers.sbd import SBD_READERS
 from hadoctor.collect.pasted.readers.systemd import SYSTEMD_READERS
 
 READERS = (
+    *AUDIT_READERS,
     *CIB_READERS,
     *CMAP_READERS,
     *CONFIGURATION_READERS,

@@ -10,6 +10,7 @@ import time
 from collections.abc import Iterator
 
 from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader
+from hadoctor.facts.logs.denials import AUDIT_RECORD, audit_records
 from hadoctor.facts.logs.records import known_host, read_json_log
 from hadoctor.facts.logs.scan import with_numeric_pid
 from hadoctor.facts.logs.service_logs import SERVICE_STAMP
@@ -87,6 +88,10 @@ def read_log_lines(part: PastedPart) -> Iterator[PastedNodeData]:
     logs: dict[str, list[str]] = {}
     host, stamp = "", _NO_TIME
     for line in filter(None, map(_from_json, map(str.strip, part.text.split("\n")))):
+        if "audit(" in line or line.startswith("avc: "):
+            line = _from_audit_record(line)
+            if not line:
+                continue
         if (match := _LINE.match(line)) and (stamp := _normalize_timestamp(match)) == _NO_TIME:
             # The line has a timestamp of dmesg, which prints no host. Its first word is part of the
             # message.
@@ -119,6 +124,17 @@ def _normalize_timestamp(match: re.Match[str]) -> str:
     if match["unix"]:
         return time.strftime("%Y-%m-%dT%H:%M:%S+0000", time.gmtime(int(match["unix"])))
     return f"{match['day'].replace('/', '-')}T{match['clock']}+0000" if match["day"] else _NO_TIME
+
+
+def _from_audit_record(line: str) -> str:
+    """Converts a denial in the form of audit.log or dmesg to a line of syslog. The result is empty for
+    the other records of audit.log, which are routine. Other lines stay unchanged."""
+    stamped = _LINE.match(line)
+    if stamped and _normalize_timestamp(stamped) != _NO_TIME:
+        return line
+    for record in audit_records(line, 0, 0):
+        return f"{record.time:.6f} {record.host} {record.line}" if record.time else record.line
+    return "" if re.match(AUDIT_RECORD, line) else line
 
 
 def _from_json(line: str) -> str:

@@ -10,10 +10,16 @@ from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.identity.daemons import running_daemons
 from hadoctor.collect.probe.identity.host import runs_systemd
 from hadoctor.collect.probe.tasks.action_logs import PACEMAKER_LOG
-from hadoctor.collect.probe.tasks.recent_logs import LogExcerpt, read_journal, read_log_file
+from hadoctor.collect.probe.tasks.recent_logs import (
+    LogExcerpt,
+    read_audit_log,
+    read_journal,
+    read_log_file,
+)
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.catalogue import clues
+from hadoctor.facts.logs.denials import AUDIT_LOG
 from hadoctor.facts.logs.events import LOOKBACK_SECONDS, Event, read_events
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.processes import COROSYNC_CONF
@@ -111,6 +117,10 @@ def _read_sources(world: World, period: Log) -> Iterator[tuple[str, LogExcerpt |
         (path, world.on_node(read_log_file, path, begin, wanted))
         for path in daemon_log_paths(world)
     )
+    # With auditd, the journal of RHEL lacks the denials of SELinux.
+    denials = world.on_node(read_audit_log, since)
+    if isinstance(denials, LogExcerpt) and denials.records:
+        yield AUDIT_LOG, denials
 
 
 def _latest_events(all_events: Sequence[Event]) -> tuple[Event, ...]:

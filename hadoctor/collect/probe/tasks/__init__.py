@@ -25,7 +25,7 @@ from hadoctor.collect.probe.tasks.mysql import mysql_replica_status
 from hadoctor.collect.probe.tasks.old_logs import read_old_logs
 from hadoctor.collect.probe.tasks.paths import account_ids, foreign_users, inspect_paths
 from hadoctor.collect.probe.tasks.processes import service_processes
-from hadoctor.collect.probe.tasks.recent_logs import read_journal, read_log_file
+from hadoctor.collect.probe.tasks.recent_logs import read_audit_log, read_journal, read_log_file
 from hadoctor.collect.probe.tasks.redis import redis_min_replicas, redis_replication
 from hadoctor.collect.probe.tasks.refusals import read_refusal, redis_refusal
 from hadoctor.collect.probe.tasks.resolver import timed_resolve
@@ -44,6 +44,7 @@ TASKS = (
     refused_by_sudo,
     read_journal,
     read_log_file,
+    read_audit_log,
     read_old_logs,
     find_changed_files,
     diff_with_copy,

@@ -17,6 +17,8 @@ from hadoctor.diagnosis.history.resources.phrases import (
     describe_success,
 )
 from hadoctor.diagnosis.history.resources.plans import SchedulerPlan
+from hadoctor.facts.logs.denial_advice import describe_denial
+from hadoctor.facts.logs.denials import parse_denial
 from hadoctor.facts.logs.incidents import Step
 
 
@@ -141,7 +143,8 @@ def _failure_steps(
     text, lines = describe_failure(operation, names_node=False), [operation.best_event.line]
     logged = operation.explaining_line
     if logged and logged.get("by_service"):
-        said = f'the service logged "{logged.get("logged")}"'
+        denial = parse_denial(logged.get("logged"))
+        said = describe_denial(denial) if denial else f'the service logged "{logged.get("logged")}"'
         by_hand = f"'{operation.resource}' was stopped outside the cluster"
         yield logged.step(by_hand if operation.stopped_by_hand else said, decisive=decisive)
     # 1000000 is Pacemaker's INFINITY, which is no real count.
