@@ -19,6 +19,7 @@ from bench import (
     plan,
     released,
     resources,
+    service_checks,
     verdict,
     why,
 )
@@ -316,6 +317,27 @@ def standby(_folder: Path, rounds: int) -> list[Aim]:
     ]
 
 
+def checks_of_services(_folder: Path, rounds: int) -> list[Aim]:
+    """The checks take a limited share at each size, and the whole grows at most as fast as the cluster."""
+    sizes = service_checks.at_three_sizes(rounds)
+    if isinstance(sizes, str):
+        print(f"\nthe checks of the services: not measured ({sizes})")
+        return []
+    aims, totals = [], {}
+    for (node_count, units), seconds in sizes.items():
+        title = f"{node_count} nodes, {units} units"
+        table(title, seconds, service_checks.WITHOUT_CHECKS, "s     ")
+        totals[node_count, units] = seconds[service_checks.WITH_CHECKS]
+        ratio = totals[node_count, units] / seconds[service_checks.WITHOUT_CHECKS]
+        aims.append(Aim(f"{title}: with / without the checks", ratio, 1.5))
+    (few_nodes, few_units), *larger = totals
+    for node_count, units in larger:
+        growth = totals[node_count, units] / totals[few_nodes, few_units]
+        name = f"{node_count} nodes, {units} units / {few_nodes} nodes, {few_units} units"
+        aims.append(Aim(name, growth, node_count * units / (few_nodes * few_units)))
+    return aims
+
+
 def first_release(folder: Path, rounds: int) -> list[Aim]:
     """No release may be slower than the first."""
     found = released.compare(folder, rounds)
@@ -364,6 +386,7 @@ PARTS = {
     "diagnose-release": diagnose_release,
     "all-nodes": all_nodes,
     "standby": standby,
+    "service-checks": checks_of_services,
     "bundle": support_bundle,
     "why": reasons,
     "plan": prediction,

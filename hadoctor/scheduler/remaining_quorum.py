@@ -120,10 +120,15 @@ _NO_QUORUM_NOW = RemainingQuorum(False, "there is no quorum even now")
 
 
 def quorum_after_stop(
-    facts: Facts, cluster: ClusterState, nodes: Sequence[str], in_corosync: Collection[str] = ()
+    facts: Facts,
+    cluster: ClusterState,
+    nodes: Sequence[str],
+    in_corosync: Collection[str] = (),
+    device_server: str = "",
 ) -> RemainingQuorum | Unknown:
     """Returns whether the other members keep quorum if nodes stop or are lost, or why the facts do not
-    show that. `in_corosync` is as for `cluster_votes`."""
+    show that. `in_corosync` is as for `cluster_votes`. `device_server` is the node on which the connections
+    of the quorum device end, if any; corosync.conf may call it by another name or address."""
     if not _complete_state(facts) and (
         evident := _without_counting(facts, cluster, nodes, in_corosync)
     ):
@@ -131,6 +136,8 @@ def quorum_after_stop(
     votes = cluster_votes(facts, cluster, in_corosync)
     if isinstance(votes, Unknown):
         return votes
+    if device_server and votes.device:
+        votes = votes._replace(device=votes.device._replace(server=device_server))
     known = {member.name for member in votes.members}
     if unlisted := [name for name in _voting_nodes(cluster) if name in nodes and name not in known]:
         return Unknown(f"corosync lists no member with the node id of {listed(unlisted)}")

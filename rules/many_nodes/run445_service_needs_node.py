@@ -4,9 +4,12 @@ A clustered service uses a server that only one particular node has.
 
 ## Why
 
-The cluster can move the service, but not the server that its configuration names by a node's own address or
-name: the only backend of a proxy, or the server of an NFS mount or an iSCSI disk. When that node is lost or
-rebooted, the service runs elsewhere and cannot answer.
+The cluster can move the service, but not a server that it reaches at a node's own address: a cache, the only
+backend of a proxy, or the server of an NFS mount or an iSCSI disk. When that node is lost or rebooted, the
+service runs elsewhere and cannot answer.
+
+hadoctor sees that in the open connections of the service, and in the servers that its configuration, unit and
+scripts name.
 
 ## When to ignore it
 
@@ -17,9 +20,11 @@ finding in hadoctor.toml, `plan --stop` does not say yes to a stop of that node.
 
 ```peers n1-n2
 {
-  "n1": {"cib.xml": "<cib><configuration><crm_config/><nodes/><resources><primitive id='web' class='systemd' type='nginx'/></resources><constraints/></configuration></cib>"},
-  "n2": {"Readiness": {"settings": {"web": {"settings": [
-           {"name": "server", "place": "/etc/nginx/nginx.conf:12", "nodes": ["n1"]}]}}}}
+  "n1": {"cib.xml": "<cib><configuration><crm_config/><nodes/><resources><primitive id='web' class='systemd' type='nginx'/></resources><constraints/></configuration></cib>",
+         "ip-addr.json": [{"ifname": "eth0", "addr_info": [{"local": "10.0.0.1", "prefixlen": 24}]}],
+         "Readiness": {"ports": [{"address": "*", "port": 9000}]}},
+  "n2": {"Readiness": {"footprints": {"web": {"destinations": [
+           {"host": "n1", "port": 9000, "address": "10.0.0.1", "place": "/etc/nginx/nginx.conf:12"}]}}}}
 }
 ```
 
@@ -27,10 +32,12 @@ finding in hadoctor.toml, `plan --stop` does not say yes to a stop of that node.
 
 ```peers n1-n2
 {
-  "n1": {"cib.xml": "<cib><configuration><crm_config/><nodes/><resources><primitive id='web' class='systemd' type='nginx'/></resources><constraints/></configuration></cib>"},
-  "n2": {"Readiness": {"settings": {"web": {"settings": [
-           {"name": "server", "place": "/etc/nginx/nginx.conf:12", "nodes": ["n1"]},
-           {"name": "server", "place": "/etc/nginx/nginx.conf:13", "nodes": ["n2"]}]}}}}
+  "n1": {"cib.xml": "<cib><configuration><crm_config/><nodes/><resources><primitive id='web' class='systemd' type='nginx'/></resources><constraints/></configuration></cib>",
+         "ip-addr.json": [{"ifname": "eth0", "addr_info": [{"local": "10.0.0.1", "prefixlen": 24}]}],
+         "Readiness": {"ports": [{"address": "*", "port": 9000}]}},
+  "n2": {"Readiness": {"footprints": {"web": {"destinations": [
+           {"host": "n1", "port": 9000, "address": "10.0.0.1", "place": "/etc/nginx/nginx.conf:12", "pool": "app"},
+           {"host": "n2", "port": 9000, "address": "10.0.0.2", "place": "/etc/nginx/nginx.conf:13", "pool": "app"}]}}}}
 }
 ```
 
@@ -41,13 +48,12 @@ finding in hadoctor.toml, `plan --stop` does not say yes to a stop of that node.
 """
 
 from collections.abc import Iterator
-from fnmatch import fnmatchcase
-from itertools import groupby
 
 from hadoctor.defect import NeedsNode
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.readiness import ComparedSetting, Readiness, ServiceSettings
+from hadoctor.facts.node.footprint import Destination, Footprint
+from hadoctor.facts.node.readiness import NeedKind, Readiness
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import parse
@@ -55,7 +61,6 @@ from hadoctor.model.pacemaker.agent_info import is_agent, is_passive
 from hadoctor.model.pacemaker.bans import make_exclusion_test
 from hadoctor.model.pacemaker.resource_paths import parameter_values
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.services import service_of
 from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
@@ -75,13 +80,20 @@ def service_needs_node(peers: Peers) -> Findings:
     is_banned = {peer: make_exclusion_test(configuration, peer.names) for peer in peers.members}
     floating = parameter_values(configuration, "ip", "ipv6addr")
     for resource in (service for service in configuration.services if not is_passive(service)):
+        users = [peer for peer in peers.members if resource.id in _readiness(peer).footprints]
         for server in peers.members:
+            connected = [
+                (peer, item)
+                for peer in users
+                for item in _served_by(resource, peer, server, floating)
+                if not item.place
+            ]
             places = {
                 peer: place
                 for peer in peers.members
                 if peer is not server and not is_banned[peer](resource)
                 for place in (
-                    *_backend_places(resource, peer, server),
+                    *_server_places(resource, peer, server, connected, floating),
                     *map(cib_peer.place, _parameter_places(resource, server, floating)),
                 )[:1]
             }
@@ -100,40 +112,79 @@ def service_needs_node(peers: Peers) -> Findings:
                 )
 
 
-def _settings(resource: Resource, peer: Peer) -> ServiceSettings:
+def _readiness(peer: Peer) -> Readiness:
     readiness = peer.get(Readiness)
-    known = {} if isinstance(readiness, Unknown) else readiness.settings
-    return known.get(resource.id, ServiceSettings())
+    return Readiness() if isinstance(readiness, Unknown) else readiness
 
 
-def _backend_places(resource: Resource, peer: Peer, server: Peer) -> Iterator[Span]:
-    """Yields the first line of each list of backends on `peer` that has none but `server`."""
-    own = _settings(resource, peer)
-    # Both nodes have the loopback addresses.
-    addresses = {*_settings(resource, server).own_addresses} - {*own.own_addresses}
+def _ports(peer: Peer, resource: str = "") -> set[int]:
+    """Returns the ports on which a resource listens on a node; by default, any resource."""
+    return {
+        int(need.name)
+        for id_, needs in _readiness(peer).needs.items()
+        for need in needs
+        if need.kind is NeedKind.PORT and need.value and need.name.isdecimal()
+        if resource in ("", id_)
+    }
 
-    def names_server(setting: ComparedSetting) -> bool:
-        if setting.addresses:
-            return setting.addresses[0] in addresses
-        return not server.names.isdisjoint(setting.nodes)
 
-    patterns = service_of(resource).backends if own.settings else ()
-    for name, group in groupby(own.settings, lambda setting: setting.name.lower()):
-        lines = [*group]
-        if any(fnmatchcase(name, pattern) for pattern in patterns) and all(
-            map(names_server, lines)
-        ):
-            yield peer.evidence(lines[0].place, lines[0].name)
+def _has_address(peer: Peer, address: str) -> bool:
+    interfaces = peer.get(Interfaces)
+    return not isinstance(interfaces, Unknown) and bool(interfaces.find_address(parse(address)))
+
+
+def _listens(peer: Peer, port: int) -> bool:
+    return any(bound.port == port for bound in _readiness(peer).ports)
+
+
+def _served_by(
+    resource: Resource, peer: Peer, server: Peer, floating: set[str]
+) -> Iterator[Destination]:
+    """Yields the destinations of a resource on `peer` that only `server` can serve."""
+    is_clone = resource.outermost.kind == "clone"
+    for item in _readiness(peer).footprints.get(resource.id, Footprint()).destinations:
+        # Several nodes can have the same private address, such as that of a bridge.
+        is_there = _has_address(server, item.address) and (
+            peer is server or not _has_address(peer, item.address)
+        )
+        if not is_there or item.pool or item.address in floating:
+            continue
+        if not item.port:
+            is_needed = not is_clone
+        elif item.place:
+            # The instances of a clone talk to each other, and expect that one of them may go.
+            is_needed = not (is_clone and item.port in _ports(server, resource.id))
+        else:
+            # A client that has found a resource without being told its address can find it again.
+            is_needed = item.port not in _ports(server)
+        if is_needed and (not item.port or _listens(server, item.port)):
+            yield item
+
+
+def _server_places(
+    resource: Resource,
+    peer: Peer,
+    server: Peer,
+    connected: list[tuple[Peer, Destination]],
+    floating: set[str],
+) -> Iterator[Span]:
+    """Yields what shows that a resource on `peer` would use `server`: a line of its own files, or one of the
+    `connected` instances."""
+    for item in _served_by(resource, peer, server, floating):
+        if item.place:
+            yield peer.evidence(item.place, f"{item.host}:{item.port}" if item.port else item.host)
+    for client, item in connected:
+        # A service that uses a server on its own node may do the same on any node that has one.
+        if client is peer or not _listens(peer, item.port):
+            yield client.evidence("ss -tnp", f"a connection to port {item.port} of {item.address}")
 
 
 def _parameter_places(resource: Resource, server: Peer, floating: set[str]) -> Iterator[Span]:
     """Yields the place of the resource if a parameter names `server` as the server of its storage."""
-    interfaces = server.get(Interfaces)
     for agent, parameter in SERVER_PARAMETERS.items():
         if is_agent(resource, agent):
             host = setting_text(resource.param(parameter)).partition(":")[0]
-            has_address = not isinstance(interfaces, Unknown) and interfaces.find_address(
-                parse(host)
-            )
-            if host not in floating and (has_address or host.lower() in server.names):
+            if host not in floating and (
+                _has_address(server, host) or host.lower() in server.names
+            ):
                 yield resource.id_at

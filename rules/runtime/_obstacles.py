@@ -16,6 +16,12 @@ from hadoctor.source import Span
 from hadoctor.thing import node, resources
 
 NOTES_MAX = 5
+_CORRECTIONS = {
+    NeedKind.MEMBERSHIP: "add the user to {}",
+    NeedKind.CERTIFICATE: "replace {} by a valid one",
+    NeedKind.HOST: "correct /etc/hosts or the DNS settings, so that {} resolves",
+    NeedKind.SERVER: "check the route, the firewalls and the server itself, so that {} answers",
+}
 
 
 def by_resource_on(
@@ -71,6 +77,8 @@ def _correction(obstacle: StartObstacle) -> str:
         return f"correct {need.origin}: use the node's own address, or a floating one"
     if need.kind in (NeedKind.USER, NeedKind.GROUP) and need.value:
         return f"give {need.subject} the same ID as on {obstacle.active_node}, and adapt the owner of its local files"
+    if need.kind in _CORRECTIONS:
+        return _CORRECTIONS[need.kind].format(need.subject) + comparison
     if need.lines:
         return f"correct the owner or the mode{comparison}"
     return f"provide {need.subject}{comparison}"

@@ -9,6 +9,9 @@ hadoctor asks the scheduler which node would take over, and compares that node w
 users and their IDs, devices, interfaces, addresses, ports, and the files that parameters, units and configurations
 name. It also runs the service's own test, such as `nginx -t`, in a sandbox. Nothing is started.
 
+The running processes show what else the service needs: its libraries, groups and servers. hadoctor checks these too,
+and the commands that its scripts call, and whether its certificates have expired.
+
 With `--probe` alone there is no node to compare with, so only certain problems are reported.
 
 ## When to ignore it

@@ -226,8 +226,10 @@ def links_down(down):
 
 
 def backend(node):
-    setting = {"name": "proxy_pass", "place": "/etc/nginx/nginx.conf:9", "nodes": [node]}
-    return {"settings": {"nginx": {"settings": [setting]}}}
+    address = f"10.10.0.{node[1]}"
+    server = {"host": node, "port": 9000, "address": address, "place": "/etc/nginx/nginx.conf:9"}
+    ports = [{"address": "*", "port": 9000}]
+    return {"footprints": {"nginx": {"destinations": [server]}}, "ports": ports}
 
 
 @pytest.mark.real

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+
 import pytest
 
 from hadoctor.collect.inputs.pacemaker import from_crm
@@ -12,6 +14,7 @@ from hadoctor.diagnosis.stop import ExaminedCluster, ResourceChange, StopAnswer,
 from hadoctor.diagnosis.stop import plan as stop
 from hadoctor.diagnosis.stop.plan import may_be_printed, plan_stop
 from hadoctor.facts import Facts
+from hadoctor.facts.interfaces import read_interfaces
 from hadoctor.facts.node.cluster import ResourceState
 from hadoctor.facts.node.drbd_status import Drbd, DrbdPeer, DrbdResource
 from hadoctor.facts.node.processes import Process, Stack
@@ -387,6 +390,24 @@ def test_a_failing_stack_is_a_no(ask, row, node):
     answer, severity, condition = row
     on = {node: [finding(severity, shows=condition)]}
     assert ask(cluster(3), "n1", on=on).answer is answer
+
+
+@pytest.mark.parametrize(
+    ("server", "leaving", "answer"),
+    [
+        ("10.0.9.1", "n1", NO),
+        ("10.0.9.1", "n2", YES),
+        ("10.0.9.9", "n1", YES),
+        ("10.0.9.7", "n1", YES),
+    ],
+    ids=["its node leaves", "its node stays", "an arbiter", "a floating address"],
+)
+def test_where_the_connections_of_the_quorum_device_end(ask, server, leaving, answer):
+    own = [{"local": address, "prefixlen": 24} for address in ("10.0.9.1", "10.0.9.7")]
+    shown = json.dumps([{"ifname": "eth0", "addr_info": own}]).encode()
+    on = {"n1": [read_interfaces(Source("ip", shown))], "n2": [Readiness(quorum_server=server)]}
+    crm, votes = "primitive ip IPaddr2 params ip=10.0.9.7\n", running([1, 1], 3, 2, device_votes=1)
+    assert ask(cluster(2), leaving, votes, crm=crm, on=on).answer is answer
 
 
 WEB = "primitive web ocf:pacemaker:Dummy\n"

@@ -1,5 +1,6 @@
 """CLU011 and RUN445 on real configuration files. This machine is first the node alice and then bob."""
 
+import json
 from pathlib import Path
 
 import pytest
@@ -8,13 +9,17 @@ from hadoctor.cli.cluster_input import read_cluster
 from hadoctor.collect.probe import takeover
 from hadoctor.collect.probe.local_cluster import LocalCluster
 from hadoctor.collect.probe.system import System
+from hadoctor.collect.probe.tasks import destinations
 from hadoctor.collect.probe.tasks.setting_digests import digest_settings
 from hadoctor.collect.probe.tasks.tuning import is_tuning
 from hadoctor.facts import Unknown, serialize
+from hadoctor.facts.interfaces import Interfaces, read_interfaces
+from hadoctor.facts.node.footprint import Destination, Footprint
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.readiness import Readiness
+from hadoctor.facts.node.readiness import BoundPort, Need, NeedKind, Readiness
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding
+from hadoctor.source import Source
 from rules.many_nodes import clu011_service_config_differs as clu011
 from rules.many_nodes.run445_service_needs_node import service_needs_node
 from tests.scheduler.why.clusters import cib
@@ -42,6 +47,15 @@ class ThisMachine(System):
     def measure(self, kind):
         return Unknown("it has no network file systems that matter")
 
+    def resolve(self, name):
+        address = {"alice": "10.10.0.1", "bob": "10.10.0.2"}.get(name.partition(".")[0])
+        return (address or "10.10.0.50",)
+
+
+def interfaces(address):
+    shown = [{"ifname": "eth0", "addr_info": [{"local": address, "prefixlen": 24}]}]
+    return read_interfaces(Source("ip -j addr", json.dumps(shown).encode()))
+
 
 def compare(folder, monkeypatch, service, first, second, rule=clu011.service_config_differs):
     """Returns the findings if the nodes append these texts to the files of a service."""
@@ -49,6 +63,10 @@ def compare(folder, monkeypatch, service, first, second, rule=clu011.service_con
     cluster = read_cluster([str(cib(folder, f"primitive app {primitive}", settled=False))])
     (folder / "conf.d").mkdir()
     monkeypatch.setattr(takeover, "TESTS_MAX", 0)
+    # The servers in these files are not this machine's, so no packet may go to them.
+    monkeypatch.setattr(destinations, "knock", lambda endpoints: {})
+    ports = tuple(BoundPort("*", port) for port in (81, 82, 443, 9000))
+    monkeypatch.setattr(takeover, "_bound_ports", lambda _: ports)
     peers = []
     for name, address, added in (("alice", b"10.10.0.1", first), ("bob", b"10.10.0.2", second)):
         own = [name.encode(), address]
@@ -61,7 +79,13 @@ def compare(folder, monkeypatch, service, first, second, rule=clu011.service_con
         assert SECRET not in repr(saved)
         readiness = serialize.load(Readiness, saved)
         assert readiness.settings["app"].settings
-        facts = cluster.facts.with_({Readiness: readiness, Identity: Identity(name)})
+        facts = cluster.facts.with_(
+            {
+                Readiness: readiness,
+                Identity: Identity(name),
+                Interfaces: interfaces(address.decode()),
+            }
+        )
         peer = Peer(name, name, facts, None)
         peer.node = None
         peers.append(peer)
@@ -144,11 +168,46 @@ def test_what_counts_as_a_difference(tmp_path, monkeypatch, service, path, first
         ("proxy_pass http://alice-db;", []),
         ("proxy_pass http://127.0.0.1:9000;", []),
         ("allow 10.10.0.1;", []),
+        ("upstream app {\nserver 10.10.0.1;\n}", ["alice"]),
+        # Nothing listens there.
+        ("proxy_pass http://10.10.0.1:7;", []),
     ],
 )
 def test_a_backend_on_one_node(tmp_path, monkeypatch, text, needed):
     files = {"conf.d/a": text}
     findings = compare(tmp_path, monkeypatch, "nginx", files, files, service_needs_node)
+    assert [name for finding in findings for name in finding.data.needed] == needed
+
+
+CACHE = BoundPort("*", 6379)
+AS_RESOURCE = {"cache": (Need(NeedKind.PORT, "6379", value="0.0.0.0"),)}
+
+
+@pytest.mark.real
+@pytest.mark.parametrize(
+    ("address", "alice", "bob", "needed"),
+    [
+        ("10.10.0.2", {}, {"ports": (CACHE,)}, ["bob"]),
+        ("10.10.0.2", {"ports": (CACHE,)}, {"ports": (CACHE,)}, ["bob"]),
+        ("10.10.0.2", {}, {"ports": (CACHE,), "needs": AS_RESOURCE}, []),
+        ("10.10.0.1", {"ports": (CACHE,)}, {}, ["alice"]),
+        ("10.10.0.1", {"ports": (CACHE,)}, {"ports": (CACHE,)}, []),
+        ("10.10.0.50", {"ports": (CACHE,)}, {"ports": (CACHE,)}, []),
+    ],
+)
+def test_a_connection_that_ends_on_one_node(tmp_path, address, alice, bob, needed):
+    """The service runs on alice, and no file names its server."""
+    cluster = read_cluster([str(cib(tmp_path, "primitive app Dummy", settled=False))])
+    footprints = {"app": Footprint(destinations=(Destination(address, 6379, address),))}
+    nodes = {"10.10.0.1": Readiness("alice", footprints=footprints, **alice)}
+    nodes["10.10.0.2"] = Readiness("bob", **bob)
+    peers = []
+    for own, readiness in nodes.items():
+        name = readiness.node
+        known = {Readiness: readiness, Identity: Identity(name), Interfaces: interfaces(own)}
+        peers.append(Peer(name, name, cluster.facts.with_(known), None))
+        peers[-1].node = None
+    findings = service_needs_node.check(Peers(peers))
     assert [name for finding in findings for name in finding.data.needed] == needed
 
 

@@ -2,7 +2,8 @@
 
 A `Need` is one such requirement: a file, program, unit, account, address, port or passed configuration
 test. Every node lists the needs of all resources. `start_obstacles` then compares a standby with the
-active node, so that a wrong guess about a need raises no alarm."""
+active node, so that a wrong guess about a need raises no alarm. `footprints` adds what the processes and
+scripts of a service show."""
 
 from __future__ import annotations
 
@@ -20,6 +21,7 @@ from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.config_tests import CONFIG_ERROR, service_test
 from hadoctor.collect.probe.declarations import Probe
 from hadoctor.collect.probe.failed_queries import best_effort
+from hadoctor.collect.probe.footprints import parameter_lines, shares_files, with_services_inspected
 from hadoctor.collect.probe.local_cluster import LocalCluster, local_cluster
 from hadoctor.collect.probe.routes.interfaces import own_interfaces
 from hadoctor.collect.probe.tasks.config_settings import ConfigSetting, read_settings
@@ -34,6 +36,7 @@ from hadoctor.collect.probe.tasks.paths import (
     inspect_paths,
     is_below,
 )
+from hadoctor.collect.probe.tasks.service_sources import ServiceQuestion
 from hadoctor.collect.probe.tasks.setting_digests import (
     ComparedFiles,
     digest_settings,
@@ -186,7 +189,6 @@ class _NodeInspector:
             for name in path.alternatives
         )
         accounts = self._accounts(settings)
-        bound = _bound_ports(best_effort(self.world))
         needs = {
             resource: [
                 *_unit_needs(resource, settings[resource]),
@@ -194,7 +196,11 @@ class _NodeInspector:
                 *map(self._judge_path, paths[resource]),
                 *self._occupied_path(resource),
                 *self._addresses(settings[resource]),
-                *self._ports(resource, settings[resource], bound),
+                *(
+                    Need(NeedKind.PORT, port, place)
+                    for key, port, place in settings[resource]
+                    if key == "port"
+                ),
             ]
             for resource in self.resources
         }
@@ -209,9 +215,38 @@ class _NodeInspector:
         for number, resource in enumerate(tested):
             needs[resource].append(tests[number] if number < TESTS_MAX else skipped)
         by_id = {resource.id: tuple(dict.fromkeys(own)) for resource, own in needs.items()}
-        ports = tuple(port for port, _ in bound)
+        ports = _bound_ports(best_effort(self.world))
         compared = self._compared_settings(configs, settings)
-        return Readiness(self.node, by_id, ports, compared, self._mount_users(units.values()))
+        users = self._mount_users(units.values())
+        questions = [self._question(resource, configs[resource]) for resource in self._programs]
+        named = Readiness(self.node, by_id, ports, compared, users)._replace(
+            hidden_folders=tuple(self.hidden_folders)
+        )
+        return with_services_inspected(self.world, self.pacemaker, named, questions, _VOLATILE)
+
+    @property
+    def _programs(self) -> Iterator[Resource]:
+        """Yields the resources that may have processes of their own. Addresses and kernel services have
+        only helpers, which come and go."""
+        for resource in self.resources:
+            if not (is_address(resource) or is_agent(resource, "ocf:heartbeat:nfsserver")):
+                yield resource
+
+    def _question(self, resource: Resource, config: str) -> ServiceQuestion:
+        entry, unit = self.entries[resource], _unit(resource)
+        is_catalogued = bool(resource.agent and catalogue_entry(resource.agent.name))
+        names = entry.processes or map(posixpath.basename, entry.binary)
+        return ServiceQuestion(
+            resource.id,
+            resource.id in self.running,
+            unit,
+            "" if resource.agent_metadata or is_catalogued else _agent_path(resource),
+            config,
+            [] if unit else parameter_lines(resource),
+            [name[:PROCESS_NAME_MAX] for name in names],
+            is_catalogued,
+            shares_files(self.pacemaker, resource),
+        )
 
     def _mount_users(self, units: Iterable[str]) -> dict[str, tuple[str, ...]]:
         """Returns what keeps each mounted file system busy, if its agent may not end other processes."""
@@ -420,12 +455,11 @@ class _NodeInspector:
             if id_ is None:
                 return need._replace(problem="is missing")
             # The number only matters for files that move between the nodes.
-            before = prerequisites(self.pacemaker, resource)
-            shares_files = any(is_agent(other, "ocf:heartbeat:Filesystem") for other in before)
+            is_shared = shares_files(self.pacemaker, resource)
             # A user that only a configuration names, as for the workers of a web server, may own no such
             # files.
             is_own = need.name in self.entries[resource].user or need.origin == _GROUP_PARAMETER
-            return need._replace(value=str(id_) if shares_files and is_own else "")
+            return need._replace(value=str(id_) if is_shared and is_own else "")
 
         return {
             resource: [judged(resource, need) for need in needs]
@@ -460,33 +494,6 @@ class _NodeInspector:
             if best_effort(self.world).read(sysctl, 8) == b"0\n":
                 problem = "is missing" if own.isdisjoint({*readings, str(address)}) else ""
                 yield Need(NeedKind.ADDRESS, text, place, problem)
-
-    def _ports(
-        self, resource: Resource, settings: list[ConfigSetting], bound: list[tuple[BoundPort, str]]
-    ) -> Iterator[Need]:
-        """Yields the ports that a service's configuration names, and those on which it listens. The latter
-        have an address."""
-        yield from (
-            Need(NeedKind.PORT, port, place) for key, port, place in settings if key == "port"
-        )
-        if resource.id not in self.running:
-            return
-        entry = self.entries[resource]
-        programs = entry.processes or map(posixpath.basename, entry.binary)
-        names = {name[:PROCESS_NAME_MAX] for name in programs}
-        main = [f"pid={setting.value}," for setting in settings if setting.keyword == "mainpid"]
-        own = [
-            port
-            for port, line in bound
-            if port.process in names or any(pid in line for pid in main)
-        ]
-        configured = [port for port in own if str(port.port) in entry.ports and entry.user]
-        # The processes of two resources with the same program cannot be told apart by their names.
-        is_ambiguous = sum(other.name == entry.name for other in self.entries.values()) > 1
-        if is_ambiguous and not configured:
-            return
-        for port in configured or own:
-            yield Need(NeedKind.PORT, str(port.port), entry.name, value=port.address)
 
     def _test(self, resource: Resource, needs: list[Need], settings: list[ConfigSetting]) -> Need:
         entry = self.entries[resource]
@@ -638,16 +645,12 @@ def _provided_folders(pacemaker: Pacemaker) -> Iterator[str]:
             )
 
 
-def _bound_ports(world: World) -> list[tuple[BoundPort, str]]:
-    """Returns the listening TCP ports, each with its line in the output of ss."""
+def _bound_ports(world: World) -> tuple[BoundPort, ...]:
+    """Returns the listening TCP ports."""
     result = run_checked(world, "ss", "-H", "-l", "-t", "-n", "-p", required_text=":")
     lines = [] if isinstance(result, Unknown) else result.out.splitlines()[:2000]
-    matches = ((_LISTENER.match(line.split(None, 3)[-1].strip()), line) for line in lines if line)
-    return [
-        (BoundPort(match[1], int(match[2]), match[3] or ""), line)
-        for match, line in matches
-        if match
-    ]
+    matches = (_LISTENER.match(line.split(None, 3)[-1].strip()) for line in lines if line)
+    return tuple(BoundPort(match[1], int(match[2]), match[3] or "") for match in matches if match)
 
 
 PROBES = (Probe(Readiness, "needs of the services", readiness, is_intrusive=True),)

@@ -1,5 +1,5 @@
 """Collects facts from all nodes of a cluster at once. Each node has its own thread, so none waits for
-another.
+another. Only then are the nodes asked whether they have what the services use on the others.
 
 To save time, the probes are imported while the first agent starts."""
 
@@ -8,8 +8,9 @@ from __future__ import annotations
 import os
 import threading
 import time
-from collections.abc import Callable, Sequence
-from concurrent.futures import Future
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import contextmanager
 from functools import cache, partial
 from queue import SimpleQueue
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
@@ -26,6 +27,7 @@ from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 
 if TYPE_CHECKING:
     from hadoctor.collect.inputs.snapshot import NodeSnapshot
+    from hadoctor.collect.remote.connection import Connection
     from hadoctor.collect.remote.nodelist import NodelistEntry, ReachedHost
     from hadoctor.collect.remote.world import RemoteWorld
 
@@ -124,6 +126,8 @@ class _Surveyor:
         self._hosts: dict[ReachedHost, str] = {}
         """The name that `_name` has reserved for each host."""
         self._node_results: list[NodeResult] = []
+        self._worlds: dict[str, RemoteWorld] = {}
+        """The nodes that were probed, by name. Their connections stay open until `_finish`."""
         self._failed: dict[str, ConnectionLostError] = {}
         self._started = self._ended = 0
         """How many threads for nodes have started, and how many have ended."""
@@ -143,6 +147,7 @@ class _Surveyor:
             meanwhile()
             while self._ended < self._started:
                 self._calls.get()()
+            self._node_results = self._finish()
         finally:
             self._connections.close()
         if self._node_results and not self._entries and len(self._start_routes) == 1:
@@ -165,6 +170,32 @@ class _Surveyor:
             tuple(sorted(unreachable, key=position)),
             time.monotonic() - start,
         )
+
+    def _finish(self) -> list[NodeResult]:
+        """Lets each node check the footprints of the services on all nodes, and closes its connection."""
+        from hadoctor.collect.probe.footprints import measured_footprints, with_footprints_checked
+        from hadoctor.facts.node.readiness import Readiness
+
+        examined = {
+            result.name: readiness
+            for result in self._node_results
+            if isinstance(readiness := result.node.facts.get(Readiness), Readiness)
+        }
+        footprints = measured_footprints(examined.values())
+
+        def finish(result: NodeResult) -> NodeResult:
+            world, facts = self._worlds[result.name], dict(result.node.facts)
+            with world.connection:
+                if readiness := examined.get(result.name):
+                    facts[Readiness] = with_footprints_checked(world, readiness, footprints)
+            return result._replace(node=result.node._replace(facts=facts))
+
+        # Leaving the pool's `with` would wait for the nodes even after Ctrl-C.
+        pool = ThreadPoolExecutor(MAX_PARALLEL_NODES)
+        try:
+            return [*pool.map(finish, self._node_results)]
+        finally:
+            pool.shutdown(wait=False)
 
     def _start(self, name: str, work: Callable[[], NodeResult | None]) -> None:
         """Runs `work` for the node `name` in a new thread, and queues `_end` for its result."""
@@ -228,9 +259,19 @@ class _Surveyor:
         self._calls.put(lambda: result.set_result(function(*arguments)))
         return result.result()
 
+    @contextmanager
+    def _reach(self, routes: Sequence[SshRoute]) -> Iterator[Connection]:
+        """Connects to a node. Closes the connection afterwards, unless the node was probed."""
+        connection = self._connections.reach(routes)
+        try:
+            yield connection
+        finally:
+            if all(world.connection is not connection for world in [*self._worlds.values()]):
+                connection.close()
+
     def _probe_first(self, route: SshRoute) -> NodeResult | None:
         """Probes a node that the survey starts with, and reports its nodelist."""
-        with self._connections.reach([route]) as connection:
+        with self._reach([route]) as connection:
             from hadoctor.collect.remote.nodelist import identify_host, read_nodelist
             from hadoctor.collect.remote.world import RemoteWorld
 
@@ -258,7 +299,7 @@ class _Surveyor:
             [self._known[entry.name]] if entry.name in self._known else _routes_to(entry, route)
         )
         while True:
-            with self._connections.reach(routes) as connection:
+            with self._reach(routes) as connection:
                 world = RemoteWorld(connection)
                 reached = identify_host(world)
                 wrong_host = _describe_wrong_host(reached, entry, listed, first_host.cluster)
@@ -286,6 +327,7 @@ class _Surveyor:
         # Incomplete facts would look like a node on which many programs are broken.
         if world.connection.lost is not None:
             raise world.connection.lost
+        self._worlds[name] = world
         facts = {**node.facts, ClockOffset: world.offset._replace(reference=self._reference)}
         return NodeResult(name, node._replace(facts=facts), world.connection.route, world.python)
 

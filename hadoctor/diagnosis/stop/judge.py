@@ -15,7 +15,12 @@ from hadoctor.diagnosis.reboot import Reboot, predict_reboot
 from hadoctor.diagnosis.stop import ExaminedCluster, ResourceChange, StopPlan
 from hadoctor.diagnosis.stop.fencing import fencing_faults, lost_fencing
 from hadoctor.diagnosis.stop.preconditions import why_unfit_for_test, why_unpredictable
-from hadoctor.diagnosis.stop.takeover import TakeoverJudge, added_nodes, message_with_ignore_hint
+from hadoctor.diagnosis.stop.takeover import (
+    TakeoverJudge,
+    added_nodes,
+    message_with_ignore_hint,
+    quorum_server,
+)
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.drbd_status import Drbd
 from hadoctor.facts.node.readiness import NeedKind, Readiness
@@ -80,7 +85,8 @@ class _StopJudge:
         self.online = [node.name for node in self.members if node.online]
         self.staying = [name for name in self.online if name not in leaving]
         in_corosync = corosync_members(cluster.situation.cib)
-        self.quorum = quorum_after_stop(cluster.facts, self.state, leaving, in_corosync)
+        server = quorum_server(cluster)
+        self.quorum = quorum_after_stop(cluster.facts, self.state, leaving, in_corosync, server)
         self.ignores_quorum = self._property("no-quorum-policy") == "ignore"
         # An unknown quorum is simulated as kept: what goes wrong even then is a certain no.
         self.keeps_running = (

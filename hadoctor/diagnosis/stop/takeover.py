@@ -22,9 +22,9 @@ from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.node.readiness import Need, NeedKind, Readiness
 from hadoctor.facts.node.replication import POSTGRESQL_KINDS, ReplicaReports, Replications
 from hadoctor.facts.node.running_services import RunningServices
-from hadoctor.facts.node.start_obstacles import start_obstacles
+from hadoctor.facts.node.start_obstacles import serving_obstacles, start_obstacles
 from hadoctor.finding import Reported, Severity
-from hadoctor.model.address import IpLiteral
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.phrase import listed
@@ -87,7 +87,8 @@ class TakeoverJudge:
     def _check_placement(self, id_: str, restarts: bool) -> ResourceChange | None:
         old, new = self.before[id_], self.after.get(id_, ActiveNodes())
         if old.promoted and (promoted := added_nodes(old.promoted, new.promoted)):
-            return self._check_replicas(self._check_nodes(ResourceChange(id_, "promote", promoted)))
+            change = self._check_nodes(ResourceChange(id_, "promote", promoted))
+            return self._check_replicas(self._check_serving(change, old.promoted[0], promoted))
         if gained := added_nodes(old.nodes, new.nodes):
             return self._check_nodes(ResourceChange(id_, "move", gained))
         if restarts:
@@ -100,8 +101,24 @@ class TakeoverJudge:
         change = ResourceChange(id_, "continue", new.nodes, obstacles)
         # Its clients follow the addresses that move, and then reach another instance.
         reached = [name for name in new.nodes if self._gains_resources(name) and not new.promoted]
-        compared = (*added_nodes(new.nodes, old.nodes), *reached)
-        return self._check_settings(change, compared) if reached else change
+        left = added_nodes(new.nodes, old.nodes)
+        change = self._check_serving(change, left[0], reached)
+        return self._check_settings(change, (*left, *reached)) if reached else change
+
+    def _check_serving(
+        self, change: ResourceChange, source: str, targets: Sequence[str]
+    ) -> ResourceChange:
+        """Returns a change with what keeps running instances from serving the clients of `source`."""
+        id_, active = change.resource, self.node(source).fact(Readiness)
+        obstacles = [*change.obstacles]
+        for name in targets:
+            unmet = serving_obstacles(
+                id_, self.node(name).fact(Readiness), active, promotes=change.action == "promote"
+            )
+            if obstacle := next(unmet, None):
+                why = f"{name} cannot take over '{id_}': {obstacle.need.description}"
+                obstacles.append(Objection(Risk.TAKEOVER, id_, why))
+        return change._replace(obstacles=tuple(dict.fromkeys(obstacles)))
 
     def _gains_resources(self, name: str) -> bool:
         return any(
@@ -303,6 +320,18 @@ class TakeoverJudge:
             if why := self.unfit_replicas.get((id_, name)):
                 text = f"the replica of '{id_}' on {name} cannot take over: {why}"
                 yield Objection(Risk.REPLICA, id_, text)
+
+
+def quorum_server(cluster: ExaminedCluster) -> str:
+    """Returns the node on which the connections of the quorum device end, or an empty string. A server at a
+    floating address moves, and so belongs to no node."""
+    nodes = cluster.nodes.values()
+    servers = {parse((node.fact(Readiness) or Readiness()).quorum_server) for node in nodes}
+    servers -= {address.literal for address in floating_addresses(cluster.situation.pacemaker)}
+    for node in nodes:
+        if (interfaces := node.fact(Interfaces)) and any(map(interfaces.find_address, servers)):
+            return node.name
+    return ""
 
 
 def named_resources(reported: Reported) -> set[str]:

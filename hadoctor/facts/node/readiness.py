@@ -7,6 +7,7 @@ from enum import Enum
 from typing import NamedTuple
 
 from hadoctor.facts.compared import ignored_when_comparing_snapshots
+from hadoctor.facts.node.footprint import Footprint
 from hadoctor.facts.stored_names import stored_as
 
 
@@ -17,13 +18,28 @@ class NeedKind(Enum):
     """The resource's own OCF agent or unit."""
     UNIT = "unit"
     PROGRAM = "program"
+    COMMAND = "command"
+    """A program that its agent, unit or script calls."""
+    LIBRARY = "library"
+    """A shared library that one of its programs is linked with."""
+    MODULE = "module"
+    """Code that it loads while it runs: a plug-in, a Python module, or a file that a script includes."""
     USER = "user"
     GROUP = "group"
+    MEMBERSHIP = "membership"
+    """A further group of its user."""
     DEVICE = "device"
     INTERFACE = "interface"
     FILE = "file"
+    ACCESS = "access"
+    """The right to open a file that it has open on the active node."""
+    CERTIFICATE = "certificate"
     ADDRESS = "address"
     PORT = "port"
+    HOST = "host"
+    """The name of a server, which must resolve."""
+    SERVER = "server"
+    """A server outside the cluster's control, at an address or a unix socket."""
     TEST = "test"
     """The service's own test of its configuration."""
     REPLICA = "replica"
@@ -58,8 +74,10 @@ class Need(NamedTuple):
     @property
     def subject(self) -> str:
         """Returns what messages call the need, such as "the user www-data"."""
-        if self.kind is NeedKind.FILE:
+        if self.kind in (NeedKind.FILE, NeedKind.ACCESS):
             return self.name
+        if self.kind is NeedKind.MEMBERSHIP:
+            return f"the group {self.name}"
         return f"the {self.kind.value} {self.name.removeprefix('/sys/class/net/')}"
 
     @property
@@ -102,10 +120,10 @@ class ComparedSetting(NamedTuple):
     """The same with placeholders for all IP addresses, and for the names of the nodes."""
     addresses: tuple[str, ...] = ()
     """The digests of those addresses."""
-    nodes: tuple[str, ...] = ()
-    """The names of the nodes that it gives as the host of a URL, or with a port; in lower case."""
     is_tuning: bool = False
     """Whether it only affects speed, capacity or logging, and leaves room for ordinary requests."""
+    nodes: tuple[str, ...] = ()
+    """Only in the facts of release 0.3: the nodes that it names as a server."""
 
 
 @ignored_when_comparing_snapshots
@@ -134,3 +152,9 @@ class Readiness(NamedTuple):
     """The settings by the ID of the primitive."""
     mount_users: Mapping[str, tuple[str, ...]] = {}
     """By the ID of a mounted Filesystem without force_unmount: what uses it outside the cluster."""
+    footprints: Mapping[str, Footprint] = {}
+    """What each primitive uses on this node."""
+    hidden_folders: tuple[str, ...] = ()
+    """The folders that were not looked into: the cluster mounts them, or any access to them can hang."""
+    quorum_server: str = ""
+    """The address to which the daemon of the quorum device is connected."""

@@ -9,6 +9,11 @@ from typing import NamedTuple
 from hadoctor.facts.node.readiness import BoundPort, Need, NeedKind, Readiness
 from hadoctor.facts.stored_names import stored_as
 
+_SERVING_KINDS = (NeedKind.CERTIFICATE, NeedKind.HOST, NeedKind.SERVER)
+_CALLED_KINDS = (NeedKind.COMMAND, NeedKind.MODULE)
+_PROVEN_KINDS = (*_CALLED_KINDS, NeedKind.HOST, NeedKind.SERVER)
+"""The kinds of needs that only count if the active node has them."""
+
 
 @stored_as(active_node="active")
 class StartObstacle(NamedTuple):
@@ -52,6 +57,8 @@ def start_obstacles(
         # missing file is ignored if the service's own test of its configuration passes.
         if test_passes and need.kind is NeedKind.FILE and (need.kind, need.name) not in on_active:
             differs = False
+        if need.kind in _PROVEN_KINDS and (need.kind, need.name) not in on_active:
+            differs = False
         # If the active node shows the same error and the resource runs there, the error is not certain to
         # prevent a start.
         certain = need.prevents_start and not (other.why_unchecked and other.lines == need.lines)
@@ -81,6 +88,19 @@ def start_obstacles(
     unique = {obstacle.need.name: obstacle for obstacle in reversed(obstacles)}
     kept = (obstacle for obstacle in obstacles if unique[obstacle.need.name] is obstacle)
     yield from sorted(kept, key=lambda obstacle: list(NeedKind).index(obstacle.need.kind))
+
+
+def serving_obstacles(
+    resource: str, target: Readiness | None, active: Readiness | None, *, promotes: bool
+) -> Iterator[StartObstacle]:
+    """Yields what keeps an instance that already runs on a node from serving the clients of the `active`
+    one. A replica may not have called or loaded all that a primary needs."""
+    if target is None or active is None:
+        return
+    kinds = (*_SERVING_KINDS, *_CALLED_KINDS) if promotes else _SERVING_KINDS
+    for obstacle in start_obstacles(resource, target, active):
+        if obstacle.need.kind in kinds and obstacle.need.problem:
+            yield obstacle
 
 
 def _port_problems(

@@ -82,7 +82,7 @@ class ServiceEntry(NamedTuple):
     per_node: tuple[str, ...] = ()
     repeatable: tuple[str, ...] = ()
     backends: tuple[str, ...] = ()
-    """Patterns for the compared settings that name a server to which it passes requests."""
+    """Unused, but still accepted in a site's file. The servers of a service are now found without it."""
     replication: str = ""
     attributes: tuple[str, ...] = ()
     """Patterns for the node attributes and cluster properties that the agent writes."""

@@ -16,7 +16,7 @@ from hadoctor.facts.node.failover import (
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.facts.node.readiness import Need, NeedKind, Readiness
 from hadoctor.facts.node.replication import DataCopy, Replications
-from hadoctor.facts.node.start_obstacles import StartObstacle, start_obstacles
+from hadoctor.facts.node.start_obstacles import StartObstacle, serving_obstacles, start_obstacles
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.bans import make_exclusion_test
@@ -117,6 +117,7 @@ class _TakeoverChecker:
                 if why := self.replications[resource].why_not_promotable(node):
                     need = Need(NeedKind.REPLICA, resource, problem=why)
                     obstacles.append(StartObstacle(resource, node, need))
+                obstacles += self._serving_obstacles(resource, node, lost, promotes=True)
             elif node not in self.readiness or resource not in self.readiness[node].needs:
                 unchecked.append(f"'{resource}' would move to {node}, which was not examined")
             else:
@@ -127,6 +128,11 @@ class _TakeoverChecker:
                         )
                     else:
                         obstacles.append(obstacle)
+        # The clients of a clone follow the resources that move, and then reach another instance.
+        for node in dict.fromkeys(target.node for target in targets):
+            for resource, place in self.now.items():
+                if {lost, node} <= {*place.nodes} and not place.promoted:
+                    obstacles += self._serving_obstacles(resource, node, lost, promotes=False)
         return Failover(lost, tuple(targets), tuple(down), tuple(obstacles), tuple(unchecked))
 
     def _targets(self, loss: Loss) -> Iterator[TakeoverTarget]:
@@ -146,6 +152,12 @@ class _TakeoverChecker:
         # to prevent a start count.
         active = (self.readiness.get(name) for name in running if node not in running)
         return start_obstacles(resource, self.readiness[node], next(filter(None, active), None))
+
+    def _serving_obstacles(
+        self, resource: str, node: str, lost: str, *, promotes: bool
+    ) -> Iterator[StartObstacle]:
+        target, active = self.readiness.get(node), self.readiness.get(lost)
+        return serving_obstacles(resource, target, active, promotes=promotes)
 
     def restarts(self) -> Iterator[StartObstacle]:
         """Yields what would keep resources from starting again on the nodes where they run or have

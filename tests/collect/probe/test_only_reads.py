@@ -105,7 +105,7 @@ def test_probes_reach_the_machine_through_the_world_only() -> None:
     # These are the World of this machine, and what it runs on the node.
     behind_the_world = """
         capture client icmp local_releases outage/pollers packets process_list programs psutil_queries system
-        tasks/processes tasks/redis tasks/sandbox
+        tasks/destinations tasks/local_files tasks/processes tasks/redis tasks/sandbox
     """.split()
     exempt = {folder / f"{name}.py" for name in behind_the_world}
     modules = set(folder.rglob("*.py"))

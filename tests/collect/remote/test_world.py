@@ -15,6 +15,8 @@ from hadoctor.collect.probe.tasks.excerpts import file_excerpts
 from hadoctor.collect.probe.tasks.old_logs import read_old_logs
 from hadoctor.collect.probe.tasks.recent_logs import LogExcerpt, read_log_file
 from hadoctor.collect.probe.tasks.resolver import timed_resolve
+from hadoctor.collect.probe.tasks.service_needs import check_footprints, inspect_services
+from hadoctor.collect.probe.tasks.service_sources import ServiceQuestion
 from hadoctor.collect.probe.tasks.sudo import refused_by_sudo
 from hadoctor.collect.probe.world import SIZE_MAX, Mounts, ProcessorTimes
 from hadoctor.collect.remote import route
@@ -125,3 +127,18 @@ def test_a_large_answer_among_small_ones(far, tmp_path):
     (tmp_path / "small").write_bytes(b"x")
     found = far.each(far.read, [f"{tmp_path}/large", *[f"{tmp_path}/small"] * 200])
     assert list(map(len, found)) == [SIZE_MAX, *[1] * 200]
+
+
+def test_the_footprint_of_a_service(far, tmp_path):
+    agent = tmp_path / "agent"
+    agent.write_text('#!/bin/sh\nTOOL=sed\n"$TOOL" 1d\n')
+    question = tuple(ServiceQuestion("far-app", is_running=True, script=str(agent)))
+    variables = {"OCF_RESOURCE_INSTANCE": "far-app"}
+    with subprocess.Popen(["/bin/cat"], stdin=subprocess.PIPE, env=variables):
+        asked = [question], [], [], [], False
+        inspected = far.on_node(inspect_services, *asked)
+        assert inspected == inspect_services(Machine(), *asked)
+    assert ("command", "sed") in [need[:2] for need in inspected.needs["far-app"]]
+    missing = {"app": [[["/no/such/program", ""]]]}
+    (need,) = far.on_node(check_footprints, missing, [])["app"]
+    assert (need.name, need.problem) == ("/no/such/program", "is missing")

@@ -2,7 +2,7 @@
 scheduler, and the needs from the real files of this machine."""
 
 import socket
-from pathlib import Path
+import subprocess
 
 import pytest
 
@@ -11,6 +11,7 @@ from hadoctor.collect.probe import takeover
 from hadoctor.collect.probe.local_cluster import LocalCluster
 from hadoctor.collect.probe.system import System
 from hadoctor.collect.probe.takeover import _NodeInspector
+from hadoctor.collect.probe.tasks import resource_processes
 from hadoctor.facts import Unknown, serialize
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.failover import OutageCause
@@ -142,18 +143,22 @@ def test_a_port_in_use(used, wanted, blocks):
 
 
 @pytest.mark.real
-def test_a_port_that_the_standby_does_not_configure(files):
-    """This process listens in place of the service."""
-    program = Path("/proc/self/comm").read_text().strip()
+def test_a_port_that_the_standby_does_not_configure(files, monkeypatch):
+    monkeypatch.setattr(resource_processes, "unit_of", lambda _: "")
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = str(server.getsockname()[1])
+        variables = {"OCF_RESOURCE_INSTANCE": "app"}
+        service = subprocess.Popen(
+            ["/bin/cat"], stdin=subprocess.PIPE, env=variables, pass_fds=[server.fileno()]
+        )
+    with service:
         (files / "app.conf").write_text(f"listen {port};\n")
 
         def on_bob():
-            server.close()
+            service.communicate()
             (files / "app.conf").write_text("listen 1;\n")
 
-        text = f"primitive app anything params binfile=/bin/{program} config={{0}}/app.conf; {HOME}"
+        text = f"primitive app anything params binfile=/bin/cat config={{0}}/app.conf; {HOME}"
         (obstacle,) = failover(files, text, on_bob).obstacles
     assert obstacle.need[:3] == (NeedKind.PORT, port, f"{files}/app.conf:1")
 

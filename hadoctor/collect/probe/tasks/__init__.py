@@ -7,6 +7,9 @@ against the return type of the task. This package also runs under Python 3.6.
 * `changed_files`, `change_times` and `cib_backups` find what has changed. `redaction` hides secrets in any
   line.
 * `web_ports` finds where a web server or proxy speaks HTTP.
+* `service_needs` finds what services use, and whether the node has it. `resource_processes` and
+  `process_footprint` read /proc, `service_sources` and `script_calls` read units and scripts, `libraries`
+  follows programs, and `destinations` tries servers. `local_files` looks up files for them.
 * `digests` and `excerpts` reduce files to what may leave the node.
 * `redis`, `mysql`, `sudo`, `resolver`, `units` and `processes` each ask one program, or the kernel.
 * `paths`, `config_settings`, `setting_digests`, `unit_arguments`, `tester` and `sandbox` find out
@@ -29,6 +32,7 @@ from hadoctor.collect.probe.tasks.recent_logs import read_audit_log, read_journa
 from hadoctor.collect.probe.tasks.redis import redis_min_replicas, redis_replication
 from hadoctor.collect.probe.tasks.refusals import read_refusal, redis_refusal
 from hadoctor.collect.probe.tasks.resolver import timed_resolve
+from hadoctor.collect.probe.tasks.service_needs import check_footprints, inspect_services
 from hadoctor.collect.probe.tasks.setting_digests import digest_settings
 from hadoctor.collect.probe.tasks.sudo import refused_by_sudo
 from hadoctor.collect.probe.tasks.tester import run_config_test
@@ -66,6 +70,8 @@ TAKEOVER_TASKS = (
     digest_settings,
     read_units,
     run_config_test,
+    inspect_services,
+    check_footprints,
 )
 """The tasks that find out whether a service could start on a node, without starting it."""
 

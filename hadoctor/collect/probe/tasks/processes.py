@@ -31,13 +31,17 @@ class ServiceProcesses(NamedTuple):
     listeners: tuple[Listener, ...]
 
 
-class _Process(NamedTuple):
+class Process(NamedTuple):
+    """A process of this node."""
+
     started: float
     """In seconds since the boot."""
     pid: str
     name: str
     state: str
     groups: str
+    """Its control groups, as in /proc."""
+    parent: str
 
 
 def service_processes(world: World, services: list[Any]) -> tuple[ServiceProcesses, ...] | Unknown:
@@ -49,7 +53,9 @@ def service_processes(world: World, services: list[Any]) -> tuple[ServiceProcess
     if isinstance(uptime, Unknown):
         return uptime
     with_groups = any(group for group, _, _ in services)
-    processes = sorted(filter(None, (_process(pid, with_groups) for pid in pids if pid.isdigit())))
+    processes = sorted(
+        filter(None, (read_process(pid, with_groups) for pid in pids if pid.isdigit()))
+    )
     sockets = dict(listening_sockets(world))
     results = []
     for group, names, ports in services:
@@ -59,7 +65,7 @@ def service_processes(world: World, services: list[Any]) -> tuple[ServiceProcess
             if process.name in names
             or (group and re.search(re.escape(group) + "[/\n]", process.groups))
         ]
-        inodes = {inode for process in own[:PROCESSES_MAX] for inode in _socket_inodes(process.pid)}
+        inodes = {inode for process in own[:PROCESSES_MAX] for inode in socket_inodes(process.pid)}
         listeners = {
             listener
             for inode, listener in sockets.items()
@@ -76,7 +82,8 @@ def service_processes(world: World, services: list[Any]) -> tuple[ServiceProcess
     return tuple(results)
 
 
-def _process(pid: str, with_groups: bool) -> _Process | None:
+def read_process(pid: str, with_groups: bool) -> Process | None:
+    """Returns a process; None if it has ended."""
     try:
         with open(f"/proc/{pid}/stat", errors="replace") as stream:
             name, _, rest = stream.read().partition("(")[2].rpartition(") ")
@@ -90,40 +97,81 @@ def _process(pid: str, with_groups: bool) -> _Process | None:
     fields = rest.split()
     if len(fields) < 20 or fields[0] == "Z":
         return None
-    return _Process(int(fields[19]) / os.sysconf("SC_CLK_TCK"), pid, name, fields[0], groups)
+    return Process(
+        int(fields[19]) / os.sysconf("SC_CLK_TCK"), pid, name, fields[0], groups, fields[1]
+    )
 
 
-def _socket_inodes(pid: str) -> Iterator[str]:
+def process_file(pid: str, name: str) -> str:
+    """Returns a file in the folder of a process in /proc; empty if the process has ended."""
     try:
-        descriptors = sorted(map(int, os.listdir(f"/proc/{pid}/fd")))[:DESCRIPTORS_MAX]
+        with open(f"/proc/{pid}/{name}", "rb") as stream:
+            return stream.read(SOCKET_TABLE_BYTES).decode("utf-8", "replace")
     except OSError:
-        return
-    for descriptor in descriptors:
-        try:
-            target = os.readlink(f"/proc/{pid}/fd/{descriptor}")
-        except OSError:
-            continue
-        if target.startswith("socket:["):
-            yield target[8:-1]
+        return ""
+
+
+def process_link(pid: str, name: str) -> str:
+    """Returns the target of a link in the folder of a process in /proc; empty if it is gone."""
+    try:
+        return os.readlink(f"/proc/{pid}/{name}")
+    except OSError:
+        return ""
+
+
+def descriptors(pid: str) -> dict[int, str]:
+    """Returns what a process has open, by the number of the file descriptor."""
+    try:
+        numbers = sorted(map(int, os.listdir(f"/proc/{pid}/fd")))[:DESCRIPTORS_MAX]
+    except OSError:
+        return {}
+    return {number: process_link(pid, f"fd/{number}") for number in numbers}
+
+
+def socket_inodes(pid: str) -> set[str]:
+    return {target[8:-1] for target in descriptors(pid).values() if target.startswith("socket:[")}
+
+
+def _socket_table(world: World, table: str) -> Iterator[list[str]]:
+    """Yields the fields of each socket of a protocol. See proc_net(5)."""
+    data = world.read(f"/proc/net/{table}", SOCKET_TABLE_BYTES)
+    lines = [] if isinstance(data, Unknown) else data.decode("latin-1").split("\n")[1:-1]
+    return map(str.split, lines)
+
+
+def _endpoint(field: str) -> tuple[str, int]:
+    number, _, port = field.partition(":")
+    words = (int(number[at : at + 8], 16) for at in range(0, len(number), 8))
+    packed = b"".join(word.to_bytes(4, sys.byteorder) for word in words)
+    family = socket.AF_INET if len(packed) == 4 else socket.AF_INET6
+    return socket.inet_ntop(family, packed), int(port, 16)
 
 
 def listening_sockets(world: World) -> Iterator[tuple[str, Listener]]:
-    """Yields the sockets that wait for clients, by their inode. See proc_net(5)."""
-    for table in ("tcp", "tcp6", "udp", "udp6", "unix"):
-        data = world.read(f"/proc/net/{table}", SOCKET_TABLE_BYTES)
-        lines = [] if isinstance(data, Unknown) else data.decode("latin-1").split("\n")[1:-1]
-        for fields in map(str.split, lines):
-            if table == "unix":
-                # This flag (__SO_ACCEPTCON) marks a listening socket.
-                if fields[3:4] == ["00010000"]:
-                    yield fields[6], Listener("unix", "", 0)
+    """Yields the sockets that wait for clients, by their inode."""
+    for table in ("tcp", "tcp6", "udp", "udp6"):
+        for fields in _socket_table(world, table):
             # The state 0A is LISTEN, and 07 is that of a UDP socket without a peer.
-            elif fields[3:4] == ["0A" if table.startswith("tcp") else "07"]:
-                number, _, port = fields[1].partition(":")
-                words = (int(number[at : at + 8], 16) for at in range(0, len(number), 8))
-                packed = b"".join(word.to_bytes(4, sys.byteorder) for word in words)
-                family = socket.AF_INET6 if table.endswith("6") else socket.AF_INET
-                yield (
-                    fields[9],
-                    Listener(table[:3], socket.inet_ntop(family, packed), int(port, 16)),
+            if fields[3:4] == ["0A" if table.startswith("tcp") else "07"]:
+                yield fields[9], Listener(table[:3], *_endpoint(fields[1]))
+    yield from ((inode, Listener("unix", "", 0)) for inode in unix_listeners(world))
+
+
+def unix_listeners(world: World) -> dict[str, str]:
+    """Returns the paths of the listening unix sockets, by their inode."""
+    # This flag (__SO_ACCEPTCON) marks a listening socket.
+    table = (fields for fields in _socket_table(world, "unix") if fields[3:4] == ["00010000"])
+    return {fields[6]: " ".join(fields[7:]) for fields in table}
+
+
+def tcp_connections(world: World) -> Iterator[tuple[str, tuple[str, int], tuple[str, int]]]:
+    """Yields each established TCP connection: its inode, and the address and port of both ends, the local
+    one first."""
+    for table in ("tcp", "tcp6"):
+        for fields in _socket_table(world, table):
+            if fields[3:4] == ["01"]:
+                local, remote = (
+                    (re.sub(r"^::ffff:(?=.*\.)", "", address), port)
+                    for address, port in map(_endpoint, fields[1:3])
                 )
+                yield fields[9], local, remote

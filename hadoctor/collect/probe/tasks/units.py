@@ -25,7 +25,7 @@ from hadoctor.collect.probe.world import World
 from hadoctor.facts import Missing, Unknown
 
 UNIT_PROPERTIES = (
-    "LoadState,MainPID,User,Group,DynamicUser,RootDirectory,RootImage,StateDirectory,WorkingDirectory"
+    "LoadState,User,Group,DynamicUser,RootDirectory,RootImage,StateDirectory,WorkingDirectory"
     ",ExecStartPre,ExecStart,EnvironmentFiles,Requires,Requisite,BindsTo,FragmentPath,DropInPaths"
     ",Environment"
 )
@@ -83,8 +83,6 @@ def _unit_settings(
 ) -> Iterator[ConfigSetting]:
     known = dict(properties)
     yield ConfigSetting("loadstate", known.get("LoadState", ""), unit)
-    if known.get("MainPID", "0") != "0":
-        yield ConfigSetting("mainpid", known["MainPID"], unit)
     for key, value in properties:
         # The files of packages differ during an upgrade, and Pacemaker writes a drop-in to /run.
         if key in ("EnvironmentFiles", "FragmentPath", "DropInPaths"):
