@@ -29,6 +29,7 @@ from hadoctor.cli.plan_stop import is_safe
 from hadoctor.report import forecast as report
 from hadoctor.scheduler.plan import Forecast, PlanOutcome
 from hadoctor.scheduler.plan.pacemaker import LoadMode
+from hadoctor.source import TooLargeError
 
 FORMATS = ("human", "json", "markdown")
 LOAD_CHOICES = ("replace", "update")
@@ -124,11 +125,14 @@ def plan(
         verbose=verbose,
     )
     predictor = Predictor(options, against or [], on or ([] if all_ else None))
-    forecast = (
-        predictor.stop(f"--stop {','.join(nodes)}", nodes)
-        if nodes
-        else predictor.forecast(LoadMode(load) if load else None)
-    )
+    try:
+        forecast = (
+            predictor.stop(f"--stop {','.join(nodes)}", nodes)
+            if nodes
+            else predictor.forecast(LoadMode(load) if load else None)
+        )
+    except TooLargeError as error:
+        fail(str(error), Exit.INPUT)
     is_stop, allows_moves = "stop" in forecast.parts, fail_on == "unsafe"
     warn_ineffective(
         {

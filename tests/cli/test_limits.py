@@ -80,6 +80,14 @@ def test_diagnose_refuses_a_status_with_too_many_elements(cli, write):
     )
 
 
+@pytest.mark.real
+def test_plan_refuses_a_rule_with_too_many_levels(cli, write):
+    rule = "defined a and defined b or " * 20 + "defined a"
+    write({"new.sh": f"pcs constraint location a rule {rule}\n", "old.crm": "primitive a Dummy\n"})
+    code, _, err = cli("plan --no-config new.sh --against old.crm")
+    assert (code, "30 levels in a rule" in err) == (3, True)
+
+
 @pytest.mark.parametrize("command", ["check", "diagnose"])
 @pytest.mark.parametrize(("levels", "is_refused"), [(28, False), (35, True)])
 def test_a_rule_with_too_many_levels_is_refused(cli, write, command, levels, is_refused):
@@ -87,3 +95,11 @@ def test_a_rule_with_too_many_levels_is_refused(cli, write, command, levels, is_
     write({"setup.sh": f"pcs constraint location vip rule score=1 {rule} b eq 1\n"})
     code, out, err = cli(f"{command} --no-config setup.sh")
     assert (code == 3, "30 levels in a rule" in out + err) == (is_refused, is_refused)
+
+
+def test_history_does_not_pass_more_hosts_than_its_limit(cli, write):
+    lines = (f"Mar 10 03:24:17 n{number:03} corosync[1]: started\n" for number in range(130))
+    write({"messages": "".join(lines)})
+    code, out, _ = cli("history messages")
+    assert code == 3
+    assert "128 of 130 hosts were read, which is the limit; not read: n128 and n129" in out

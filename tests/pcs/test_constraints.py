@@ -6,7 +6,7 @@ import pytest
 
 from hadoctor import check
 from hadoctor.model.pcs.load import load
-from hadoctor.source import Source
+from hadoctor.source import Source, TooLargeError
 from tests.generated import rounds
 
 from .constraint_commands import script
@@ -105,17 +105,22 @@ def test_a_comment_at_the_end_suppresses_its_own_command():
     assert [one.finding.at.line for one in found(text, "CON001")] == [3]
 
 
+def test_mere_parentheses_are_no_levels_of_a_rule():
+    rule = "(" * 3000 + "defined a" + ")" * 3000
+    assert loaded(f"pcs constraint location a rule '{rule}'").is_fully_parsed
+
+
 @pytest.mark.parametrize(
-    ("rule", "understood"),
+    "rule",
     [
-        ("(" * 3000 + "defined a" + ")" * 3000, True),
-        ("(defined a and " * 3000 + "defined a" + ")" * 3000, False),
-        ("defined a and defined b or " * 1000 + "defined a", False),
+        "(defined a and " * 3000 + "defined a" + ")" * 3000,
+        "defined a and defined b or " * 1000 + "defined a",
     ],
-    ids=["parentheses", "nested", "alternating"],
+    ids=["nested", "alternating"],
 )
-def test_deep_rules(rule, understood):
-    assert loaded(f"pcs constraint location a rule '{rule}'").is_fully_parsed == understood
+def test_deep_rules(rule):
+    with pytest.raises(TooLargeError, match="30 levels"):
+        loaded(f"pcs constraint location a rule '{rule}'")
 
 
 def test_damaged_commands_never_crash():

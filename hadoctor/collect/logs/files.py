@@ -135,7 +135,7 @@ def read_log_files(
         gaps.append("these logs have no known message of a cluster")
     # Each file of saved facts adds a note to the gaps, although it was read. Any gap beyond these notes means
     # that an input could not be read.
-    failed = len(reader.gaps) > len(reader.saved)
+    failed = len(reader.gaps) > len(reader.saved) or node_logs.incomplete
     return Logs(
         [nodes[name] for name in sorted(nodes)],
         gaps,
