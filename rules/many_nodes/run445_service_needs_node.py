@@ -175,7 +175,7 @@ def _server_places(
             yield peer.evidence(item.place, f"{item.host}:{item.port}" if item.port else item.host)
     for client, item in connected:
         # A service that uses a server on its own node may do the same on any node that has one.
-        if client is peer or not _listens(peer, item.port):
+        if client is not server or not _listens(peer, item.port):
             yield client.evidence("ss -tnp", f"a connection to port {item.port} of {item.address}")
 
 

@@ -29,7 +29,7 @@ from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.util.secret_names import is_secret_name
 
-_ROUTING_AGENT = re.compile(r"(?i)route|IPsrcaddr|iface-.*|ipsec|.*vpn.*|wg-quick.*|.*swan.*")
+_ROUTING_AGENT = re.compile(r"Route|IPsrcaddr|iface-.*|ipsec|.*vpn.*|wg-quick.*|.*swan.*")
 _KINDS = {kind.value: kind for kind in NeedKind}
 
 
@@ -94,10 +94,18 @@ def with_services_inspected(
         footprint = _without_named_accounts(answer.footprints.get(id_, Footprint()), needs[id_])
         if any(footprint):
             footprints[id_] = footprint
-        needs[id_] += tuple(dict.fromkeys(_as_needs(answer.needs.get(id_, ()))))
+        own = (_with_ip_versions(need, readiness) for need in _as_needs(answer.needs.get(id_, ())))
+        needs[id_] += tuple(dict.fromkeys(own))
     return readiness._replace(
         needs=needs, footprints=footprints, quorum_server=answer.quorum_server
     )
+
+
+def _with_ip_versions(need: Need, readiness: Readiness) -> Need:
+    """Returns a need with the address `*` if its socket takes IPv4 as well as IPv6, which only ss shows."""
+    both = (str(bound.port) for bound in readiness.ports if bound.address == "*")
+    is_dual = need.kind is NeedKind.PORT and need.value == "::" and need.name in both
+    return need._replace(value="*") if is_dual else need
 
 
 def _without_named_accounts(footprint: Footprint, needs: Collection[Need]) -> Footprint:

@@ -233,13 +233,14 @@ class _NodeInspector:
                 yield resource
 
     def _question(self, resource: Resource, config: str) -> ServiceQuestion:
-        entry, unit = self.entries[resource], _unit(resource)
-        is_catalogued = bool(resource.agent and catalogue_entry(resource.agent.name))
+        entry, unit, agent = self.entries[resource], _unit(resource), resource.agent
+        is_catalogued = bool(agent and catalogue_entry(agent.name))
         names = entry.processes or map(posixpath.basename, entry.binary)
         return ServiceQuestion(
             resource.id,
             resource.id in self.running,
-            unit,
+            # An init script usually hands its work over to systemd.
+            unit_name(agent.type) if agent and agent.class_ == "lsb" else unit,
             "" if resource.agent_metadata or is_catalogued else _agent_path(resource),
             config,
             [] if unit else parameter_lines(resource),

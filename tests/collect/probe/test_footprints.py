@@ -16,10 +16,11 @@ import pytest
 from hadoctor.collect.probe import footprints
 from hadoctor.collect.probe.system import System
 from hadoctor.collect.probe.tasks import destinations, process_footprint, service_needs
-from hadoctor.collect.probe.tasks.service_sources import ServiceQuestion
+from hadoctor.collect.probe.tasks.local_files import LocalFiles
+from hadoctor.collect.probe.tasks.service_sources import ServiceQuestion, ServiceSources
 from hadoctor.facts import Unknown, serialize
 from hadoctor.facts.node.footprint import Account, Footprint, Membership, Program
-from hadoctor.facts.node.readiness import Need, NeedKind, Readiness
+from hadoctor.facts.node.readiness import BoundPort, Need, NeedKind, Readiness
 from hadoctor.facts.node.start_obstacles import serving_obstacles, start_obstacles
 from tests.required import require
 
@@ -271,6 +272,29 @@ class TestServers:
         listener.setblocking(False)
         with pytest.raises(BlockingIOError):
             listener.accept()
+
+
+@pytest.mark.parametrize(
+    ("wants", "script", "is_started"),
+    [
+        ("cache.service", "", True),
+        ("cache.socket", "", True),
+        ("", "systemctl start cache", True),
+        ("other.service", "systemctl start cache-warmer", False),
+        ("", "echo cache", False),
+    ],
+)
+def test_a_local_server_that_the_service_starts_itself(nodes, wants, script, is_started):
+    question = ServiceQuestion("app", script=str(nodes.write("agent", f"#!/bin/sh\n{script}\n")))
+    sources = ServiceSources(nodes.world, LocalFiles([]), question, [("Wants", wants)])
+    assert sources.starts("cache.service") is is_started
+
+
+@pytest.mark.parametrize(("bound", "blocks"), [("*", True), ("::", False)])
+def test_a_socket_for_both_ip_versions(bound, blocks):
+    active = Readiness(ports=(BoundPort(bound, 80),))
+    need = footprints._with_ip_versions(Need(NeedKind.PORT, "80", value="::"), active)
+    assert BoundPort("0.0.0.0", 80).blocks(need.value, need.name) is blocks
 
 
 def test_a_missing_route_needs_no_packet(monkeypatch):

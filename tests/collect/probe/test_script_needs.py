@@ -61,6 +61,11 @@ def named(text, path="/etc/shop.conf"):
         ("return 301 https://www.example.org;\nreplicaof 10.0.0.1 6379", []),
         ("stats auth admin:1234\nPASSWORD=abc:1234", []),
         ("upstream app {\n}\nproxy_pass http://app;\nproxy_pass http://$host:80;", []),
+        (
+            '<os id="http://example.org/12"/>\nhttp://example.org/licence\nxmlns="http://example.org"',
+            [],
+        ),
+        ('<Resource url="jdbc:mysql://db:3306/app"/>', [("db", 3306)]),
         ("gzip on;\nserver {\nallow 10.0.0.1;", []),
     ],
 )

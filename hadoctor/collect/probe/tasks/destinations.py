@@ -32,10 +32,12 @@ _SETTING = re.compile(r"""(?:export +|: +\$\{)?["'-]*([\w.-]*)["']?[\s=:]*["']?(
 _HOST_KEY = re.compile(r"(.*?)(?:host(?:name)?|server|addr(?:ess)?|ip)")
 _NO_DESTINATION = re.compile(
     r"listen|bind|redirect|return|rewrite|header|server_?name|allow|deny|acl|advertise|announce|origin"
-    r"|refer|reverse|replicaof|slaveof|conninfo|peer|syslog|http-|^(?:echo|print|user|group|chown)"
+    r"|refer|reverse|error_?(?:page|doc)|replicaof|slaveof|conninfo|peer|syslog|http-|^(?:echo|print|user|group|chown)"
     r"|(?<![a-z])log(?:ger)?(?![a-z])"
 )
 """Matches the keywords of lines with the service's own addresses, those of its other instances, or text."""
+_XML_LINE = re.compile(r"<[!?\w]|xmlns|^\w+://")
+"""Matches the lines in which a URL is likely to be the name of a format or a licence."""
 _SECRET_LINE = re.compile(r"(?i)auth|passw|secret|token|cred")
 _DEFAULT_PORTS = {"http": 80, "https": 443, "ldap": 389, "ldaps": 636, "redis": 6379, "amqp": 5672}
 
@@ -80,7 +82,7 @@ def _endpoints(key: str, value: str, line: str, ports: dict[str, int]) -> Iterat
     pairs = [
         (host, int(port or _DEFAULT_PORTS.get(scheme, 0)))
         for scheme, host, port in _URL.findall(line)
-        if scheme not in ("balancer", "file", "unix")
+        if scheme not in ("balancer", "file", "unix") and (port or not _XML_LINE.search(line))
     ]
     # A user with a password of digits looks like a host with a port.
     if not _SECRET_LINE.search(line):

@@ -76,7 +76,8 @@ class Linker:
             [os.path.join(folder, name) for folder in self._defaults],
         )
         for paths in stages:
-            matches = [self._files.state(path).real_path for path in paths]
+            states = map(self._files.state, paths)
+            matches = [state.real_path for state in states if not state.is_empty]
             if any(matches):
                 return [*filter(None, matches)]
         return []

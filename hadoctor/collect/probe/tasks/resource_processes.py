@@ -44,7 +44,9 @@ class ResourceProcesses:
     ) -> None:
         running = [service for service in services if service.is_running]
         self._by_unit = {service.unit: service.id for service in running if service.unit}
-        self._agents = {service.id: service for service in running if not service.unit}
+        self._agents = {
+            service.id: service for service in running if service.script or not service.unit
+        }
         self._sources = sources
         pids = (name for name in os.listdir("/proc") if name.isdigit())
         self.all = sorted(filter(None, (read_process(pid, True) for pid in pids)))

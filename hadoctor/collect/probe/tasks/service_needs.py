@@ -96,7 +96,8 @@ def inspect_services(
         item.id: ServiceSources(world, files, item, units.get(item.unit, [])) for item in services
     }
     processes = ResourceProcesses(services, sources)
-    network = _Network(world, processes, floating, routes_move)
+    running = [sources[id_] for id_ in processes.by_resource]
+    network = _Network(world, processes, running, floating, routes_move)
     named = {id_: named_destinations(texts.lines) for id_, texts in sources.items()}
     addresses = resolve_hosts(world, {item.host for own in named.values() for item in own})
     meter, footprints, needs = FootprintMeter(files, volatile_folders), {}, {}
@@ -106,7 +107,7 @@ def inspect_services(
         resolved = [item._replace(address=addresses[item.host]) for item in named[service.id]]
         footprint = meter.measure(own, texts, shares_files=service.shares_files)
         footprints[service.id] = footprint._replace(
-            destinations=tuple(network.destinations(resolved, inodes, texts))
+            destinations=tuple(network.destinations(resolved, inodes))
         )
         needs[service.id] = [
             *_called(files, texts),
@@ -179,9 +180,15 @@ class _Network:
     """The sockets of this node."""
 
     def __init__(
-        self, world: World, processes: ResourceProcesses, floating: list[str], routes_move: bool
+        self,
+        world: World,
+        processes: ResourceProcesses,
+        running: list[ServiceSources],
+        floating: list[str],
+        routes_move: bool,
     ) -> None:
         self._processes, self._floating, self._routes_move = processes, floating, routes_move
+        self._running = running
         listeners = listening_sockets(world)
         self._listeners = {inode: item for inode, item in listeners if item.protocol == "tcp"}
         ports = {listener.port for listener in self._listeners.values()}
@@ -205,41 +212,34 @@ class _Network:
                 inode = self._unix.get(path) or self._unix.get(re.sub("^/var/run/", "/run/", path))
                 if not inode:
                     yield CheckedNeed("server", path, origin, "is not running")
-                elif self._is_foreign(inode, sources):
+                elif self._is_foreign(inode):
                     yield CheckedNeed("server", path, origin)
 
-    def _is_foreign(self, inode: str, sources: ServiceSources) -> bool:
-        """Returns whether a socket belongs to a program that neither the cluster nor the service starts."""
+    def _is_foreign(self, inode: str) -> bool:
+        """Returns whether a socket belongs to a program that neither the cluster nor a service starts."""
         unit = self._processes.foreign_unit(inode)
         if not unit:
             return unit is not None
-        wanted = " ".join(sources.unit.get(key, "") for key in ("Requires", "Wants", "BindsTo"))
-        name = unit.rpartition(".")[0]
-        is_started = "systemctl" in map(os.path.basename, sources.commands) and sources.mentions(
-            name
-        )
-        return not (is_started or {unit, f"{name}.socket"} & {*wanted.split()})
+        return not any(sources.starts(unit) for sources in self._running)
 
-    def destinations(
-        self, named: list[Destination], inodes: set[str], sources: ServiceSources
-    ) -> Iterator[Destination]:
+    def destinations(self, named: list[Destination], inodes: set[str]) -> Iterator[Destination]:
         """Yields the servers that a service names, and the others to which it has a connection."""
         connected = {self._outgoing[inode] for inode in inodes & {*self._outgoing}}
         origins = {remote: local for local, remote in sorted(connected)}
         for item in named:
             if is_server_address(item.address):
                 origin = origins.pop((item.address, item.port), "")
-                yield item._replace(is_outside_cluster=self._is_outside(item, origin, sources))
+                yield item._replace(is_outside_cluster=self._is_outside(item, origin))
         for (address, port), origin in [*origins.items()][:CONNECTIONS_MAX]:
             has_others = any(other != address and same == port for other, same in origins)
             item = Destination(address, port, address, "", f"port {port}" if has_others else "")
-            is_outside = self._is_outside(item, origin, sources)
+            is_outside = self._is_outside(item, origin)
             # On another node, the service may use that node's own address instead.
             is_own = source_address(address) == address and not _is_loopback(address)
             if is_server_address(address) and (is_outside or not is_own):
                 yield item._replace(is_outside_cluster=is_outside and not is_own)
 
-    def _is_outside(self, server: Destination, origin: str, sources: ServiceSources) -> bool:
+    def _is_outside(self, server: Destination, origin: str) -> bool:
         """`origin` is the local address of an open connection to the server, if there is one."""
         source = source_address(server.address)
         if not {server.address, source, origin}.isdisjoint(self._floating):
@@ -247,7 +247,7 @@ class _Network:
         if source != server.address and not _is_loopback(server.address):
             return not self._routes_move
         inodes = [inode for inode, item in self._listeners.items() if item.port == server.port]
-        return bool(server.port) and all(self._is_foreign(inode, sources) for inode in inodes)
+        return bool(server.port) and all(self._is_foreign(inode) for inode in inodes)
 
     def quorum_server(self) -> str:
         daemons = (item for item in self._processes.all if item.name == "corosync-qdevic")

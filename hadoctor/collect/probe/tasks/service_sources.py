@@ -84,9 +84,15 @@ class ServiceSources:
             for line, place in config_lines(world, service.config, files.hidden_folders, {}):
                 self._add_line(line, place)
 
-    def mentions(self, word: str) -> bool:
-        pattern = re.compile(rf"(?<![\w.-]){re.escape(word)}(?![\w-])")
-        return any(word in line and pattern.search(line) for line, _ in self.lines)
+    def starts(self, unit: str) -> bool:
+        """Returns whether the service starts another unit, as a dependency or with systemctl."""
+        name = unit.rpartition(".")[0]
+        wanted = " ".join(self.unit.get(key, "") for key in ("Requires", "Wants", "BindsTo"))
+        if {unit, f"{name}.socket"} & {*wanted.split()}:
+            return True
+        named = re.compile(rf"(?<![\w.-]){re.escape(name)}(?![\w-])")
+        has_systemctl = "systemctl" in map(os.path.basename, self.commands)
+        return has_systemctl and any(named.search(line) for line, _ in self.lines)
 
     def _add_line(self, line: str, place: str) -> None:
         if line and len(self.lines) < LINES_MAX:
