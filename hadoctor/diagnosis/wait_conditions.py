@@ -30,7 +30,7 @@ from hadoctor.finding import Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED_ROLES
-from hadoctor.model.pacemaker.services import CATALOGUE_NAME, site_request
+from hadoctor.model.pacemaker.services import CATALOGUE_NAME, site_request, unused_requests
 from hadoctor.phrase import listed
 from hadoctor.rule import When
 
@@ -200,6 +200,9 @@ def unchecked_parts(snapshots: Snapshots) -> Iterator[str]:
     view = best_member_view(snapshots)
     if view is None:
         return
+    if isinstance(pacemaker := view.facts.get(Pacemaker), Pacemaker):
+        for name in unused_requests(pacemaker):
+            yield f"the request of [{name}] in {CATALOGUE_NAME}: it fits no resource of this cluster"
     for replication, answered_copies in _replications(view):
         if nodes := [
             copy.node for copy in replication.replicas if copy.node not in answered_copies

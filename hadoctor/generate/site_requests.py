@@ -31,9 +31,10 @@ EXAMPLES = {"pgsql": _POSTGRESQL, "paf": _POSTGRESQL, "mysql": _MARIADB, "redis"
 """A comment and a request for each value of `ServiceEntry.replication`. Each request needs a server that can
 write, but changes no data."""
 _HEADER = """\
-# Requests with which hadoctor acts as a client. Replace the user, the database and the table by those of your
-# application. To use them, copy this file to /etc/hadoctor/rules/, write rules = ["rules"] into
-# /etc/hadoctor/hadoctor.toml, and run: hadoctor diagnose --all --config /etc/hadoctor/hadoctor.toml
+# Requests with which hadoctor acts as a client. To use them:
+# 1. Copy this file to /etc/hadoctor/rules/, and put in the user, database and table of your application.
+# 2. Write rules = ["rules"] into /etc/hadoctor/hadoctor.toml.
+# 3. Run: hadoctor diagnose --all --config /etc/hadoctor/hadoctor.toml
 """
 
 

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from hadoctor.diagnosis.services import service_overview
-from hadoctor.diagnosis.wait_conditions import unmet_conditions
+from hadoctor.diagnosis.wait_conditions import unchecked_parts, unmet_conditions
 from hadoctor.engine.config import FOUND_ABOVE_CWD, Config
 from hadoctor.engine.site_rules import load_site_rules
 from hadoctor.facts.invariants import Invariant, Status
@@ -87,6 +87,13 @@ def test_the_wait_needs_a_result_for_each_request_of_the_site():
     set_site_services(read_catalogue(SITE))
     assert missing(cluster()) == [False]
     assert missing(cluster([COMMAND])) == []
+
+
+@pytest.mark.parametrize(("agent", "is_named"), [("nginx", False), ("ngnix", True)])
+def test_the_wait_names_a_request_that_fits_no_resource(agent, is_named):
+    text = SITE.replace('resources = ["nginx"]', f'agents = ["{agent}"]\nunits = ["{agent}"]')
+    set_site_services(read_catalogue(text))
+    assert any("[a]" in part for part in unchecked_parts(cluster([COMMAND]).snapshots)) == is_named
 
 
 @pytest.mark.parametrize(

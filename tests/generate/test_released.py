@@ -30,7 +30,10 @@ def test_a_description_gives_the_same_cluster_and_no_key(tmp_path: Path) -> None
     assert (
         hadoctor("generate", f"{released}/cluster.toml", "-o", "shop", cwd=tmp_path).returncode == 0
     )
-    assert cluster_files(tmp_path / "shop") == cluster_files(released)
+    files = cluster_files(tmp_path / "shop")
+    # This file is new, and does nothing until it is copied to a folder of site rules.
+    assert "request = " in files.pop("services.toml")
+    assert files == cluster_files(released)
     assert not (tmp_path / "shop/authkey").exists()
 
 
@@ -44,7 +47,8 @@ def test_a_folder_is_generated_again(name: str, tmp_path: Path) -> None:
     command = (sys.executable, "-m", "hadoctor", "generate", folder / "cluster.toml", "-o", folder)
     done = subprocess.run(command, capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
-    assert {path.name for path in folder.iterdir()} == {
+    added = {"services.toml"} if name.endswith("shop") else set()
+    assert {path.name for path in folder.iterdir()} == added | {
         path.name for path in (RELEASED / name).iterdir()
     }
     for kept in ("authkey", "cluster.toml", "hosts"):

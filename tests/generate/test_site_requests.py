@@ -20,7 +20,7 @@ def test_a_database_gets_a_request_that_can_be_loaded():
     (entry,) = read_catalogue(generated.files["services.toml"].decode())
     assert (entry.request[0], entry.has_only_request) == ("psql", True)
     assert f"primitive {entry.resources[0]} ".encode() in generated.files["cluster.crm"]
-    assert not (generated.blocking_findings or generated.check_errors)
+    assert (generated.blocking_findings, generated.check_errors) == ((), ())
 
 
 def test_other_clusters_get_no_file():

@@ -147,8 +147,13 @@ class RemoteWorld:
     def request(
         self, commands: Sequence[Sequence[str]], gets: Sequence[tuple[str, int, bool, str]]
     ) -> tuple[tuple[Reply, ...], tuple[Reply, ...]] | Unknown:
-        kind = tuple[tuple[Reply, ...], tuple[Reply, ...]]
-        replies = self._ask(kind, "request", commands, gets, limit=REQUEST_TIMEOUT)
+        replies = self._ask(
+            tuple[tuple[Reply, ...], tuple[Reply, ...]],
+            "request",
+            commands,
+            gets,
+            limit=REQUEST_TIMEOUT,
+        )
         if not isinstance(replies, Unknown) and [*map(len, replies)] != [len(commands), len(gets)]:
             return self._reject()
         return replies

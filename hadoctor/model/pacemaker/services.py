@@ -322,6 +322,12 @@ def requests_without_resource(pacemaker: Pacemaker) -> list[str]:
     return [ids[0] for ids in named if pacemaker.resources.keys().isdisjoint(ids)]
 
 
+def unused_requests(pacemaker: Pacemaker) -> list[str]:
+    """Returns the names of the site's entries whose request is for no resource of a cluster."""
+    used = set(map(site_request, pacemaker.services))
+    return [entry.name for entry in _site_entries if entry.request and entry not in used]
+
+
 def agent_attributes(pacemaker: Pacemaker) -> list[str]:
     """Returns patterns for the node attributes and cluster properties that agents write by themselves."""
     patterns: list[str] = []

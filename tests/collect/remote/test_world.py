@@ -31,6 +31,7 @@ from hadoctor.facts.node.capacity import Memory
 from hadoctor.repair.rollback_timer import TIMER_MODULE
 from hadoctor.repair.sessions import AGENT
 from tests import old_python
+from tests.collect.probe.test_client import LOOPBACK, serving
 from tests.lab.polling import until
 
 pytestmark = pytest.mark.real
@@ -104,6 +105,14 @@ def test_the_kernel_as_psutil_sees_it(sleeper, far):
     assert far.measure(Mounts).types["/proc"] == "proc"
     times = [world.measure(ProcessorTimes).user for world in (near, far, near)]
     assert times == sorted(times)
+
+
+def test_the_requests_of_a_client(far):
+    with serving(b"HTTP/1.1 502 Bad Gateway\r\n\r\n") as (port, _):
+        commands = [["true"], ["sh", "-c", "echo password=tangerine7; exit 3"]]
+        (passed, failed), (page,) = far.request(commands, [(LOOPBACK, port, False, "")])
+    assert (passed.is_refused, failed.is_refused, page.status) == (False, True, 502)
+    assert failed.lines == ("password=**********",)
 
 
 def test_clock_and_time_zone(far, tmp_path):
