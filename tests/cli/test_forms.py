@@ -242,7 +242,10 @@ FAULTY_PASTES = [
     if path.read_text().startswith(("RUN", "DRB"))
 ]
 NARROW = {"narrow pager": cut(50, ">"), "terminal of 72": folded(72)}
-CUT_AWAY = {"log-without-rpc-pipefs": "No such file or directory"}
+CUT_AWAY = {
+    "log-without-rpc-pipefs": "No such file or directory",
+    "log-exit-code-5-from-a-script": "not installed",
+}
 """The pastes whose fault shows only beyond column 80, each with the words that show it."""
 
 

@@ -98,7 +98,9 @@ def test_a_rule_with_too_many_levels_is_refused(cli, write, command, levels, is_
 
 
 def test_history_does_not_pass_more_hosts_than_its_limit(cli, write):
-    message = "corosync[1]: [QUORUM] This node is within the primary component and will provide service."
+    message = (
+        "corosync[1]: [QUORUM] This node is within the primary component and will provide service."
+    )
     lines = (f"Mar 10 03:24:17 n{number:03} {message}\n" for number in range(130))
     write({"messages": "".join(lines)})
     code, out, _ = cli("history messages")

@@ -1,5 +1,6 @@
 """Recognises and reads each kind of pasted output, in a module for each tool."""
 
+from hadoctor.collect.pasted.readers.agent_by_hand import AGENT_BY_HAND_READERS
 from hadoctor.collect.pasted.readers.audit import AUDIT_READERS
 from hadoctor.collect.pasted.readers.configurations import CIB_READERS, CONFIGURATION_READERS
 from hadoctor.collect.pasted.readers.corosync_cmap import CMAP_READERS
@@ -18,6 +19,7 @@ from hadoctor.collect.pasted.readers.systemd import SYSTEMD_READERS
 
 READERS = (
     *AUDIT_READERS,
+    *AGENT_BY_HAND_READERS,
     *CIB_READERS,
     *CMAP_READERS,
     *CONFIGURATION_READERS,
