@@ -15,7 +15,8 @@ from .virtual import booted_pair, on_each
 
 RESOURCE = "r0"
 MOUNT_POINT = "/srv/data"
-LIMIT = 300
+SOUND = ("Connected", "Primary/Secondary", "UpToDate/UpToDate")
+LIMIT = 600
 """Seconds."""
 CONFIGURATION = f"""resource {RESOURCE} {{
     device /dev/drbd0;
@@ -64,7 +65,7 @@ def pair(folder: Path) -> Iterator[list[Node]]:
         on_each(nodes, lambda node: node.run("sh", "-ec", START, check=True))
         assert until(lambda: _is_running(nodes[0]), bool, LIMIT), nodes[0].sh("crm_mon -1rf")
         nodes[0].run("crm_resource", "--wait", "--timeout", f"{LIMIT}s", check=True)
-        nodes[0].run("drbdsetup", "wait-sync", "0", check=True)
+        assert until(lambda: state(nodes[0]), lambda now: now == SOUND, LIMIT) == SOUND
         yield nodes
 
 

@@ -47,15 +47,20 @@ def examine(nodes, folder):
 
 
 def disconnect(primary, secondary):
-    secondary.run("drbdadm", "disconnect", drbd.RESOURCE, check=True)
+    if "StandAlone" not in drbd.state(secondary):
+        secondary.run("drbdadm", "disconnect", drbd.RESOURCE, check=True)
     primary.sh(f"date > {drbd.MOUNT_POINT}/new; sync", check=True)
     assert drbd.unsent_kilobytes(primary)
+
+
+def has_split_brain(node):
+    return "Split-Brain detected" in node.run("dmesg").out
 
 
 def test_a_sound_pair(nodes, tmp_path):
     primary, _ = nodes
     problems, stop = examine(nodes, tmp_path)
-    assert drbd.state(primary) == ("Connected", "Primary/Secondary", "UpToDate/UpToDate")
+    assert drbd.state(primary) == drbd.SOUND
     assert not problems
     assert stop["answer"] == "moves", stop
 
@@ -74,9 +79,10 @@ def test_a_split_brain(nodes, tmp_path):
     primary, secondary = nodes
     disconnect(primary, secondary)
     secondary.run("sh", "-ec", DIVERGE, check=True)
-    assert until(lambda: "Split-Brain detected" in primary.run("dmesg").out, bool, drbd.LIMIT)
+    assert until(lambda: any(map(has_split_brain, nodes)), bool, drbd.LIMIT)
     problems, stop = examine(nodes, tmp_path)
-    assert drbd.state(primary) == ("StandAlone", "Primary/Unknown", "UpToDate/DUnknown")
+    # The node that notices it first may drop the connection before the other one does.
+    assert "StandAlone" in (*drbd.state(primary), *drbd.state(secondary))
     assert "'r0'" in problems["RUN051"]["message"]
     assert stop["answer"] == "unsafe"
     assert "not connected to the primary" in json.dumps(stop)

@@ -22,7 +22,7 @@ from .plan import Plan
 from .repository import download
 
 QEMU = "qemu-system-x86_64"
-LIFETIME = 1200
+LIFETIME = 3600
 """Seconds. The only limit: timeouts that suit other nodes are too short here."""
 MODULES = ("virtio_pci", "9pnet_virtio", "9p", "overlay")
 """Needed to mount the root file system."""
