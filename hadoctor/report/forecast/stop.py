@@ -114,7 +114,8 @@ def _command_objects(commands: Sequence[StopCommand]) -> list[dict[str, str | No
 
 
 def _reasons(plan: StopPlan) -> Sequence[str]:
-    return [objection.text for objection in plan.objections] or plan.unknown
+    # One finding can be an obstacle for several resources.
+    return [*dict.fromkeys(objection.text for objection in plan.objections)] or plan.unknown
 
 
 def _headline(plan: StopPlan) -> str:
