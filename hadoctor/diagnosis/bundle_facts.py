@@ -19,6 +19,7 @@ from hadoctor.collect.bundle.collected_node import (
 )
 from hadoctor.collect.bundle.fence_history import recorded_fence_history
 from hadoctor.collect.bundle.firewall import recorded_firewall
+from hadoctor.collect.bundle.logs import with_denials
 from hadoctor.collect.bundle.world import BundleWorld
 from hadoctor.collect.inputs.node_subjects import node_subjects
 from hadoctor.collect.inputs.snapshot import CIB, SBD, NodeSnapshot, NodeText, installed_targets
@@ -93,7 +94,7 @@ def snapshot_of_bundle(node: CollectedNode, events: Sequence[Event]) -> NodeSnap
         node.name, node.collected_at, {SBD: NOT_COLLECTED, **read_texts(world).by_name}, facts
     )
     if status := _cib_status(node_snapshot):
-        state = status.cluster(node.collected_at)
+        state = with_denials(status, node)
         facts[ClusterState] = state._replace(starting=is_starting(world, state))
         facts[FenceHistory] = recorded_fence_history(node, events)
         # The CIB can stand in for corosync's missing output. But only a designated controller keeps its

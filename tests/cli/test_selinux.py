@@ -13,6 +13,7 @@ from hadoctor.collect.probe.tasks import action_logs, recent_logs
 from hadoctor.facts.logs.denial_advice import advice_for_denial
 from hadoctor.facts.logs.denials import parse_denial
 from hadoctor.facts.logs.failed_actions import FailedAction
+from tests.cli.test_secrets import STATUS
 
 BUNDLES = Path(__file__).parents[2] / "fixtures/bundles"
 STARTED = 1717503563
@@ -99,6 +100,14 @@ def test_another_denial_is_not_the_cause(cli, form):
     assert ("cannot bind socket" in cause, "SELinux" in cause) == (True, False)
 
 
+@pytest.mark.parametrize(("age", "is_cause"), [(0, True), (3600, True), (86400, False)])
+def test_beside_a_status_in_any_zone(cli, age, is_cause):
+    status = STATUS.format("").replace("ocf:pacemaker:Dummy", "systemd:haproxy")
+    status = status.replace("Fri Dec 25 22:10:16 2026", "Tue Jun  4 12:19:23 2024")
+    Path("paste").write_text(f"{status}\n{record(STARTED - age)}")
+    assert ("SELinux did not let" in first_cause(cli, "paste")) is is_cause
+
+
 def test_a_permissive_denial_alone_is_no_problem(cli):
     Path("paste").write_text(record(permissive=1))
     assert cli("diagnose --no-config paste").code == 0
@@ -134,6 +143,39 @@ def test_on_a_node(tmp_path, monkeypatch, age, details, is_cause):
     assert [line.text.split()[0] for line in log.lines] == (["avc:"] if is_cause else [])
 
 
+def unpacked(bundle):
+    """Copies the files of a bundle to the folder `report`, and returns when the last one was written."""
+    with tarfile.open(BUNDLES / f"{bundle}.tar.xz") as archive:
+        members = [member for member in archive if member.isfile()]
+        for member in members:
+            copy = Path("report", member.name)
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            copy.write_bytes(archive.extractfile(member).read())
+    return int(max(member.mtime for member in members))
+
+
+@pytest.mark.real
+@pytest.mark.parametrize(("age", "is_cause"), [(0, True), (3600, False)])
+def test_a_failed_start_in_a_bundle(cli, age, is_cause):
+    now = unpacked("healthy-sos")
+    (cib,) = Path("report").rglob("cib.xml.live")
+    probe = re.search(
+        r'<lrm_rsc_op id="WebSite_last_0"[^>]*on_node="node2"[^>]*>', cib.read_text()
+    )[0]
+    failure = (
+        '<lrm_rsc_op id="WebSite_last_failure_0" operation_key="WebSite_start_0" operation="start"'
+        f' on_node="node2" call-id="99" rc-code="1" op-status="0" interval="0" last-rc-change="{now}"'
+        ' transition-key="1:9:0:8e43d0fd-f2a2-47e6-b936-58d213e36254"/>'
+    )
+    cib.write_text(cib.read_text().replace(probe, failure))
+    audit = next(Path("report").iterdir()) / "var/log/audit/audit.log"
+    audit.parent.mkdir()
+    audit.write_text(record(now - age, program="cluster"))
+    findings = json.loads(cli("diagnose --no-config --format json report").out)["findings"]
+    messages = " ".join(item["message"] for item in findings if "'WebSite'" in item["message"])
+    assert ("start failed" in messages, "SELinux did not let" in messages) == (True, is_cause)
+
+
 @pytest.mark.real
 @pytest.mark.parametrize(
     ("bundle", "marker", "path", "heading"),
@@ -150,15 +192,9 @@ def test_on_a_node(tmp_path, monkeypatch, age, details, is_cause):
     ],
 )
 def test_in_a_bundle(cli, bundle, marker, path, heading):
-    with tarfile.open(BUNDLES / f"{bundle}.tar.xz") as archive:
-        members = [member for member in archive if member.isfile()]
-        for member in members:
-            copy = Path("report", member.name)
-            copy.parent.mkdir(parents=True, exist_ok=True)
-            copy.write_bytes(archive.extractfile(member).read())
+    now = unpacked(bundle)
     audit = min(Path("report").rglob(marker), key=lambda file: len(file.parts)).parent / path
     audit.parent.mkdir(parents=True, exist_ok=True)
-    now = int(max(member.mtime for member in members))
     audit.write_text(heading + record(now, program="fenced") + record(now, program="zabbix"))
     output = cli("diagnose --no-config --format json report").out
     assert set(re.findall(r"did not let (\w+)", output)) == {"fenced"}
@@ -177,6 +213,7 @@ def test_in_a_bundle(cli, bundle, marker, path, heading):
         ("read", "path=2F6120622F63", "httpd", "admin_home", "file", "restorecon -Rv '/a b/c'"),
         ("write", 'name="a"', "mysqld", "cluster_var_run", "dir", "daemons_enable_cluster_mode"),
         ("read", 'name="a"', "drbd", "sysfs", "file", "audit2why"),
+        ("send_msg", "dest=:1.20", "systemd_logind", "cluster", "dbus", "audit2why"),
         ("sys_ptrace", "capability=19", "sbd", "sbd", "cap_userns", "audit2why"),
     ],
 )  # fmt: skip

@@ -15,6 +15,7 @@ from hadoctor.facts.node.cluster import (
     Ban,
     ClusterState,
     FailCount,
+    Failure,
     NodeState,
     ResourceState,
     relevant_attributes,
@@ -63,6 +64,19 @@ class CibStatus:
         if self._fencing:
             for name in set(self._nodes_lost_with_resources()):
                 self._nodes[name] = self._nodes[name]._replace(unclean=True)
+
+    def failure_time(self, failure: Failure) -> float:
+        """Returns when an action last failed, in seconds since the epoch; 0 if the CIB does not say."""
+        times = (
+            parse_unsigned(operation.get("last-rc-change"))
+            for node, resource, _ in self._histories.get(
+                _strip_instance_number(failure.resource), ()
+            )
+            for operation in resource.all("lrm_rsc_op")
+            if (node, operation.get("operation")) == (failure.node, failure.task)
+            if parse_unsigned(operation.get("rc-code")) == failure.code
+        )
+        return max(times, default=0)
 
     def membership(self) -> Membership:
         """Returns which of the configured nodes Pacemaker does not see in corosync's membership."""

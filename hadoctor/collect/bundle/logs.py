@@ -6,16 +6,22 @@ import re
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
 
+from hadoctor.collect.bundle.cib_status import CibStatus
 from hadoctor.collect.bundle.collected_node import CollectedNode
 from hadoctor.collect.inputs.compression import MIB
 from hadoctor.collect.inputs.restore import Alteration
 from hadoctor.collect.inputs.restore_lines import restored_stream
 from hadoctor.collect.probe.tasks.recent_logs import TAIL_BYTES
 from hadoctor.facts.logs import events as log_events
+from hadoctor.facts.logs.actions_in_text import masked_log, with_service
 from hadoctor.facts.logs.catalogue import clues
 from hadoctor.facts.logs.denials import AUDIT_LOG, DENIAL_CLUES, audit_records
 from hadoctor.facts.logs.failed_actions import LogRecords
+from hadoctor.facts.logs.failures import read_action
 from hadoctor.facts.logs.records import LINE_MAX, Record, read_text_log
+from hadoctor.facts.node.action_failures import failed_action, with_action_log
+from hadoctor.facts.node.cluster import ClusterState, Failure, without_instance_number
+from hadoctor.host_name import short_name
 
 SEARCHED_MAX = 32 * MIB
 """Maximum number of bytes to search at the end of a log."""
@@ -70,10 +76,24 @@ def logged_events(node: CollectedNode) -> list[log_events.Event]:
     ]
 
 
-def denial_logs(node: CollectedNode) -> list[LogRecords]:
-    """Returns the denials of SELinux in the audit log of a node, and those in its journal."""
+def with_denials(status: CibStatus, node: CollectedNode) -> ClusterState:
+    """Returns the status in a bundle with the denials of SELinux that made an action fail on its node. The
+    other lines about an action are part of the bundle's history."""
+    state = status.cluster(node.collected_at)
+    if not state.failures:
+        return state
     in_journal = list(cluster_records(node, node.journal, DENIAL_CLUES))
-    return [_audit_log(node), LogRecords("journalctl", in_journal)]
+    logs, nothing = [_audit_log(node), LogRecords("journalctl", in_journal)], LogRecords("", ())
+    agents = {without_instance_number(resource.id): resource.agent for resource in state.resources}
+
+    def explained(failure: Failure) -> Failure:
+        if short_name(failure.node) != short_name(node.name):
+            return failure
+        action = failed_action(failure)._replace(time=status.failure_time(failure))
+        action = with_service(action, agents.get(action.resource, ""))
+        return with_action_log(failure, masked_log(read_action(action, nothing, nothing, (), logs)))
+
+    return state._replace(failures=tuple(map(explained, state.failures)))
 
 
 def _audit_log(node: CollectedNode) -> LogRecords:

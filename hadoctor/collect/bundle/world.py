@@ -16,14 +16,13 @@ from hadoctor.collect.bundle.collected_node import (
     sections,
 )
 from hadoctor.collect.bundle.host import memory, mounts, package_version_lines, processes, spaces
-from hadoctor.collect.bundle.logs import cluster_records, denial_logs
+from hadoctor.collect.bundle.logs import cluster_records
 from hadoctor.collect.bundle.network import addresses_json, answer_route_get
 from hadoctor.collect.bundle.units import RecordedUnits
 from hadoctor.collect.inputs.compression import UnpackError, decompressed_chunks
 from hadoctor.collect.probe.commands import field_value
 from hadoctor.collect.probe.declarations import BundledCommand, declared
 from hadoctor.collect.probe.files.capacity import mount_of
-from hadoctor.collect.probe.tasks.action_logs import read_failed_actions
 from hadoctor.collect.probe.tasks.recent_logs import LogExcerpt, read_journal
 from hadoctor.collect.probe.tasks.resolver import timed_resolve
 from hadoctor.collect.probe.world import (
@@ -40,9 +39,6 @@ from hadoctor.collect.probe.world import (
 from hadoctor.facts import Unknown
 from hadoctor.facts.hosts_file import Hosts
 from hadoctor.facts.logs.events import Event
-from hadoctor.facts.logs.failed_actions import ActionLog, FailedAction, LogRecords
-from hadoctor.facts.logs.failures import read_action
-from hadoctor.facts.logs.timestamps import line_time
 from hadoctor.source import Source
 
 T = TypeVar("T")
@@ -192,21 +188,10 @@ class BundleWorld(DirectWorld):
         # A bundle has no journalctl to run, and no resolver whose delay could be measured.
         replaced: dict[object, Callable[..., Any]] = {
             read_journal: self._last_run,
-            read_failed_actions: self._denied_actions,
             timed_resolve: lambda _, name: (self.resolve(name), 0.0),
         }
         answer: Callable[..., T] = replaced.get(task, task)
         return answer(self, *arguments)
-
-    def _denied_actions(self, _: object, requests: list[Any]) -> tuple[ActionLog, ...]:
-        """Returns for each failed action whether SELinux has blocked it. This replaces the task
-        `read_failed_actions`; the other lines about an action are part of the bundle's history."""
-        node, nothing, denials = self._node, LogRecords("", ()), denial_logs(self._node)
-        actions = (
-            FailedAction(**fields)._replace(time=line_time(stamp, node.collected_at, node.zone))
-            for fields, stamp, _ in requests
-        )
-        return tuple(read_action(action, nothing, nothing, (), denials) for action in actions)
 
     def _last_run(self, *arguments: Any) -> LogExcerpt | Unknown:
         """Returns what a unit logged in one invocation. This replaces the task `read_journal`, which on a

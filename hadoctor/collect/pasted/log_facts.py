@@ -114,11 +114,13 @@ def with_logged_lines(state: ClusterState, node: str, text: str, now: float) -> 
         if node and short_name(failure.node) != node:
             return failure
         action, records = failed_action(failure), _all_records(text, now)
-        if not any(abs(record.time - action.time) < MAX_FAILURE_DELAY for record in records):
-            # The status and the log may be in different zones or years.
-            action = action._replace(time=0.0)
         agent = agents.get(action.resource, "")
-        return with_action_log(failure, read_action_in_text(action, ORIGIN, records, agent))
+        log = read_action_in_text(action, ORIGIN, records, agent)
+        is_near = any(abs(record.time - action.time) < MAX_FAILURE_DELAY for record in records)
+        if not (is_near or log.by_service):
+            # The status and the log may be in different zones or years.
+            log = read_action_in_text(action._replace(time=0.0), ORIGIN, records, agent)
+        return with_action_log(failure, log)
 
     first, others = state.failures[:MAX_EXPLAINED_FAILURES], state.failures[MAX_EXPLAINED_FAILURES:]
     return state._replace(failures=(*map(explained, first), *others))

@@ -77,7 +77,7 @@ def advice_for_denial(denial: Denial) -> str:
     policy = _POLICIES.get(domain, _Policy(()))
     if boolean := _boolean(denial, domain, policy):
         return f"allow it on every node: {sh('setsebool -P {} on', boolean)}"
-    if denial.port.isdecimal() and "name_bind" in denial.access:
+    if denial.port and "name_bind" in denial.access:
         return _port_advice(denial, policy)
     if denial.object_class in _FILE_CLASSES and not denial.label.startswith(_FIXED_LABELS):
         return _label_advice(denial, policy)

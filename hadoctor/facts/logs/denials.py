@@ -73,7 +73,9 @@ class Denial(NamedTuple):
 
     @property
     def concerns_cluster(self) -> bool:
-        """Returns whether the process belongs to the cluster's own daemons, agents or tools."""
+        """Returns whether the process is a daemon, agent or tool of the cluster, or answers one."""
+        if self.object_class == "dbus" and self.label in _AGENT_DOMAINS:
+            return True
         if self.domain:
             return bool(_CLUSTER_DOMAIN.fullmatch(self.domain))
         return self.program.startswith(("corosync", "pacemaker", "fence_", "sbd", "dlm_", "drbd"))
@@ -87,6 +89,8 @@ def parse_denial(line: str) -> Denial | None:
         domain, label = (
             "".join(fields.get(name, "").split(":")[2:3]) for name in ("scontext", "tcontext")
         )
+        # D-Bus has other addresses in these fields.
+        port = fields.get("src") or fields.get("dest", "")
         return Denial(
             " ".join(avc[0].split()),
             # systemd puts the name of a program in parentheses until it has executed it.
@@ -95,7 +99,7 @@ def parse_denial(line: str) -> Denial | None:
             tuple(avc[1].split()),
             fields.get("tclass", ""),
             _decoded(avc[0], "path", fields) or _decoded(avc[0], "name", fields),
-            fields.get("src") or fields.get("dest", ""),
+            port if port.isdecimal() else "",
             label,
             fields.get("permissive") == "1",
         )
@@ -196,6 +200,7 @@ def blocking_denials(
         is_own = (
             is_denial_of(denial, names)
             or denial.program in resource_words
+            or (denial.object_class == "dbus" and denial.concerns_cluster)
             or (denial.domain in _AGENT_DOMAINS and not denial.program.startswith("corosync"))
         )
         is_repeated = not denial.domain and (denial.program, denial.access) in reported

@@ -73,7 +73,7 @@ def access_denied_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
     failures = state.failures if state else ()
     logged += [line for failure in failures for line in failure.logged]
     causes = {_subject(denial) for denial in map(parse_denial, logged) if denial}
-    # Beside a failure, a pasted denial that is not its cause is only a remark.
+    # Beside a failure, a pasted denial of an unrelated program is only a remark.
     has_failure = failures or any("resource" in complaint.values for complaint in log.complaints)
     findings = []
     for denial, event in _last_denials(log):
@@ -81,7 +81,7 @@ def access_denied_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
         if _subject(denial) in causes or not (is_own or log.pasted):
             continue
         if log.pasted:
-            when, is_warning = "", denial.concerns_cluster or not has_failure
+            when, is_warning = "", is_own or not has_failure
         else:
             age = log.now - (event.time or log.now)
             when, is_warning = f", the last time {ago(age)}", age <= RECENT_SECONDS
