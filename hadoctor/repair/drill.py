@@ -286,7 +286,7 @@ class _Drill:
         pins = self._await_way_back(broken, after)
         if isinstance(pins, str):
             return pins
-        self.notify(f"moving {quoted(pins)} back")
+        self.notify(f"moving {quoted([*pins])} back")
         state, limit, node = after.cluster.state, self.plan.limit, self.plan.node
         result, why = Result(Status.UNCHANGED), ""
         try:
@@ -420,10 +420,15 @@ class _Drill:
         self, settled: SettledState, cluster: ClusterState, may_be_down: Collection[str] = ()
     ) -> DrillPhase:
         pacemaker, earlier = self.plan.pacemaker, self.plan.examination.requests
+        # To wait again for a refusal that has lasted would only delay the way back.
+        lasting = drill_faults(earlier, self.outcome.away.requests) if self.outcome.away else ()
         requests = ask_services(
             self.world,
             LocalCluster(pacemaker, settled.cluster, self.plan.runs_on),
-            lambda now: any(fault.is_certain for fault in drill_faults(earlier, now, may_be_down)),
+            lambda now: any(
+                fault.is_certain and fault not in lasting
+                for fault in drill_faults(earlier, now, may_be_down)
+            ),
         )
         moved = find_moves(cluster, settled.cluster, pacemaker)
         move_times = {move: settled.move_duration(move, pacemaker) for move in moved}

@@ -84,7 +84,7 @@ def _objections(
     if way_back.fenced or not way_back.settles:
         yield "the scheduler finds no safe way to do that"
     if way_back.stopped:
-        yield f"{quoted(way_back.stopped)} would be down"
+        yield f"{quoted([*way_back.stopped])} would be down"
     if way_back.moves_back:
         yield "the cluster would undo that at once"
     resources = cluster.situation.pacemaker.resources
@@ -117,7 +117,7 @@ def return_repair(pins: Pins) -> Repair:
         for resource, place in pins.items()
     )
     return Repair(
-        f"move {quoted(pins)} back after a drill",
+        f"move {quoted([*pins])} back after a drill",
         (),
         steps,
         disruption=Disruption.FAILOVER,

@@ -12,6 +12,7 @@ import pytest
 
 from hadoctor.cli import main
 from hadoctor.cli.stop_commands import ALL_NODES, THIS_NODE, read_stop_commands
+from tests.repair.fake_cluster import conf as fake_conf
 from tests.scheduler.plan.planning import CLUSTER, Planned
 from tests.scheduler.verdict import available
 
@@ -131,6 +132,15 @@ class TestConfiguration:
             Path("input/corosync.conf").write_text(conf)
         stop = plan("--stop b", "input/pasted.txt" if form else "input").document["stop"]
         assert (stop["answer"], stop["quorum"]) == (answer, answer == "yes")
+
+    def test_half_of_the_votes_get_no_yes(self, plan):
+        """n4 is offline. Only corosync.conf shows whether a tie breaker would keep quorum."""
+        cib = shlex.quote(str(THREE_NODES / "n4-is-offline.xml"))
+        done = plan("--stop n3", cib)
+        assert (done.code, done.document["stop"]["quorum"]) == (3, None)
+        Path("four.conf").write_bytes(fake_conf(4))
+        done = plan("--stop n3", f"{cib} four.conf")
+        assert (done.code, done.document["stop"]["quorum"]) == (1, False)
 
     def test_two_nodes_need_corosync_conf_for_a_yes(self, plan):
         stop = plan("--stop n1", "cluster.crm").document["stop"]

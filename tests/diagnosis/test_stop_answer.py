@@ -512,6 +512,13 @@ def test_a_get_is_printed_and_counts_if_it_got_a_page(ask, status):
     assert (plan.answer, plan.is_tried) == (YES, status == 200)
 
 
+def test_a_refusal_does_not_count_against_the_node_that_has_asked(ask):
+    requests = asked(REFUSED, "n1", False)
+    seen = finding(shows=Condition.RESOURCE_FAULTY, data=requests.results[0])
+    plan = ask(cluster(3), "n1", crm=DATABASE, handover=PROMOTION, on={"n2": [requests, seen]})
+    assert plan.answer is MOVES
+
+
 def test_one_service_does_not_answer_for_another(ask):
     both = IDLE._replace(
         before=PROMOTION.before | WEB_MOVES.before, after=PROMOTION.after | WEB_MOVES.after
@@ -571,6 +578,14 @@ def test_the_request_comes_between_the_standby_and_the_stop(ask, option, is_show
 )
 def test_a_request_is_only_printed_without_a_password(harmless, secret):
     assert (may_be_printed(harmless.split()), may_be_printed(secret.split())) == (True, False)
+
+
+@pytest.mark.parametrize(
+    ("password", "is_shown"), [("$(cat /root/redis.pass)", True), ("x", False)]
+)
+def test_a_script_is_printed_if_it_reads_the_password_from_a_file(password, is_shown):
+    script = f"REDISCLI_AUTH={password} redis-cli -e -h $0 --user app DEL hadoctor"
+    assert may_be_printed(["sh", "-c", script, "{address}"]) is is_shown
 
 
 CONTINUES, MOVE = ResourceChange("a", "continue"), ResourceChange("b", "move")

@@ -21,6 +21,7 @@ from hadoctor.facts.node.links import KnetLinks, LinkHealth, RingAddresses
 from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.node.readiness import Need, NeedKind, Readiness
 from hadoctor.facts.node.replication import POSTGRESQL_KINDS, ReplicaReports, Replications
+from hadoctor.facts.node.requests import RequestResult
 from hadoctor.facts.node.running_services import RunningServices
 from hadoctor.facts.node.start_obstacles import serving_obstacles, start_obstacles
 from hadoctor.finding import Reported, Severity
@@ -255,7 +256,8 @@ class TakeoverJudge:
         """Yields the findings that keep a resource from working on a node. A finding that the stopping
         nodes have too makes nothing worse."""
         for reported in self._findings_about(id_, name):
-            if isinstance(reported.finding.data, DifferingSettings):
+            # A node also reports the requests that it has made to other nodes.
+            if isinstance(reported.finding.data, DifferingSettings | RequestResult):
                 continue
             conditions = conditions_of(reported)
             is_down = reported.severity is Severity.ERROR and conditions & Condition.RESOURCE_DOWN

@@ -12,7 +12,7 @@ against the return type of the task. This package also runs under Python 3.6.
   follows programs, and `destinations` tries servers. `local_files` looks up files for them.
 * `digests` and `excerpts` reduce files to what may leave the node.
 * `redis`, `mysql`, `sudo`, `resolver`, `units` and `processes` each ask one program, or the kernel.
-* `paths`, `config_settings`, `setting_digests`, `unit_arguments`, `tester` and `sandbox` find out
+* `paths`, `config_settings`, `setting_digests`, `tuning`, `unit_arguments`, `tester` and `sandbox` find out
   whether a service could start."""
 
 from __future__ import annotations
