@@ -329,6 +329,16 @@ class TestAccounts:
         )
         assert need.description == "the group root does not include nobody, which needs it for /k"
 
+    @pytest.mark.parametrize(
+        ("named", "needing"), [("/etc/keys/a", ["web"]), ("/a", ["web", "job"])]
+    )
+    def test_two_services_of_one_user(self, named, needing):
+        both = dict.fromkeys(
+            ("web", "job"), Footprint(memberships=(Membership("u", "g", "/etc/keys"),))
+        )
+        own = process_footprint.with_own_memberships(both, {"web": [named], "job": []})
+        assert [id_ for id_, footprint in own.items() if footprint.memberships] == needing
+
     def test_a_dynamic_user_exists_only_while_its_unit_runs(self, monkeypatch):
         monkeypatch.setattr(pwd, "getpwuid", lambda _: pwd.getpwnam("nobody"))
         assert [*map(process_footprint._user_name, (61200, 1000))] == ["", "nobody"]

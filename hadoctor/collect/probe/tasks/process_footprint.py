@@ -8,7 +8,7 @@ import os
 import pwd
 import re
 import stat
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 
 from hadoctor.collect.probe.tasks.libraries import Linker
@@ -163,6 +163,26 @@ class FootprintMeter:
                         if stat.S_ISDIR(info.st_mode) and len(paths) < SEARCHED_FILES_MAX:
                             paths += (f"{path}/{name}" for name in os.listdir(path)[:500])
         return self._group_files.get(gid, "")
+
+
+def with_own_memberships(
+    footprints: dict[str, Footprint], paths: dict[str, Collection[str]]
+) -> dict[str, Footprint]:
+    """Returns the footprints without the groups that a service only has because it shares its user with
+    another, which names a file of that group. `paths` are those that each service names."""
+    explained = {
+        id_: {item for item in own.memberships if item.path and _leads_to(item.path, paths[id_])}
+        for id_, own in footprints.items()
+    }
+    taken = {item for items in explained.values() for item in items}
+    return {
+        id_: own._replace(memberships=tuple(sorted({*own.memberships} - (taken - explained[id_]))))
+        for id_, own in footprints.items()
+    }
+
+
+def _leads_to(folder: str, paths: Collection[str]) -> bool:
+    return any(is_below(path, [folder]) for path in paths)
 
 
 def _sees_our_files(process: Process) -> bool:

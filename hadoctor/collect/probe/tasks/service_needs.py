@@ -29,7 +29,7 @@ from hadoctor.collect.probe.tasks.paths import (
     inspect_path,
     user_and_group_ids,
 )
-from hadoctor.collect.probe.tasks.process_footprint import FootprintMeter
+from hadoctor.collect.probe.tasks.process_footprint import FootprintMeter, with_own_memberships
 from hadoctor.collect.probe.tasks.processes import (
     PROCESSES_MAX,
     Process,
@@ -120,6 +120,7 @@ def inspect_services(
         {id_: [item for item in own.destinations if item.place] for id_, own in footprints.items()}
     )
     checked = {id_: (*own, *servers[id_]) for id_, own in needs.items()}
+    footprints = with_own_memberships(footprints, {id_: own.paths for id_, own in sources.items()})
     return InspectedServices(checked, footprints, network.quorum_server())
 
 
