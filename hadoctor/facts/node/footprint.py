@@ -41,7 +41,7 @@ class Membership(NamedTuple):
 
 
 class OpenFile(NamedTuple):
-    """A file that a service has opened without the rights of root."""
+    """A file or folder that a service has open or names, and may use without the rights of root."""
 
     path: str
     user: str
@@ -55,6 +55,7 @@ class Program(NamedTuple):
     path: str
     """The path by which it was started, which may be a link."""
     real_path: str = ""
+    has_capabilities: bool = False
 
 
 class Footprint(NamedTuple):

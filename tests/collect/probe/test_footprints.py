@@ -10,6 +10,7 @@ import subprocess
 import time
 from contextlib import ExitStack
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import pytest
 
@@ -208,7 +209,7 @@ class TestScripts:
 
 @pytest.mark.real
 @pytest.mark.parametrize(
-    ("days", "problem"), [(1, ""), (3, "expired on"), (-1, "not valid before")]
+    ("days", "problem"), [(1, ""), (3, "expired on"), (-0.5, ""), (-2, "not valid before")]
 )
 def test_the_validity_of_a_certificate(nodes, days, problem):
     require(None if shutil.which("openssl") else "openssl is not installed")
@@ -348,6 +349,33 @@ class TestAccounts:
         require(None if os.geteuid() == 0 else "needs root")
         nodes.start(shutil.which("cat"), user="nobody")
         assert nodes.inspect("alice").footprints[nodes.id].users == (Account("nobody"),)
+
+
+@pytest.mark.real
+@pytest.mark.parametrize(
+    ("change", "written", "problem"),
+    [
+        (lambda data: data.chmod(0o755), 60, "cannot be written by nobody"),
+        (lambda data: data.chmod(0o755), -60, ""),
+        (lambda data: data.chmod(0o700), -60, "cannot be read by nobody"),
+        (Path.rmdir, 60, ""),
+    ],
+)
+def test_a_named_folder_that_the_user_may_not_use(nodes, change, written, problem):
+    """`written` is in seconds after the start. A folder that the standby lacks may be created later."""
+    require(None if os.geteuid() == 0 else "needs root")
+    data = Path(nodes.stack.enter_context(TemporaryDirectory(dir="/tmp")))
+    data.chmod(0o777)
+    os.utime(data, (0, time.time() + written))
+    nodes.write("agent", f"#!/bin/sh\nDATA={data}\n")
+    nodes.start(shutil.which("cat"), user="nobody")
+    assert nodes.obstacles(lambda: change(data)) == ([f"{data} {problem}"] if problem else [])
+
+
+def test_a_program_that_has_lost_its_capabilities():
+    assert checked(programs=(Program("/bin/sh"),)) == ()
+    (need,) = checked(programs=(Program("/bin/sh", has_capabilities=True),))
+    assert "capabilities" in need.problem
 
 
 def test_a_node_that_does_not_answer_is_not_checked():

@@ -148,6 +148,6 @@ def test_the_footprint_of_a_service(far, tmp_path):
         inspected = far.on_node(inspect_services, *asked)
         assert inspected == inspect_services(Machine(), *asked)
     assert ("command", "sed") in [need[:2] for need in inspected.needs["far-app"]]
-    missing = {"app": [[["/no/such/program", ""]]]}
+    missing = {"app": [[["/no/such/program", "", False]]]}
     (need,) = far.on_node(check_footprints, missing, [])["app"]
     assert (need.name, need.problem) == ("/no/such/program", "is missing")

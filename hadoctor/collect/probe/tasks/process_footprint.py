@@ -8,12 +8,20 @@ import os
 import pwd
 import re
 import stat
+import time
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
+from itertools import islice
 
 from hadoctor.collect.probe.tasks.libraries import Linker
 from hadoctor.collect.probe.tasks.local_files import LocalFiles
-from hadoctor.collect.probe.tasks.paths import FILE, inspect_path, is_below, user_and_group_ids
+from hadoctor.collect.probe.tasks.paths import (
+    FILE,
+    FOLDER,
+    inspect_path,
+    is_below,
+    user_and_group_ids,
+)
 from hadoctor.collect.probe.tasks.processes import (
     Process,
     descriptors,
@@ -25,6 +33,9 @@ from hadoctor.collect.probe.tasks.service_sources import ServiceSources
 from hadoctor.facts.node.footprint import Account, Footprint, Membership, OpenFile, Program
 
 ITEMS_MAX, SEARCHED_FILES_MAX = 200, 10000
+_USER_SWITCHES = ("runuser", "su", "sudo")
+_CLOCK_BOOTTIME = 7
+"""From linux/time.h; Python 3.6 has no name for it."""
 _DELETED = " (deleted)"
 _DYNAMIC_IDS = range(61184, 65520)
 """The IDs that systemd gives to a unit with DynamicUser while it runs."""
@@ -70,9 +81,32 @@ class FootprintMeter:
             path for item in own for path in descriptors(item.pid).values() if path.endswith(".jar")
         }
         modules = self._modules(programs, {*libraries, *jars}, folders, is_outdated=bool(deleted))
-        ids = {process: _ids(process) for process in own}
+        code = [*(program.path for program in programs), *modules]
+        return self._accounts(own, sources, code, shares_files=shares_files)._replace(
+            programs=tuple(programs)[:ITEMS_MAX],
+            modules=tuple(modules)[:ITEMS_MAX],
+            library_folders=tuple(folders)[:ITEMS_MAX],
+            deleted_libraries=tuple(sorted(map(os.path.basename, deleted & libraries)))[:ITEMS_MAX],
+        )
+
+    def _accounts(
+        self,
+        processes: list[Process],
+        sources: ServiceSources,
+        code: list[str],
+        *,
+        shares_files: bool,
+    ) -> Footprint:
+        """Returns a footprint with the users and groups of processes, and the files that they may open.
+        `code` has their programs and modules."""
+        ids = {
+            process: _ids(process) for process in processes if process.name not in _USER_SWITCHES
+        }
         has_root = any(uid == 0 for uid, _ in ids.values())
-        users, groups, memberships, open_files = {}, set(), set(), set()  # type: ignore[var-annotated]
+        users: dict[str, bool] = {}
+        groups: set[str] = set()
+        memberships: set[Membership] = set()
+        used: list[OpenFile] = []
         for process, (uid, gids) in ids.items():
             user = _user_name(uid)
             if not user:
@@ -91,17 +125,37 @@ class FootprintMeter:
                     memberships.add(Membership(user, _group_name(gid), path))
             # Root may have opened a file for the user.
             if not has_root:
-                open_files.update(file for file in opened if self._is_own_access(file, sources))
+                used += opened
+        if len(users) == 1 and not has_root:
+            named = [*sources.paths, *filter(None, map(sources.find_module, sources.imports))]
+            used += (OpenFile(path, min(users), "r") for path in (*named, *code))
+            used += (
+                OpenFile(path, min(users), "w")
+                for path in sources.paths
+                if self._is_written(path, processes[0])
+            )
+        accessible = (file for file in dict.fromkeys(used) if self._is_own_access(file, sources))
         return Footprint(
-            tuple(programs)[:ITEMS_MAX],
-            tuple(modules)[:ITEMS_MAX],
-            tuple(folders)[:ITEMS_MAX],
-            tuple(sorted(map(os.path.basename, deleted & libraries)))[:ITEMS_MAX],
-            tuple(Account(*item) for item in sorted(users.items())),
-            tuple(sorted(filter(None, groups))),
-            tuple(sorted(memberships)),
-            tuple(sorted(open_files))[:ITEMS_MAX],
+            users=tuple(Account(*item) for item in sorted(users.items())),
+            groups=tuple(sorted(filter(None, groups))),
+            memberships=tuple(sorted(memberships)),
+            open_files=tuple(islice(accessible, ITEMS_MAX)),
         )
+
+    def _is_written(self, folder: str, since: Process) -> bool:
+        """Returns whether a folder or a file in it has changed since a process started."""
+        started = time.time() - time.clock_gettime(_CLOCK_BOOTTIME) + since.started
+        if self._files.state(folder).kind != FOLDER:
+            return False
+        inner = self._files.children(folder)[:ITEMS_MAX]
+        paths = (path for path in inner if not is_below(path, self._files.hidden_folders))
+        try:
+            return (
+                max(os.stat(folder).st_mtime, 0, *(os.lstat(path).st_mtime for path in paths))
+                > started
+            )
+        except OSError:
+            return False
 
     def _is_lasting(self, path: str) -> bool:
         return not is_below(path, self._volatile) and self._files.state(path).kind == FILE
@@ -117,7 +171,7 @@ class FootprintMeter:
             scripts = [word for word in others[:3] if self._is_script(word)]
             for path in filter(self._is_lasting, (first if is_link else executable, *scripts[:1])):
                 programs.setdefault(self._files.state(path).real_path, path)
-        return [Program(path, real_path) for real_path, path in programs.items()]
+        return [Program(path, real, is_privileged(real)) for real, path in programs.items()]
 
     def _is_script(self, word: str) -> bool:
         is_named = word.endswith((".py", ".pl", ".rb", ".js", ".sh", ".php"))
@@ -145,7 +199,7 @@ class FootprintMeter:
             for name in sources.unit.get(key, "").split()
         ]
         prepares = {"chown", "chmod", "install"} & {*map(os.path.basename, sources.commands)}
-        if prepares or is_below(file.path, managed) or not self._is_lasting(file.path):
+        if prepares or is_below(file.path, (*managed, *self._volatile)):
             return False
         return file.access in inspect_path(file.path, file.user, self._files.hidden_folders).access
 
@@ -183,6 +237,14 @@ def with_own_memberships(
 
 def _leads_to(folder: str, paths: Collection[str]) -> bool:
     return any(is_below(path, [folder]) for path in paths)
+
+
+def is_privileged(program: str) -> bool:
+    """Returns whether a program has file capabilities, which a copy or an upgrade easily loses."""
+    try:
+        return bool(os.getxattr(program, "security.capability"))
+    except OSError:
+        return False
 
 
 def _sees_our_files(process: Process) -> bool:

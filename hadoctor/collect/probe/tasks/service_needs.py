@@ -29,7 +29,11 @@ from hadoctor.collect.probe.tasks.paths import (
     inspect_path,
     user_and_group_ids,
 )
-from hadoctor.collect.probe.tasks.process_footprint import FootprintMeter, with_own_memberships
+from hadoctor.collect.probe.tasks.process_footprint import (
+    FootprintMeter,
+    is_privileged,
+    with_own_memberships,
+)
 from hadoctor.collect.probe.tasks.processes import (
     PROCESSES_MAX,
     Process,
@@ -167,7 +171,8 @@ def _validity_problem(encoded: str, now: float) -> str | None:
         return None
     if now > certificate.not_after:
         return time.strftime("expired on %Y-%m-%d", time.gmtime(certificate.not_after))
-    if now < certificate.not_before:
+    # The clock of the node may be slow, and it is the client's that counts.
+    if now + 86400 < certificate.not_before:
         return time.strftime("is not valid before %Y-%m-%d", time.gmtime(certificate.not_before))
     return ""
 
@@ -305,13 +310,15 @@ def check_footprints(
 def _code_needs(files: LocalFiles, linker: Linker, footprint: Footprint) -> Iterator[CheckedNeed]:
     """Yields the programs and modules, and the libraries that this node's own copies of them lack."""
     present, is_same_version = [], True
-    for path, real_path in footprint.programs:
+    for path, real_path, has_capabilities in footprint.programs:
         elsewhere = (os.path.join(folder, os.path.basename(path)) for folder in PROGRAM_FOLDERS)
         own = files.any_version(path) or next(filter(files.may_exist, elsewhere), "")
         is_same_version = is_same_version and files.state(own or path).real_path == real_path
         present.append(own)
         if not own:
             yield CheckedNeed("program", path, MEASURED, _MISSING)
+        elif has_capabilities and files.state(own).kind == FILE and not is_privileged(own):
+            yield CheckedNeed("program", path, MEASURED, "lacks its file capabilities (see getcap)")
     for path in footprint.modules:
         own = files.any_version(path)
         present.append(own)
@@ -343,7 +350,7 @@ def _account_needs(world: World, files: LocalFiles, footprint: Footprint) -> Ite
             yield CheckedNeed("membership", group, MEASURED, f"does not include {user}{purpose}")
     for path, user, access in footprint.open_files:
         # A missing file proves nothing, as the service may create it.
-        if user in users and files.state(path).kind == FILE:
+        if user in users and files.state(path).kind in (FILE, FOLDER):
             state = inspect_path(path, user, files.hidden_folders)
             if access not in state.access:
                 problem = f"cannot be {'written' if access == 'w' else 'read'} by {user}"
