@@ -20,7 +20,7 @@ def test_a_web_server_stays_only_where_it_works(lab: Lab) -> None:
         first, second = NGINX.active(cluster), NGINX.standby(cluster)
         passed = first.hadoctor(*DRILL, timeout=180)
         assert (passed.code, "not examined" in passed.out) == (0, False), passed
-        assert "no request" not in passed.out
+        assert f"'nginx' on {second.name} answers GET" in passed.out
         assert NGINX.active(cluster) is second
 
         first.sh(NO_WEB_ROOT, check=True)
