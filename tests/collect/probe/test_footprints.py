@@ -171,6 +171,11 @@ class TestProgramsAndLibraries:
         obstacles = nodes.obstacles(lambda: module.rename(nodes.folder / name))
         assert obstacles == ([f"the module {module} is missing"] if is_missing else [])
 
+    def test_a_program_that_only_switches_the_user(self, nodes):
+        program = nodes.write("runuser", Path(shutil.which("cat")).read_bytes())
+        nodes.start(program)
+        assert nodes.obstacles(program.unlink) == []
+
     def test_another_resource_has_its_own_needs(self, nodes):
         program = nodes.write("copy", Path(shutil.which("cat")).read_bytes())
         nodes.start(program, OCF_RESOURCE_INSTANCE="other")

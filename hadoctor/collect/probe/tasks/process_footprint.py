@@ -34,6 +34,7 @@ from hadoctor.facts.node.footprint import Account, Footprint, Membership, OpenFi
 
 ITEMS_MAX, SEARCHED_FILES_MAX = 200, 10000
 _USER_SWITCHES = ("runuser", "su", "sudo")
+"""The programs that only start a service as its user. Their modules depend on the PAM settings of a node."""
 _CLOCK_BOOTTIME = 7
 """From linux/time.h; Python 3.6 has no name for it."""
 _DELETED = " (deleted)"
@@ -71,7 +72,9 @@ class FootprintMeter:
     def measure(
         self, processes: Sequence[Process], sources: ServiceSources, *, shares_files: bool
     ) -> Footprint:
-        own = [process for process in processes if _sees_our_files(process)]
+        own = [
+            item for item in processes if item.name not in _USER_SWITCHES and _sees_our_files(item)
+        ]
         programs = self._programs(own)
         mapped = {path for process in own for path in _mapped_code(process)}
         deleted = {path[: -len(_DELETED)] for path in mapped if path.endswith(_DELETED)}
@@ -99,9 +102,7 @@ class FootprintMeter:
     ) -> Footprint:
         """Returns a footprint with the users and groups of processes, and the files that they may open.
         `code` has their programs and modules."""
-        ids = {
-            process: _ids(process) for process in processes if process.name not in _USER_SWITCHES
-        }
+        ids = {process: _ids(process) for process in processes}
         has_root = any(uid == 0 for uid, _ in ids.values())
         users: dict[str, bool] = {}
         groups: set[str] = set()
@@ -199,7 +200,8 @@ class FootprintMeter:
             for name in sources.unit.get(key, "").split()
         ]
         prepares = {"chown", "chmod", "install"} & {*map(os.path.basename, sources.commands)}
-        if prepares or is_below(file.path, (*managed, *self._volatile)):
+        is_managed = file.path in sources.agent_paths or is_below(file.path, managed)
+        if prepares or is_managed or is_below(file.path, self._volatile):
             return False
         return file.access in inspect_path(file.path, file.user, self._files.hidden_folders).access
 

@@ -69,6 +69,8 @@ class ServiceSources:
         modules in the same way."""
         self.includes: dict[str, str] = {}
         self.imports: dict[str, str] = {}
+        self.agent_paths: list[str] = []
+        """The paths in the parameters of an agent that is not read. It may correct their owner."""
         self._read = {service.config}
         self._module_folders: list[str] = []
         # The paths of such a unit are not those of the node.
@@ -76,6 +78,8 @@ class ServiceSources:
             return
         for parameter in service.parameters:
             self._add_line(parameter, f"the parameter {parameter.partition('=')[0]}")
+        if not service.script:
+            self.agent_paths = [*self.paths]
         for key, value in unit:
             self._add_property(key, value)
         self._add_file(service.script)
