@@ -8,7 +8,8 @@ from hadoctor.collect.inputs.look_alikes import (
     invisible_in_value,
 )
 from hadoctor.collect.inputs.notations import CIB, CONF, NOTATIONS
-from hadoctor.collect.inputs.restore import Alteration, restore
+from hadoctor.collect.inputs.restore import Alteration
+from hadoctor.collect.inputs.restore_configuration import restore_configuration
 from hadoctor.facts import Unknown
 from hadoctor.facts.input_facts import AlteredConf
 from hadoctor.facts.pacemaker_file import PacemakerFile
@@ -23,11 +24,12 @@ from hadoctor.target import Target
 
 _REJECTION_REASONS = {CONF: REJECTED, CIB: "it is not valid XML"}
 """Why an altered file cannot be used, for the notations that have a wording of their own."""
-_SURROUNDING_TEXT = {Alteration.PROMPT, Alteration.FENCE}
+_SURROUNDING_TEXT = {Alteration.PROMPT, Alteration.FENCE, Alteration.SSH}
 """The alterations that only add lines around the text."""
 _NEEDS_MANUAL_FIX = {
     *(Alteration.GREP, Alteration.DIFF, Alteration.QUOTED, Alteration.HOST, Alteration.HOSTS),
     *(Alteration.HTML, Alteration.FENCE, Alteration.SURROUNDED, Alteration.CUT),
+    *(Alteration.PREFIX, Alteration.ANSIBLE, Alteration.WRAPPED, Alteration.QUOTED_PRINTABLE),
 }
 """The alterations that get no automatic fix: lines may be missing from the text, or a fix would delete what
 somebody wrote around it."""
@@ -117,7 +119,7 @@ def _manual_fix_advice(
         return "use the original file: cat -A has rewritten characters that are not ASCII"
     if not look_alike_names:
         return ""
-    original = restore(file.data).text if harmful else file.text
+    original = restore_configuration(file.data).text if harmful else file.text
     if original.count(SOFT_HYPHEN) > text.text.count(SOFT_HYPHEN):
         return "type these words again: a soft hyphen may stand for '-' or for nothing"
     if invisible_in_value(text.text):

@@ -10,7 +10,8 @@ from typing import NamedTuple
 
 from hadoctor.collect.inputs import embedded, unsupported
 from hadoctor.collect.inputs.pcs_output import is_pcs_output
-from hadoctor.collect.inputs.restore import Alteration, restore
+from hadoctor.collect.inputs.restore import Alteration
+from hadoctor.collect.inputs.restore_configuration import restore_configuration
 from hadoctor.collect.inputs.size_limits import CIB_WITH_STATUS, SIZE_MAX, too_large
 from hadoctor.collect.inputs.unsupported import is_packed
 from hadoctor.source import Source, TooLargeError
@@ -70,9 +71,13 @@ _ALTERED = (
     # No line of a plain configuration begins or ends like this.
     rb"\n[ \t]*[-+>|$`~\d\[(&]|\n[\w./-]+(?:@|:[~/]|\.\w+[:$#]| [A-Z]:)|\n\{[cn]o|\nlines \d"
 )
-_ALTERATION_SIGNS = (b"\0", b"\x1b", b"$\n", b"<pre", b"<code", b"<br", b"\xc2\xa0", b"\xe2\x94")
-"""Bytes that suggest an alteration: UTF-16, colour codes, `cat -A`, HTML, no-break spaces, and the frames
-that `bat` draws."""
+_WRAPPED_STATEMENT = rf"(?<!\\)\n(?!{_KEYWORD} |pcs |crm )[^\s#]".encode()
+_ALTERATION_SIGNS = (
+    *(b"\0", b"\x1b", b"$\n", b"<pre", b"<code", b"<br", b"\xc2\xa0", b"\xe2\x94"),
+    *(b"=\n", b"=\r\n", b'": [', b"Warning: Perm", b"Pseudo-", b"onnection to "),
+)
+"""Bytes that suggest an alteration: UTF-16, colour codes, `cat -A`, HTML, no-break spaces, the frames that
+`bat` draws, quoted-printable, the output of Ansible, and the messages of ssh."""
 TEMPLATE_SUFFIXES = (".j2", ".jinja", ".jinja2", ".erb", ".epp", ".tmpl", ".tpl")
 """The endings of the file names of templates."""
 
@@ -134,7 +139,7 @@ def _recognise_unpacked(name: str, data: bytes, kind: str) -> Recognised:
         kind = kind or _embedded_notation(name, data.decode("latin-1"))
         return recognised._replace(kind=kind) if kind else Recognised("", unsupported.NO_CODE)
     if _may_be_altered(data) and not unsupported.describe_structured(_decode(data[:_HEAD_SIZE])):
-        text, alterations = restore(data)
+        text, alterations, _ = restore_configuration(data)
         if alterations:
             recognised = recognised._replace(
                 restored=text.encode("latin-1"), alterations=alterations
@@ -197,16 +202,25 @@ def _may_be_altered(data: bytes) -> bool:
     files."""
     ends = data if len(data) < 2 * _HEAD_SIZE else data[:_HEAD_SIZE] + b" " + data[-_HEAD_SIZE:]
     bare = ends.strip()
-    # Besides those signs: no LF line ends, a host name in front, or other text around JSON or XML.
+    # Besides those signs: no LF line ends, a prefix, a wrapped statement, or other text around JSON or XML.
     return (
         any(trace in ends for trace in _ALTERATION_SIGNS)
         or b"\n" not in bare
         or (not bare.startswith(b"<") and re.search(rb"(?m)>\r?$", ends) is not None)
-        or re.match(rb"[\w.-]+: ", bare) is not None
+        or _begin_alike(bare[:4096])
+        or (b"primitive " in ends and re.search(_WRAPPED_STATEMENT, ends) is not None)
         or (SAVED_FORMAT.encode() in ends and bare[:1] + bare[-1:] != b"{}")
         or (b"<configuration" in ends and bare[:1] + bare[-1:] != b"<>")
         or re.search(_ALTERED, b"\n" + ends) is not None
     )
+
+
+def _begin_alike(head: bytes) -> bool:
+    """Returns whether three lines in a row begin with the same word, as they would with a prefix, or the
+    first line begins with a name."""
+    shapes = re.sub(rb"\d+", b"0", head)
+    repeated = rb"(?m)^(?![#<]|pcs |crm |primitive |node )(\S+)(?!\S).*\n\1(?!\S).*\n\1(?!\S)"
+    return bool(re.match(rb"[\w.-]+(?:: | +\| )", head) or re.search(repeated, shapes))
 
 
 def may_be_typeset(recognised: Recognised) -> bool:

@@ -1,16 +1,15 @@
-"""Undoes what editors, terminals, browsers and mail programs do to a configuration.
+"""Undoes what editors, terminals, mail programs and tools such as grep do to a text.
 
-Every line keeps its number, so that findings in the restored text point at the right line of the file.
-Texts are decoded as Latin-1, with one character per byte."""
+`restore` is the one step for configurations, pasted output and logs. Every line keeps its number, so that
+findings in the restored text point at the right line of the file. Texts are decoded as Latin-1, with one
+character per byte."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
 from enum import Enum
 from typing import NamedTuple
-
-from hadoctor.collect.inputs.pcs_output import is_pcs_output
 
 
 class Alteration(Enum):
@@ -32,6 +31,10 @@ class Alteration(Enum):
         "the lines begin with the names of several hosts (pdsh, clush); only the first is checked"
     )
     PRIORITY = "each line begins with its syslog priority, such as <29>"
+    PREFIX = "each line begins with a prefix, such as the time stamp of a terminal or a CI job"
+    ANSIBLE = "the lines are strings in the output of Ansible"
+    SSH = "a message of ssh was saved with the text"
+    QUOTED_PRINTABLE = "the text is encoded as quoted-printable, as in the source of a mail"
     DIFF = "the lines begin with the '+' or '-' of a diff"
     HTML = "the text is HTML from a web page"
     FENCE = "a code fence of Markdown around the text"
@@ -56,13 +59,17 @@ class Restored(NamedTuple):
 
     text: str
     alterations: tuple[Alteration, ...] = ()
+    hosts: tuple[str, ...] = ()
+    """For each line, the host that has printed it, or an empty string. It is empty if no line names one."""
 
     def after_undoing(self, alteration: Alteration, text: str) -> Restored:
         """Returns `text` as the new result, and records `alteration` if the text has changed."""
-        return self if text == self.text else Restored(text, (*self.alterations, alteration))
+        if text == self.text:
+            return self
+        return self._replace(text=text, alterations=(*self.alterations, alteration))
 
 
-_HEAD_SIZE = 262144
+HEAD_SIZE = 262144
 BOM = "\xef\xbb\xbf"
 _ENCODINGS = (
     (rb"\xff\xfe\0\0|(?:[^\0]\0\0\0){2}", "utf-32-le"),
@@ -84,24 +91,23 @@ SHELL_PROMPT = (
     r"(?m)^(?:\[[\w.-]+@[^\]\n]{1,80}\] ?[$#]|[\w.-]+@[\w.-]+(?:[: ][~/][^\s$#]*)? ?[$#%>]"
     r"|[\w.-]+:[~/][^\s$#]* ?[$#]|(?:ba)?sh-[\d.]+[$#]|PS [A-Z]:[^>\n]*>|\$)(?: [^\r\n]*|(?=\r?$))"
 )
-_SESSION = (
-    r"(?m)^(?![ \t]*#).{0,200}\b(?:crm(?:\(| (?!.{0,80}\b(?:show|status)\b))"
-    r"|pcs .{0,80}\b(?:create|set|setup|add|update|then|with|prefers|avoids)\b)"
-)
-"""A line with a crm or pcs command that does more than show something."""
 _SEPARATOR = "\xe2\x80[\xa8\xa9]|\xc2\x85"
 """The Unicode line separator, paragraph separator and next line character, in UTF-8."""
-_BOX = "\xe2\x94[\x80-\xbf]"
-"""A box-drawing character, in UTF-8."""
-_PREFIXES = (
-    (Alteration.QUOTED, r">(?: ?>){0,9} ?"),
-    (Alteration.NUMBERS, rf" *\d* {{0,9}}{_BOX}(?:\xe2[^\r\n]*| File: [^\r\n]*| )?"),  # bat
-    (Alteration.GREP, r"(?:[\w./-]+\.(?:conf|crm|xml|txt):(?:\d+:)?|\d+[:-]|--(?=\r?$))"),
-    (Alteration.NUMBERS, r" *\d+(?:\t| ?\| ?|\.? {1,2}|\.?(?=\r?$))"),
-    (Alteration.DIFF, r"(?:\+|@@ -[^\r\n]*)"),
-    (Alteration.DIFF, r"-"),
+PARALLEL_SHELL = re.compile(r"\b(?:pdsh|clush)(?: -[wgxl] ?\S+| -\S+)* +['\"]?(?:sudo )?([^'\"]*)")
+"""A command that runs on several hosts. Group 1 is what they run."""
+_SSH_MESSAGE = (
+    r"(?m)^(?:Warning: Permanently added '|Pseudo-terminal will not be allocated"
+    r"|(?:Shared c|C)onnection to \S+ closed\.\r?$|\S+@\S+'s password: *\r?$)[^\r\n]*"
 )
-"""What an alteration puts in front of each line."""
+_NAMES_OF_PREFIXES = (
+    (Alteration.QUOTED, r"[ >]+"),
+    (Alteration.DIFF, r"[+-]"),
+    (Alteration.PRIORITY, r"<\d+>.{0,2}"),
+    (Alteration.GREP, r"[\w./-]+[:-]"),
+    (Alteration.NUMBERS, r"\s*\d+\W*"),
+)
+"""Only names a prefix for the user, once it has been found."""
+_SAMPLE_SIZE = 65536
 
 
 def as_displayed(data: bytes) -> Restored:
@@ -122,50 +128,121 @@ def as_displayed(data: bytes) -> Restored:
     return restored
 
 
-def restore(data: bytes) -> Restored:
-    """Undoes the alterations that look the same in every language."""
-    restored = _without_hosts(as_displayed(data))
-    if saved := re.search(r'(?m)^\{\s*"format": ?"hadoctor-facts', restored.text[:_HEAD_SIZE]):
-        # ssh and sudo add their warnings, and a login its banner.
-        end = restored.text.rfind("}") + 1
-        if restored.text[: saved.start()].strip() or restored.text[end:].strip():
-            return restored.after_undoing(
-                Alteration.SURROUNDED, _keep_range(restored.text, saved.start(), end)
-            )
+def restore(displayed: Restored, *, as_whole: bool = False) -> Restored:
+    """Undoes what was done to the lines of a text: encodings, prefixes and wrapping. It also detects lines
+    that were cut off. `displayed` comes from `as_displayed`.
+
+    A paste or a log may be altered in some of its lines. `as_whole` says that the text is one file, which may
+    quote such lines: a prefix is then only removed if most lines have one."""
+    restored = displayed
+    if as_whole and restored.text.startswith("#!"):
+        return _without_visible_ends(restored)
+    if "onnection to " in restored.text or re.search("added '|Pseudo-|'s password", restored.text):
+        restored = restored.after_undoing(
+            Alteration.SSH, substitute(_SSH_MESSAGE, "", restored.text)
+        )
+    restored = _without_visible_ends(restored)
+    restored = restored.after_undoing(Alteration.QUOTED_PRINTABLE, _unquoted(restored.text))
+    if len(restored.text) <= HEAD_SIZE:
+        blocks = [_restore_lines(restored.text, as_whole)]
+    elif _restore_lines(restored.text[:_SAMPLE_SIZE], as_whole).alterations:
+        blocks = [_restore_lines(block, as_whole) for block in _blocks(restored.text)]
+    else:
         return restored
-    # In a whole CIB, what looks like a prompt or a code fence is part of a comment or a value.
-    if re.match(r"\s*<(?:\?xml|cib\b)", restored.text) and restored.text[-99:].rstrip().endswith(
-        "</cib>"
+    undone = dict.fromkeys(alteration for block in blocks for alteration in block.alterations)
+    if not undone:
+        return restored
+    hosts: list[str] = []
+    if any(block.hosts for block in blocks):
+        for block in blocks:
+            hosts += block.hosts or [""] * (block.text.count("\n") + 1)
+    text = "\n".join(block.text for block in blocks)
+    return Restored(text, (*restored.alterations, *undone), tuple(hosts))
+
+
+def _blocks(text: str) -> Iterator[str]:
+    """Yields a text in blocks without their last line end, so that its lines need little memory. A block ends
+    before a line with a time if possible, so that wrapped lines stay together."""
+    start = 0
+    while (end := text.find("\n", start + HEAD_SIZE)) >= 0:
+        timed = re.search(r"\n(?=.{0,80}\d\d:\d\d:\d\d)", text[end : end + 8192])
+        end += timed.start() if timed else 0
+        yield text[start:end]
+        start = end + 1
+    yield text[start:]
+
+
+def _restore_lines(block: str, as_whole: bool) -> Restored:
+    # These modules take long to load, and a plain file does not need them.
+    from hadoctor.collect.inputs.ansible_output import printed_lines
+    from hadoctor.collect.inputs.line_breaks import cut_lines, unwrapped
+    from hadoctor.collect.inputs.line_prefixes import without_prefixes
+
+    text = block.removeprefix(BOM).encode("latin-1").decode("utf-8", "surrogateescape")
+    undone: list[Alteration] = []
+    # In an intact log, a no-break space is part of a message.
+    if not as_whole and "\u00a0" in text and re.search(r"\d\d:\d\d:\d\d\S{0,20}?\u00a0", text):
+        text = text.replace("\u00a0", " ")
+        undone.append(Alteration.SPACES)
+    written = [line.rstrip("\r") for line in text.split("\n")]
+    printed, ansible_hosts = printed_lines(written)
+    if printed != written:
+        undone.append(Alteration.ANSIBLE)
+    lines, hosts, prefixes = without_prefixes(printed)
+    if as_whole and 2 * _count_changed(printed, lines) < sum(
+        bool(line.strip()) for line in printed
     ):
-        return _restore_xml(restored)
-    restored = restored.after_undoing(Alteration.HTML, _from_html(restored.text))
-    # The commands of a session are needed, in whichever block they are.
-    if not re.search(_SESSION, restored.text[:_HEAD_SIZE]):
-        restored = restored.after_undoing(Alteration.FENCE, _unfenced(restored.text))
-        # The prompts stay if the text is the output of `crm configure show` or pcs: their readers use the
-        # command to tell where its output begins, and what that is.
-        shown = re.search(r"\bcrm .{0,80}\bshow\b(?! xml)", restored.text[:_HEAD_SIZE])
-        if not shown and not is_pcs_output(restored.text):
-            restored = restored.after_undoing(
-                Alteration.PROMPT, substitute(SHELL_PROMPT, "", restored.text)
-            )
-    if _on_every_line(r"[^\n]*\$\r?$", restored.text):
-        ends = substitute(r"(?m)\$(?=\r?$)", "", restored.text).replace("^M\n", "\r\n")
-        restored = restored.after_undoing(Alteration.VISIBLE_ENDS, ends.replace("^I", "\t"))
-    restored = restored.after_undoing(Alteration.QUOTED, _without_reply(restored.text))
-    for alteration, prefix in _PREFIXES:
-        if _on_every_line(prefix, restored.text):
-            restored = restored.after_undoing(
-                alteration, substitute(f"(?m)^{prefix}", "", restored.text)
-            )
-    lines = restored.text[:_HEAD_SIZE].splitlines()
-    longest = max(
-        (line for line in lines if not line.lstrip().startswith("#")), key=len, default=""
+        lines, hosts, prefixes = printed, [""] * len(lines), []
+    undone += map(_name_of_prefix, prefixes)
+    if any(hosts):
+        undone.append(Alteration.HOST)
+    hosts = [host or other for host, other in zip(hosts, ansible_hosts, strict=True)]
+    joined = unwrapped(lines, list(map(len, printed)), only_statements=as_whole)
+    if joined != lines:
+        undone.append(Alteration.WRAPPED)
+    if not as_whole and (cut_lines(joined) or "Hint: Some lines were ellip" in text):
+        undone.append(Alteration.CUT)
+    if not undone:
+        return Restored(block)
+    restored = "\n".join(joined).encode("utf-8", "surrogateescape").decode("latin-1")
+    return Restored(restored, tuple(dict.fromkeys(undone)), tuple(hosts) if any(hosts) else ())
+
+
+def _count_changed(before: Iterable[str], after: Iterable[str]) -> int:
+    return sum(old != new for old, new in zip(before, after, strict=True))
+
+
+def _name_of_prefix(prefix: str) -> Alteration:
+    names = (name for name, form in _NAMES_OF_PREFIXES if re.fullmatch(form, prefix))
+    return next(names, Alteration.PREFIX)
+
+
+def _without_visible_ends(restored: Restored) -> Restored:
+    """Undoes `cat -A`. Only prompts and code fences may lack the `$`."""
+    text = restored.text
+    if text.count("$\n") + text.count("$\r\n") < 2 or re.search(
+        rf"(?m)^(?![^\n]*\$\r?$|[ \t\r]*$|```|{SHELL_PROMPT.removeprefix('(?m)')})", text
+    ):
+        return restored
+    ends = substitute(r"(?m)\$(?=\r?$)", "", text).replace("^M\n", "\r\n")
+    return restored.after_undoing(Alteration.VISIBLE_ENDS, ends.replace("^I", "\t"))
+
+
+def _unquoted(text: str) -> str:
+    """Decodes a text if it is quoted-printable: it breaks lines with a `=` at one width, and has no other
+    bare `=`. Blank lines take the place of the joined ones."""
+    head = text[:HEAD_SIZE]
+    if "=\n" not in head and "=\r\n" not in head:
+        return text
+    breaks = re.findall(r"(?m)^.{60,75}=\r?$", head)
+    if re.search(r"=(?![0-9A-F]{2}|\r?\n|.?\Z)", head) or len(breaks) + ("=3D" in head) < 2:
+        return text
+    joined = substitute(
+        r"(?m)^(?:.*=\r?\n)+.*",
+        lambda line: re.sub(r"=\r?\n", "", line[0]) + "\n" * line[0].count("\n"),
+        text,
     )
-    if has_pager_mark(longest) and not re.search(r"(?m)^[ \t]*<", restored.text):
-        mark = rf"(?m)(?<=^.{{{len(longest) - 1}}})>(?=\r?$)"
-        restored = restored.after_undoing(Alteration.CUT, substitute(mark, "", restored.text))
-    return _restore_xml(restored)
+    return substitute(r"=(?!0A)([0-9A-F]{2})", lambda code: chr(int(code[1], 16)), joined)
 
 
 def substitute(pattern: str, new: str | Callable[[re.Match[str]], str], text: str) -> str:
@@ -199,114 +276,7 @@ def _decoded(data: bytes) -> Restored:
 def _has_separators(text: str) -> bool:
     """Returns whether a text has Unicode line separators outside quotes. Between quotes, one is part of a
     value."""
-    return bool(re.search(_SEPARATOR, re.sub(r"\"[^\"]*\"|'[^']*'", "", text[:_HEAD_SIZE])))
-
-
-def _on_every_line(pattern: str, text: str) -> bool:
-    """Returns whether a text has several lines, and each line that is not blank begins with `pattern`."""
-    return "\n" in text.strip() and not re.search(rf"(?m)^(?!{pattern}|[ \t\r]*$)", text)
-
-
-def _keep_range(text: str, start: int, end: int) -> str:
-    """Returns a part of the text, padded with line ends so that its lines keep their numbers."""
-    return "\n" * text.count("\n", 0, start) + text[start:end]
-
-
-def _without_reply(text: str) -> str:
-    """Returns only the quoted lines if the text is a mail: they follow a line like "… wrote:", or are most
-    of the text."""
-    head = text[:_HEAD_SIZE]
-    # Seven `>` are the marker of a merge conflict.
-    quoted, others = (
-        len(re.findall(pattern, head)) for pattern in (r"(?m)^>(?!>{6})", r"(?m)^[^>\r\n]")
-    )
-    # The shell also shows '>' while it reads a command of several lines.
-    typed = re.search(r"(?m)^[^>\n].{0,200}(?:\b(?:crm|pcs)[ (]|\\\r?$)", head)
-    introduced = re.search(r":\s*\n>.*\n>", head[:4096])
-    if not re.search(r"wrote:\s+>", head[:4096]) and (
-        typed or not (introduced or quoted > others + 1)
-    ):
-        return text
-    return substitute(r"(?m)^[^>\r\n][^\r\n]*", "", text)
-
-
-def _without_hosts(restored: Restored) -> Restored:
-    """Returns what the first host has printed, if the text is the output of a parallel shell."""
-    prefix = r"([\w.-]{1,255}):(?: |(?=\r?$))"
-    if not _on_every_line(prefix, restored.text):
-        return restored
-    hosts = re.findall(f"(?m)^{prefix}", restored.text[:_HEAD_SIZE])
-    # Lines of the form 'key: value' look the same, but begin with different words. So each host must have
-    # three lines on average. A number is a line number of grep.
-    if len(hosts) < 3 * len(set(hosts)) or not hosts or hosts[0].isdigit():
-        return restored
-    # The lines of the other hosts become empty.
-    text = substitute(
-        f"(?m)^{prefix}([^\r\n]*)",
-        lambda line: line[2] if line[1] == hosts[0] else "",
-        restored.text,
-    )
-    return restored.after_undoing(
-        Alteration.HOSTS if len(set(hosts)) > 1 else Alteration.HOST, text
-    )
-
-
-def _unfenced(text: str) -> str:
-    """Returns the content of the code block if the text has exactly one; otherwise the text."""
-    fences = re.finditer(r"(?m)^(?:```|~~~|\{code\b|\{noformat\}|\[/?(?i:code)\])[^\n]*", text)
-    first, second, third = (next(fences, None) for _ in range(3))
-    return (
-        _keep_range(text, first.end(), second.start()) if first and second and not third else text
-    )
-
-
-def _from_html(text: str) -> str:
-    """Returns the first block of preformatted text without its markup, if the text is HTML."""
-    from html import unescape
-
-    block = re.search(r"<(pre|code)\b[^<>]*>", text) if re.match(r"\s*<", text) else None
-    if block and "<configuration" not in text[: block.start()]:
-        end = text.find(f"</{block[1]}>", block.end())
-        text = _keep_range(text, block.end(), end if end >= 0 else len(text))
-    elif not re.search(r"\A\s*&lt;|\n&nbsp;|[{\\]<br ?/?>", text):
-        return text
-    text = substitute(r"<br ?/?>\r?\n?", "\n", text).replace("&nbsp;", " ")
-    text = substitute(r"</?(?:span|code|b|i|em|strong|a|p|div)\b[^<>\n]*>", "", text)
-    return substitute(
-        r"&#?\w{2,8};", lambda entity: unescape(entity[0]).encode().decode("latin-1"), text
-    )
-
-
-def _restore_xml(restored: Restored) -> Restored:
-    """Removes other text around a CIB, no-break spaces in its markup, and an XML declaration that no longer
-    fits."""
-    text = restored.text
-    root = re.search(rf"(?m)^(?:{BOM})?[ \t]*<(cib|configuration)[\s>\xc2]", text)
-    if root is None:
-        return restored
-    closing = f"</{root[1]}>"
-    end = text.rfind(closing) + len(closing) if closing in text else len(text)
-    outside = (text[: root.start()].removeprefix(BOM).strip(), text[end:].strip())
-    if any(part and not part.startswith("<") for part in outside):
-        restored = restored.after_undoing(
-            Alteration.SURROUNDED, _keep_range(text, root.start(), end) + "\n"
-        )
-    if "\xc2\xa0" in restored.text:
-        plain = substitute(r"(?m)^[ \t\xc2\xa0]+(?=<)", _spaces, restored.text)
-        restored = restored.after_undoing(Alteration.INDENTATION, plain)
-        restored = restored.after_undoing(
-            Alteration.SPACES, substitute(r"\xc2\xa0(?=[\w-]+=\")", " ", plain)
-        )
-    if restored.alterations in ((), (Alteration.INDENTATION,)):
-        return restored
-    # A declaration must be on the first line and name the right encoding. The restoring may have broken
-    # either, so such a declaration is removed.
-    misplaced = r"\A(\s+)<\?xml[^>\n]*>|\A<\?xml[^>\n]*(?i:utf-?(?:16|32))[^>\n]*>"
-    return restored._replace(text=re.sub(misplaced, r"\1", restored.text))
-
-
-def _spaces(match: re.Match[str]) -> str:
-    return match[0].replace("\xc2\xa0", " ")
+    return bool(re.search(_SEPARATOR, re.sub(r"\"[^\"]*\"|'[^']*'", "", text[:HEAD_SIZE])))
 
 
 WRAP_WIDTHS = range(40, 301)

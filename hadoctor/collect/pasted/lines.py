@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
+from itertools import groupby
+from typing import NamedTuple
 
-from hadoctor.collect.inputs.restore import as_displayed
-from hadoctor.collect.inputs.restore_lines import RestoredLines, restore_output
+from hadoctor.collect.inputs.line_kinds import LOG_LINE
+from hadoctor.collect.inputs.restore import BOM, PARALLEL_SHELL, Alteration, as_displayed, restore
 from hadoctor.source import decode_for_display
 
 FENCE = "```"
@@ -18,8 +21,8 @@ GAP = re.compile(
 PROSE = re.compile(r"[A-Z][\w']{0,20},?(?: [^\s=#{}]{1,40}){3,80}\Z")
 """A sentence. No line of a configuration looks like this."""
 
-_SAMPLE_LINES = 5000
-"""A longer text is only restored if this many lines at its beginning show an alteration."""
+_QUOTE = re.compile(r" {0,3}>(?: ?>){0,9}(?: |(?!>))")
+"""The quoting of a single line in a mail, or the prompt of a shell for a continued command."""
 _FENCE = re.compile(
     r"(?i)\s{0,40}(?:(?:```|~~~)[\w -]{0,20}|\{(?:code|noformat)[^{}]{0,40}\}|\[/?code[^\]]{0,40}\]"
     r"|</?(?:pre|code)>|code:)\Z"
@@ -31,6 +34,15 @@ _SPACES = {0xA0: " ", 0x202F: " ", 0x200B: None, 0xFEFF: None, 0: None}
 """Replaces no-break spaces with blanks, and removes zero-width spaces, byte order marks and NULs."""
 
 
+class RestoredLines(NamedTuple):
+    """The lines of a text, and the alterations that were undone to get them."""
+
+    lines: list[str]
+    alterations: tuple[Alteration, ...]
+    written: list[str]
+    """The same lines for a parser: with their odd spaces, and with surrogates for invalid bytes."""
+
+
 def plain_lines(data: bytes) -> list[str]:
     """Returns only the lines of `restored_lines`."""
     return restored_lines(data).lines
@@ -39,20 +51,44 @@ def plain_lines(data: bytes) -> list[str]:
 def restored_lines(data: bytes) -> RestoredLines:
     """Returns the lines of a text without colours, prefixes, wrapping and markup. Every line keeps its
     number, except in the output of a parallel shell such as pdsh, which is sorted by host."""
-    displayed = as_displayed(data)
-    text = decode_for_display(displayed.text.encode("latin-1")).translate(_SPACES)
-    lines = [line.rstrip("\r") for line in text.split("\n")]
-    # This is None for a short text, which is always restored, and empty if the sample shows no alteration.
-    alterations = (
-        restore_output(lines[:_SAMPLE_LINES]).alterations if lines[_SAMPLE_LINES:] else None
-    )
-    if alterations != ():
-        lines, alterations = restore_output(lines, prompts=True)
-    plain = [_strip_markup(line.rstrip()) for line in lines]
-    return RestoredLines(plain, (*displayed.alterations, *(alterations or ())))
+    text, alterations, hosts = restore(as_displayed(data))
+    decoded = text.removeprefix(BOM).encode("latin-1").decode("utf-8", "surrogateescape")
+    written = [line.rstrip("\r") for line in decoded.split("\n")]
+    if hosts:
+        written = _with_prompts(written, hosts)
+    lines = []
+    for at, line in enumerate(written):
+        shown = (
+            line if line.isascii() else decode_for_display(line.encode(errors="surrogateescape"))
+        )
+        shown = shown.translate(_SPACES).rstrip()
+        lines.append(_strip_markup(shown))
+        if lines[at] != shown:
+            written[at] = lines[at]
+    return RestoredLines(lines, alterations, written)
+
+
+def _with_prompts(lines: Sequence[str], hosts: Sequence[str]) -> list[str]:
+    """Returns the lines with the output of each host of a parallel shell after a prompt of that host."""
+    result: list[str] = []
+    for prefixed, group in groupby(zip(hosts, lines, strict=True), lambda pair: bool(pair[0])):
+        outputs: dict[str, list[str]] = {}
+        for host, line in group:
+            outputs.setdefault(host, []).append(line)
+        typed = PARALLEL_SHELL.search(result[-1][:400]) if prefixed and result else None
+        if typed:
+            result.pop()
+        for host, output in outputs.items():
+            # A log line names its host, so a prompt would only shift the line numbers.
+            if typed or (len(outputs) > 1 and not LOG_LINE.match(output[0])):
+                result.append(f"[root@{host} ~]# {typed[1] if typed else ''}".rstrip())
+            result += output
+    return result
 
 
 def _strip_markup(line: str) -> str:
+    if quote := _QUOTE.match(line):
+        line = line[quote.end() :]
     if _FENCE.match(line):
         return FENCE
     line = _INLINE_FENCE.sub("", line).rstrip()
