@@ -82,7 +82,7 @@ class ClusterInput(NamedTuple):
         from hadoctor.collect.bundle.cib_status import CibStatus
         from hadoctor.collect.probe.xml_output import parse_xml_output
 
-        cib = parse_xml_output("", self.file.source.data.decode("utf-8", "replace"))
+        cib = parse_xml_output("", self.file.source.data.decode("utf-8-sig", "replace"))
         return CibStatus(cib, self.pacemaker).cluster(self.collected_at) if cib else None
 
     def situation(self, scheduler: Scheduler) -> Situation:

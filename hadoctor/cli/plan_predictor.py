@@ -24,8 +24,8 @@ from hadoctor.collect.inputs.file_content import read_bytes, read_stdin, too_lar
 from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
 from hadoctor.collect.inputs.notations import limit_exceeded_by, recognise
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
-from hadoctor.collect.pasted.corosync_conf import pasted_corosync_confs
 from hadoctor.diagnosis.stop.loss import objections_to_loss
+from hadoctor.engine.inputs import without_other_text
 from hadoctor.engine.pipeline import run
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -167,8 +167,14 @@ class Predictor:
         for path in self.against:
             data, entries = self._read(path)
             inputs += entries
-            if not any(subject.scope == COROSYNC for subject in _readable_subjects(entries)):
-                inputs += pasted_corosync_confs(path, data, self.targets)
+            has_conf = any(subject.scope == COROSYNC for subject in _readable_subjects(entries))
+            if not has_conf and len(entries) == 1 and b"totem" in data:
+                pasted = without_other_text(entries[0], self.targets, data)
+                inputs += (
+                    subject._replace(parts=())
+                    for subject in with_parts([pasted])
+                    if isinstance(subject, Subject) and subject.scope == COROSYNC
+                )
         errors = [f"{entry.path}: {entry.error}" for entry in inputs if isinstance(entry, Input)]
         on_disk = all(os.path.isfile(path) or os.path.isdir(path) for path in self.against)
         if errors and not on_disk:

@@ -11,26 +11,24 @@ from hadoctor.collect.inputs import unsupported
 from hadoctor.collect.inputs.compression import UnpackError
 from hadoctor.collect.inputs.file_content import os_error_text, read_bytes, too_large_message
 from hadoctor.collect.inputs.notations import (
-    CONF,
     CRM,
     PCS,
     PCS_CONFIG,
     limit_exceeded_by,
-    notation_by_name,
 )
 from hadoctor.collect.inputs.restore import Alteration
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
 from hadoctor.collect.inputs.snapshot_secrets import configuration_masks
 from hadoctor.collect.inputs.unpack import decompress
 from hadoctor.collect.pasted.large_log import condense_log
-from hadoctor.collect.pasted.lines import FENCE, plain_lines, restored_lines
-from hadoctor.collect.pasted.part import LocatedPart, PastedPart
+from hadoctor.collect.pasted.lines import FENCE, plain_lines
+from hadoctor.collect.pasted.part import LocatedPart
+from hadoctor.collect.pasted.paste import read_paste
 from hadoctor.collect.pasted.prompts import Prompt, parse_prompt
-from hadoctor.collect.pasted.readers import READERS
 from hadoctor.collect.pasted.split import split
 from hadoctor.diagnosis import bundles
 from hadoctor.diagnosis.bundles import NodeCapture
-from hadoctor.diagnosis.pasted_parts import ParsedPart, parse_parts
+from hadoctor.diagnosis.pasted_parts import ParsedPart
 from hadoctor.diagnosis.stray_lines import with_stray_lines
 from hadoctor.dropped import Dropped
 from hadoctor.facts.subject import Input
@@ -150,23 +148,10 @@ def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
     data, lost_relevant_lines = condense_log(data)
     if why := limit_exceeded_by(path, data, reads_status=True):
         return [Input(path, "unknown", why)]
-    notation = notation_by_name(os.path.basename(path))
-    # A corosync.conf or crm file, recognised by its name, is read as a whole and not split into parts.
-    if notation in (CONF, CRM):
-        reader = next(reader for reader in READERS if reader.config_notation == notation)
-        return parse_parts(
-            [
-                LocatedPart(
-                    path,
-                    reader,
-                    PastedPart(data.decode(errors="surrogateescape")),
-                    is_whole_file=True,
-                )
-            ]
-        )
-    restored = restored_lines(data)
-    cut = lost_relevant_lines or Alteration.CUT in restored.alterations
-    parsed = with_stray_lines(split_into_parts(path, restored.lines), restored.lines)
+    paste = read_paste(path, data)
+    is_whole = any(part.config and part.config.file for part in paste.parts)
+    cut = lost_relevant_lines or (Alteration.CUT in paste.text.alterations and not is_whole)
+    parsed = with_stray_lines(paste.parts, paste.text.lines)
     parts: Sequence[ParsedPart | Input] = [part._replace(is_truncated=cut) for part in parsed]
     return parts or [
         Input(path, "unknown", ONLY_COMMANDS if _has_only_commands(data) else NOTHING_RECOGNISED)

@@ -14,6 +14,7 @@ from hadoctor.collect.bundle.collected_node import (
 )
 from hadoctor.collect.bundle.tree import BundleFile, FileTree
 from hadoctor.collect.inputs import corosync
+from hadoctor.collect.inputs.configuration import may_be_blanked
 from hadoctor.collect.inputs.node_subjects import node_subjects
 from hadoctor.collect.inputs.notations import CRM, PCS, PCS_CONFIG
 from hadoctor.collect.inputs.snapshot import (
@@ -25,10 +26,11 @@ from hadoctor.collect.inputs.snapshot import (
     NodeText,
     installed_targets,
 )
-from hadoctor.collect.pasted.excerpts import PastedConfig, blanked_readers, extract_configs
+from hadoctor.collect.pasted.config import PastedConfig
 from hadoctor.collect.pasted.log_facts import pasted_log, pasted_node_log, with_logged_lines
 from hadoctor.collect.pasted.logged_state import facts_in_log
 from hadoctor.collect.pasted.part import PastedNodeData
+from hadoctor.collect.pasted.paste import configs_by_notation
 from hadoctor.collect.probe.configuration import SBD_PATHS
 from hadoctor.collect.probe.log.daemon_events import node_names
 from hadoctor.collect.snapshots import Member
@@ -75,8 +77,8 @@ def pasted_members(
             if id(part) not in node_part_ids and name not in part.offline
         ]
         configurations = {
-            **extract_configs([part.source for part in shared_parts]),
-            **extract_configs([part.source for part in node_parts]),
+            **configs_by_notation([part.source for part in shared_parts]),
+            **configs_by_notation([part.source for part in node_parts]),
         }
         collected_at = max(part.extracted.collected_at for part in node_parts) or latest
         collected = _as_bundle(name, [*shared_parts, *node_parts], configurations, collected_at)
@@ -195,6 +197,8 @@ def _build_snapshot(
             # declaration must stay at the very start.
             lines_above = 0 if cib.data.startswith(b"<?") else part.line - 1
             texts[CIB] = NodeText(path, b"\n" * lines_above + cib.data)
+        if whole := configurations.get(CIB):
+            texts[CIB] = NodeText(whole.path, whole.data)
     elif crm_or_pcs := _pacemaker_excerpt(configurations):
         texts[CIB] = NodeText(crm_or_pcs.path, crm_or_pcs.data)
     return base._replace(
@@ -218,8 +222,10 @@ def _node_names_by_id(
 
 
 def _pacemaker_excerpt(configurations: Mapping[str, PastedConfig]) -> PastedConfig | None:
-    """Returns the pasted Pacemaker configuration in crm or pcs syntax, if there is one."""
-    return next((configurations[n] for n in (CRM, PCS_CONFIG, PCS) if n in configurations), None)
+    """Returns the pasted Pacemaker configuration that has its own reader, if there is one."""
+    return next(
+        (configurations[n] for n in (CIB, CRM, PCS_CONFIG, PCS) if n in configurations), None
+    )
 
 
 def _mark_not_pasted(known: Mapping[Key, Any]) -> dict[Key, Any]:
@@ -250,11 +256,16 @@ def _build_member(
             )
     # If the node has no CIB in XML, `_build_snapshot` has put the crm or pcs text in its place, and that
     # needs its own reader.
-    in_use = pacemaker and node.texts[CIB] == NodeText(pacemaker.path, pacemaker.data)
-    readers = {CIB: pacemaker.read} if pacemaker and in_use else {}
+    cib = node.texts[CIB]
+    if isinstance(cib, NodeText) and not (pacemaker and cib == (pacemaker.path, pacemaker.data)):
+        is_blanked = may_be_blanked(cib.data)
+        pacemaker = (
+            PastedConfig(cib.origin, CIB, cib.data, is_complete=True) if is_blanked else None
+        )
+    readers = {name: config.read for name, config in ((CONF, conf), (CIB, pacemaker)) if config}
     return Member(
         prefix or node.name,
-        (*partial, *node_subjects(node, targets, prefix, {**blanked_readers(node), **readers})),
+        (*partial, *node_subjects(node, targets, prefix, readers)),
         targets,
     )
 

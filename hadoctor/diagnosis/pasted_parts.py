@@ -54,14 +54,13 @@ class ParsedPart(NamedTuple):
 def parse_parts(parts: Sequence[LocatedPart]) -> list[ParsedPart]:
     """Returns what the parts say, with one result for each part and node. Configuration files are parsed
     later."""
-    return [
-        ParsedPart(part, answers)
-        for part in parts
-        # Only the readers of configuration files have a notation.
-        for answers in (
-            [PastedNodeData()] if part.reader.config_notation else part.reader.read(part.part)
-        )
-    ]
+    parsed = []
+    for part in parts:
+        answers = list(part.reader.read(part.part))
+        if part.config and not answers:
+            answers = [PastedNodeData()]
+        parsed += [ParsedPart(part, answer) for answer in answers]
+    return parsed
 
 
 def parts_by_node(parts: Sequence[ParsedPart]) -> dict[str, list[ParsedPart]]:
@@ -87,8 +86,4 @@ def parts_by_node(parts: Sequence[ParsedPart]) -> dict[str, list[ParsedPart]]:
 
 def applies_to_all_nodes(part: ParsedPart) -> bool:
     """Returns whether a part is valid for all nodes: a configuration, a CIB or a cluster status."""
-    return (
-        bool(part.source.reader.config_notation)
-        or part.has_cib
-        or ClusterState in part.extracted.facts
-    )
+    return part.source.config is not None or part.has_cib or ClusterState in part.extracted.facts

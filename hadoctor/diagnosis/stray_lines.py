@@ -12,9 +12,6 @@ from hadoctor.collect.pasted.split import PREFIX_LENGTH, typed_command
 from hadoctor.diagnosis.pasted_parts import ParsedPart, parse_parts
 from hadoctor.dropped import NOT_UNDERSTOOD, Dropped
 
-_WRAPPED_TAIL = 20_000
-"""How many characters at the end of a part are searched for lines that were joined to it."""
-
 
 def with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> list[ParsedPart]:
     """Returns the parsed parts, each followed by an extra part with the lines in and around it that its
@@ -26,9 +23,7 @@ def with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> list
     for located, end in zip(parts, ends, strict=False):
         part, own = located.part, parse_parts([located])
         stray = dict(_lines_around(part, lines, end, is_first=located is parts[0]))
-        is_read_whole = located.reader.config_notation or any(
-            entry.extracted.log or entry.has_cib for entry in own
-        )
+        is_read_whole = located.config or any(entry.extracted.log or entry.has_cib for entry in own)
         if not is_read_whole and not part.text.lstrip().startswith("<"):
             stray.update(_unknown_lines_in(located))
         # The stray lines are assigned to the node of their part, so that they do not add an unnamed node.
@@ -57,11 +52,9 @@ def _lines_around(
     also gets the lines before it."""
     before = range(part.line - 1 if is_first else 0)
     after = range(part.line - 1 + part.text.count("\n"), end)
-    # Joining wrapped lines has shortened the part, so its last lines come again in `after`.
-    tail = part.text[-_WRAPPED_TAIL:]
     for index in (*before, *after):
         line = lines[index]
-        if not (index in after and line.strip() in tail) and not typed_command(line):
+        if not typed_command(line):
             yield index + 1, line
 
 

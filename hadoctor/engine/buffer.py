@@ -13,7 +13,7 @@ from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
 from hadoctor.collect.probe.local_releases import with_installed_releases
 from hadoctor.engine.config import Config, discover
-from hadoctor.engine.inputs import Inputs
+from hadoctor.engine.inputs import Inputs, without_other_text
 from hadoctor.engine.registry import RuleSelection, select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import Input
@@ -59,4 +59,5 @@ def read(name: str, data: bytes, setup: Setup) -> Inputs:
     if len(data) > SIZE_MAX:
         return Inputs((Input(name, "unknown", too_large_message(data)),), (name,))
     read_subjects = subjects_at_path if setup.has_path else subjects_in_text
-    return Inputs(tuple(read_subjects(name, data, setup.targets)), (name,))
+    items = read_subjects(name, data, setup.targets)
+    return Inputs(tuple(without_other_text(item, setup.targets, data) for item in items), (name,))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Collection, Iterator, Sequence
+from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.inputs.classify import Unread
@@ -34,17 +35,38 @@ class Inputs(NamedTuple):
     has_folder: bool = False
 
     def with_text(self, name: str, data: bytes, targets: Targets) -> Inputs:
+        items = subjects_in_text(name, data, targets)
         return self._replace(
-            items=(*self.items, *subjects_in_text(name, data, targets)),
+            items=(*self.items, *(without_other_text(item, targets, data) for item in items)),
             given_names=(*self.given_names, name),
         )
+
+
+def without_other_text(
+    item: Subject | Input,
+    targets: Targets,
+    data: bytes | None = None,
+    tell: Callable[[str], None] = lambda _: None,
+) -> Subject | Input:
+    """Returns the configurations in an input that is a paste, and any other input as it is. `data` is its
+    content, unless it was read from a file. `tell` gets a note about what was not checked."""
+    if text := maybe_pasted(item, data):
+        from hadoctor.collect.pasted.mixed_input import config_to_check
+
+        item, note = config_to_check(item, text.data, text.name if data is None else "-", targets)
+        if note:
+            tell(note)
+    return item
 
 
 def read_paths(paths: list[str], targets: Targets, counted_kinds: Collection[str]) -> Inputs:
     """Reads files and folders for another program, each exactly as it is given."""
     unread: list[Unread] = []
     search = SearchOptions(counted_kinds=counted_kinds, named_paths=paths)
-    items = tuple(subjects_at_paths(paths, targets, unread, search))
+    items = tuple(
+        without_other_text(item, targets)
+        for item in subjects_at_paths(paths, targets, unread, search)
+    )
     return Inputs(items, tuple(paths), tuple(unread), any(map(os.path.isdir, paths)))
 
 
@@ -64,23 +86,12 @@ def read_arguments(
     are skipped. Of pasted text only the configurations are read, and `tell` gets a note about the rest.
     `fixer` fixes each input before the next one is read."""
 
-    def without_prose(item: Subject | Input, stdin: bytes | None = None) -> Subject | Input:
-        if text := maybe_pasted(item, stdin):
-            from hadoctor.collect.pasted.mixed_input import config_to_check
-
-            item, note = config_to_check(
-                item, text.data, text.name if stdin is None else "-", targets
-            )
-            if note:
-                tell(note)
-        return item
-
     def in_stdin(data: bytes) -> Iterator[Subject | Input]:
         if len(data) > SIZE_MAX:
             yield Input(stdin_name, "unknown", too_large_message(data))
         else:
             for item in subjects_in_text(stdin_name, data, targets):
-                yield without_prose(item, data)
+                yield without_other_text(item, targets, data, tell)
 
     items: list[Subject | Input] = []
     unread: list[Unread] = []
@@ -91,7 +102,7 @@ def read_arguments(
             continue
         if path != "-":
             in_path = map(
-                without_prose,
+                partial(without_other_text, targets=targets, tell=tell),
                 unique_files(subjects_at_paths([path], targets, unread, search), seen),
             )
             items += fixer.fix_files(in_path) if fixer else in_path

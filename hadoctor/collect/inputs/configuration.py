@@ -77,11 +77,13 @@ def read_configuration(
     )
 
 
-def read_pasted(source: Source, kind: str, targets: Targets) -> Subject | Input:
+def read_pasted(
+    source: Source, kind: str, targets: Targets, file: Recognised | None = None
+) -> Subject | Input:
     """Reads a configuration from a pasted text. Values that its author has blanked out, as in `10.0.x.x` or
-    `***`, are treated as unknown."""
+    `***`, are treated as unknown. `file` is given if `source` is the restored text of a whole file."""
     subject = read_configuration(
-        source.name, Recognised(kind, "", source.data, source.data), targets, None
+        source.name, file or Recognised(kind, "", source.data, source.data), targets, None
     )
     if isinstance(subject, Input) or subject.source is None or not may_be_blanked(source.data):
         return subject

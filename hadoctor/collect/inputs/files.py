@@ -37,9 +37,12 @@ from hadoctor.source import Source
 from hadoctor.target import Targets
 
 PASTED_MAX = 2 * 1024 * 1024
-_PASTED = rb"(?m)^[> \t*]{0,40}(?:[A-Z.\[(<\xe2]|\d|[\w.-]{1,80}@)|\d\d:\d\d:\d\d"
-"""The signs of a paste: a line that begins like prose, a list, a gap or a prompt, or a time of day. A plain
-configuration has none of them."""
+_PASTED = (
+    rb"(?m)^[> \t*]{0,40}(?:[A-Z.\[(<\xe2]|\d|[\w.-]{1,80}@)|\d\d:\d\d:\d\d"
+    rb"|\]: |error: |\}\s+(?:primitive|node \S+\n|node \d|pcs) ?|\n\s?\ntotem"
+)
+"""The signs of a paste: a line that begins like prose, a list, a gap or a prompt, a time of day, a log
+message, or a second configuration. A plain configuration rarely has any of them."""
 
 
 def subjects_at_paths(
@@ -155,11 +158,13 @@ def maybe_pasted(subject: Subject | Input, stdin: bytes | None = None) -> Source
     if isinstance(subject, Input):
         reread = kind == "unknown" and stdin is None and os.path.isfile(path)
         data = read_bytes(path) if reread else stdin
-    elif subject.source is None or subject.saved_facts_path or kind not in NOTATIONS or kind == CIB:
+    elif subject.source is None or subject.saved_facts_path or kind not in NOTATIONS:
         return None
     else:
         data = stdin or subject.original_bytes or subject.source.file.data
     if not isinstance(data, bytes) or len(data) > PASTED_MAX or describe_binary(data):
+        return None
+    if kind == CIB and not re.search(rb"(?m)^\s{0,80}totem\b", data):
         return None
     text = Source(path, data)
     if is_script(text) or has_markup(text) or describe_structured(text.text):

@@ -20,5 +20,6 @@ OWN_LINE = re.compile(
     r"|[A-Z][A-Za-z ]{3,40}:$|\[ *\d+\.\d{6}\] |[\w.-]{1,80} ?# |[\w.]{1,40} ?\{$|\}$"
     r"|(?:sudo )?(?:pcs|crm) [a-z]"
 )
-"""A line that is never the rest of a wrapped one: a prompt, a command, a comment, a blank line, a further line
-of a message in the journal, a remark of journalctl, markup, a gap, a heading, a line of dmesg, or a brace."""
+"""A line that is never the rest of a wrapped one: a prompt, a command, a comment, a blank line, a further
+line of a message in the journal, a remark of journalctl, markup, a gap, a heading, a line of dmesg, or a
+brace."""

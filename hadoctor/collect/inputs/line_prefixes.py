@@ -24,7 +24,7 @@ _SAMPLE_LINES = 200
 _MARKS = re.compile(r" {0,3}(?:>(?: ?>){0,9}|[|+])")
 """Marks that begin no line of a cluster's text. A mail has any number of `>`."""
 _POSSIBLE_END = re.compile(r">(?: ?>){0,9}|[:|\]│+]|(?<![^\d])-|\d[Z.]?(?=\s|$)")
-_NUMBER = re.compile(r"(?:[\w./-]*[A-Za-z][:-])? *(\d{1,8})(?:\.|[:-]| *[|│])?")
+_NUMBER = re.compile(r"(?:[\w./-]*[A-Za-z][:-]| *)\d{1,8}(?:\.|[:-]| *[|│])?")
 """A prefix with one number, perhaps after the name of a file."""
 _NAME = re.compile(
     r"(?![A-Z][A-Za-z]*:|(?:error|warning|notice|info|crit|debug|kernel|\d+):)"
@@ -32,21 +32,21 @@ _NAME = re.compile(
 )
 """The name of the host or container that has printed the line. It differs between the lines."""
 _OWN_PREFIX = re.compile(
-    r"\[\d+\]|\[[A-Z ]{2,6}\]|(?i:\b(?:error|warning|notice|info|crit|debug|kernel)\b)|[#$=]"
-    r"|^\s*(?:[*░]|--)|\d+\.\d+\.\d+\.\d"
+    r"\[\d+\]|\[[A-Z ]{2,6}\]|(?i:\b(?:error|warning|notice|info|crit|debug|kernel)\b)"
+    r"|[#$=]|^\s*(?:[*░]|--)|\d+\.\d+\.\d+\.\d"
 )
-"""Signs of what a line begins with by itself: a program with its process ID, a level, a prompt, a setting, a
-bullet or an address."""
+"""Signs of what a line begins with by itself: a program with its process ID, a level, a prompt, a setting,
+a bullet or an address."""
 _OWN_NUMBER = re.compile(
-    r"\d+\t\S+\t[a-z]+\b|\d+: \S+ +(?:<|inet)| *\d+: ?(?:cs:|\S+/\d)| {8,}\d+ {6,}\d|\d+ \w+ .{0,12}configured"
-    rf"|\d\d:\d\d:\d\d|{TIME}"
+    r"\d+\t\S+\t[a-z]+\b|\d+: \S+ +(?:<|inet)| *\d+: ?(?:cs:|\S+/\d)| *\d+ +\d+ "
+    rf"|\d+ \w+ .{{0,12}}configured|\d\d:\d\d:\d\d|{TIME}"
 )
 """The lines that have a number of their own: the slots of sbd, the interfaces of `ip`, the devices of DRBD,
 the members of a quorum, the counts in a status, and times."""
 _KNOWN_TEXT = re.compile(
-    r"\t| {2,}\* |\s*(?:(?:\w+ ?)?\{$|\}$|<[a-z/?]|-{5}|[A-Z][\w ]{2,40}:$|Current DC: |Online: \[|● |SBD_\w+="
+    r"\t| {2,}\* |\s*(?:(?:\w+ ?)?\{$|\}$|<[a-z/?]|-{5}|[A-Z][\w ]{2,40}:$|Current DC: |Online: \[|● "
     r"|primitive \S+ \S|(?:property|rsc_defaults) \S+[=:]|node \d+: \S+$|[\w.]+ \(\w+\) = |\S+ role:[A-Z]"
-    r"|LINK ID \d|(?:pcs|crm) (?:-\w |resource|stonith|constraint|property|cluster|status|conf))"
+    r"|LINK ID \d|SBD_\w+=|(?:pcs|crm) (?:-\w |resource|stonith|constraint|property|cluster|status|conf))"
     rf"|{SHELL_PROMPT.removeprefix('(?m)')}"
 )
 """The beginning of a line of a configuration or of a command's output, and of no message in a log."""
@@ -55,7 +55,7 @@ _PROGRAM_OUTPUT = re.compile(r"$|\S{1,80}\[\d+\]: |.{0,80}[a-z]:$| *\* ")
 _BEFORE_TIME = re.compile(
     rf"(?:[\d <>|+]{{0,20}}[\s>]|[\w./-]{{1,{MAX_LENGTH}}}?[:-](?:<\d+>)?)(?=(?! ){TIME})"
 )
-"""What precedes the time of a single log line. No other line has to agree, as that of grep differs by file."""
+"""What precedes the time of a single log line. No other line has to agree, as grep names each file."""
 _DECORATION = re.compile(r"--$|@@ -\d|[ ─-╿]*[─-╿](?: File: .*)?$")
 """The lines that grep, diff and bat put between those of a text."""
 _CONTINUED_COMMAND = re.compile(r"\\$|<<|\b(?:crm|pcs)[ (].*[^:]$")
@@ -100,7 +100,7 @@ def _remove_shared_prefixes(text: Unprefixed) -> bool:
             if rejected_until.get(pattern, 0) > at:
                 continue
             run = _run_of(pattern, lines, at)
-            if len(run) > len(best) and _is_foreign(run, lines[at - 1][:400] if at else ""):
+            if _is_better(run, best) and _is_foreign(run, lines[at - 1][:400] if at else ""):
                 best = run
             elif len(run) > 1:
                 rejected_until[pattern] = max(run) + 1
@@ -115,6 +115,14 @@ def _remove_shared_prefixes(text: Unprefixed) -> bool:
             text.prefixes.append(best[at][0])
         at, has_changed = max(best) + 1, True
     return has_changed
+
+
+def _is_better(run: dict[int, re.Match[str]], best: dict[int, re.Match[str]]) -> bool:
+    """Returns whether a prefix is on more lines than the best one, or only adds a separator to it."""
+    if len(run) != len(best) or not run:
+        return len(run) > len(best)
+    old, new = best[min(best)], run[min(run)]
+    return old.re is not _NAME and new.string[old.end() : new.end()].strip() in ("|", "│")
 
 
 def _candidates(line: str) -> Iterator[re.Pattern[str]]:

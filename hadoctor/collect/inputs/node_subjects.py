@@ -109,6 +109,8 @@ def _subjects(
             cib = template.literal_subject
         known.setdefault(Pacemaker, cib.facts.get(Pacemaker))
         known.setdefault(PacemakerFile, cib.facts.get(PacemakerFile))
+    elif cib is not None and CIB in readers:
+        yield cib
     elif isinstance(why := node.texts.get(CIB), Unknown):
         from hadoctor.facts.pacemaker_file import PacemakerFile
         from hadoctor.model.pacemaker.pacemaker import Pacemaker

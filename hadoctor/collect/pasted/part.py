@@ -6,6 +6,8 @@ import re
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, NamedTuple
 
+from hadoctor.collect.pasted.config import PastedConfig
+
 
 class PastedPart(NamedTuple):
     """A run of pasted lines of one kind, such as the output of one command."""
@@ -37,6 +39,26 @@ class PastedNodeData(NamedTuple):
     """The log lines in the part."""
 
 
+class FollowingLine(NamedTuple):
+    """A line of a pasted text, as it is offered to a parser."""
+
+    text: str
+    begins_other_part: Callable[[], bool]
+    """Returns whether another reader knows the line."""
+
+
+class Grammar(NamedTuple):
+    """Asks a parser which lines of a pasted text are in its language."""
+
+    begins: Callable[[str], bool]
+    """Returns whether a line certainly begins a configuration."""
+    may_precede: Callable[[str], bool]
+    """Returns whether a line belongs to a configuration that begins right after it."""
+    length: Callable[[Iterable[FollowingLine], bool], int]
+    """Returns how many of these lines belong to the configuration. The second argument says that they are the
+    output of a command that prints one."""
+
+
 class Reader(NamedTuple):
     """Recognises and reads one kind of part. `readers.READERS` lists all readers."""
 
@@ -54,6 +76,8 @@ class Reader(NamedTuple):
     """For a configuration: its row in `NOTATIONS`, or the name of a file next to corosync.conf."""
     is_command: bool = False
     """Whether such a part is a command, and not the output of one."""
+    grammar: Grammar | None = None
+    """For a configuration whose parser says where it begins and ends. The patterns are then not used."""
 
 
 class LocatedPart(NamedTuple):
@@ -62,8 +86,8 @@ class LocatedPart(NamedTuple):
     path: str
     reader: Reader
     part: PastedPart
-    is_whole_file: bool = False
-    """Whether it is a whole file with the name of a configuration."""
+    config: PastedConfig | None = None
+    """The configuration that the part belongs to. Prose may have divided it into several parts."""
 
 
 def has_omissions(part: PastedPart) -> bool:

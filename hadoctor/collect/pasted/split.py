@@ -4,21 +4,17 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from functools import cache, lru_cache
+from functools import cache, lru_cache, partial
 from textwrap import dedent
 from typing import NamedTuple
 
 from hadoctor.collect.pasted.lines import FENCE, GAP, PROSE
-from hadoctor.collect.pasted.part import PastedPart, Reader
+from hadoctor.collect.pasted.part import FollowingLine, Grammar, PastedPart, Reader
 from hadoctor.collect.pasted.prompts import Prompt, parse_prompt
 from hadoctor.collect.pasted.readers import READERS
 
 PREFIX_LENGTH = 400
 """How many characters of a line decide its kind."""
-MIN_WRAP_WIDTH = 70
-"""No mail program or forum wraps lines at a smaller width."""
-TERMINAL_WIDTHS = (80, 132)
-"""At these widths, a terminal breaks a line within a word."""
 MAX_STRAY_LINES = 3
 """How many unknown lines in a row a part may have, if it continues after them."""
 CACHE_SIZE = 4096
@@ -35,6 +31,8 @@ class _PartKind(NamedTuple):
 
     def begins(self, line: str) -> bool:
         """Returns whether a part of this kind can begin with the line."""
+        if self.reader.grammar:
+            return self.reader.grammar.begins(line[:PREFIX_LENGTH])
         return bool(
             self.first.match(line[:PREFIX_LENGTH])
             or self.first.match(line.lstrip()[:PREFIX_LENGTH])
@@ -60,6 +58,7 @@ def _kinds() -> tuple[_PartKind, ...]:
 def split(lines: Sequence[str]) -> Iterator[tuple[Reader, PastedPart]]:
     """Yields each part with its reader, and leaves out prose. `lines` come from `plain_lines`."""
     index, node, command = 0, "", ""
+    taken = 0
     while index < len(lines):
         line = lines[index]
         if prompt_line := typed_command(line):
@@ -73,15 +72,20 @@ def split(lines: Sequence[str]) -> Iterator[tuple[Reader, PastedPart]]:
                     end += 1
                 text = "\n".join((command, *lines[index + 1 : end], ""))
                 yield kind.reader, PastedPart(text, node, command, index + 1)
-                index, command = end - 1, ""
+                index, command, taken = end - 1, "", end
         elif line and line != FENCE:
             expected = _kind_printed_by(command)
             kind = expected if expected and expected.has(line) else _kind_begun_by(line) or expected
-            if kind:
-                part_lines, end = _take_part(kind, lines, index, command_known=kind is expected)
-                text = dedent("\n".join(part_lines)).rstrip("\n") + "\n"
-                yield kind.reader, PastedPart(text, node, command, index + 1)
-                index, command = end - 1, "" if expected else command
+            start, end = index, index
+            if kind and (grammar := kind.reader.grammar):
+                end += grammar.length(_following(kind, lines, index), kind is expected)
+                start = _first_line(grammar, lines, index, taken)
+            elif kind:
+                end = _end_of_part(kind, lines, index, command_known=kind is expected)
+            if kind and end > index:
+                text = dedent("\n".join(lines[start:end])).rstrip("\n") + "\n"
+                yield kind.reader, PastedPart(text, node, command, start + 1)
+                index, command, taken = end - 1, "" if expected else command, end
             elif not command or not lines[index - 1]:
                 # What follows prose may be from any node.
                 node = command = ""
@@ -117,53 +121,51 @@ def _ends_part(line: str) -> bool:
     return line == FENCE or typed_command(line) is not None
 
 
-def _take_part(
-    kind: _PartKind, lines: Sequence[str], start: int, *, command_known: bool
-) -> tuple[list[str], int]:
-    """Returns the lines of the part that begins at `start`, and the index at which the next part may begin.
+def _following(kind: _PartKind, lines: Sequence[str], start: int) -> Iterator[FollowingLine]:
+    """Yields the lines from `start` to the next prompt or code fence. An indented `#` begins a comment."""
+    margin = len(lines[start]) - len(lines[start].lstrip())
+    for index in range(start, len(lines)):
+        line = lines[index]
+        if _ends_part(line) and not re.match(r"\s+#", line[margin:]):
+            return
+        yield FollowingLine(line, partial(_begins_other_part, kind, line))
+
+
+def _begins_other_part(kind: _PartKind, line: str) -> bool:
+    return _kind_begun_by(line) not in (None, kind)
+
+
+def _first_line(grammar: Grammar, lines: Sequence[str], index: int, limit: int) -> int:
+    """Returns the index of the first line of a configuration that is certain from `index` on. The lines
+    before `limit` belong to other parts."""
+    start = index
+    for before in range(index - 1, limit - 1, -1):
+        if grammar.may_precede(lines[before][:PREFIX_LENGTH]):
+            start = before
+        elif lines[before]:
+            break
+    return start
+
+
+def _end_of_part(kind: _PartKind, lines: Sequence[str], start: int, *, command_known: bool) -> int:
+    """Returns the index after the last line of the part that begins at `start`.
 
     `command_known` means that the command that printed the part is known, so any line may belong to it."""
-    part_lines, end = [lines[start]], start + 1
-    joined_lines = owed_blank_lines = 0
+    end = start + 1
     while end < len(lines) and not _ends_part(line := lines[end]):
-        before, wrapped = lines[end - 1], False
+        before = lines[end - 1]
         if line and not kind.has(line):
             # The line begins another kind of part. That ends this one, unless it is a stray line in the
             # middle of a known command's output.
             if _kind_begun_by(line):
                 if not command_known or not before or not _continues_after(kind, lines, end):
                     break
-            elif kind.reader.config_notation and before in ("", "}") and PROSE.match(line):
+            elif (kind.reader.config_notation and not before and PROSE.match(line)) or not (
+                command_known or (before and _continues_after(kind, lines, end))
+            ):
                 break
-            else:
-                wrapped = joined_lines < MAX_STRAY_LINES and _is_wrapped(before, line)
-                if not (
-                    wrapped or command_known or (before and _continues_after(kind, lines, end))
-                ):
-                    break
-        if wrapped:
-            part_lines[-1] += ("" if len(before) in TERMINAL_WIDTHS else " ") + line
-            joined_lines, owed_blank_lines = joined_lines + 1, owed_blank_lines + 1
-        else:
-            if kind.reader.config_notation and not part_lines[-1].endswith("\\"):
-                # Blank lines replace the joined ones, so that later statements keep their line numbers.
-                part_lines += [""] * owed_blank_lines
-                owed_blank_lines = 0
-            part_lines.append(line)
-            joined_lines = 0
         end += 1
-    return part_lines, end
-
-
-def _is_wrapped(before: str, line: str) -> bool:
-    """Returns whether the first word of a line would not have fitted into the line before it."""
-    word = line.partition(" ")[0]
-    ends = before.endswith(("\\", "{", "}")) or not before
-    return (
-        bool(word.strip())
-        and not ends
-        and len(before.expandtabs()) + 1 + len(word) > MIN_WRAP_WIDTH
-    )
+    return end
 
 
 def _continues_after(kind: _PartKind, lines: Sequence[str], stray: int) -> bool:

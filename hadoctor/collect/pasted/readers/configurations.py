@@ -1,5 +1,5 @@
-"""Finds pasted configurations. `collect/pasted/excerpts.py` passes each to the parser for its notation; a
-CIB is passed on as the output of cibadmin, as it may have a status.
+"""Finds pasted configurations. `collect/pasted/paste.py` passes each to the parser for its notation; a CIB
+is also passed on as the output of cibadmin, as it may have a status.
 
 The pattern `(?!)` matches nothing, so such a part has no further lines."""
 
@@ -10,7 +10,9 @@ from collections.abc import Iterator
 
 from hadoctor.collect.inputs.notations import CONF, CRM, PCS, PCS_CONFIG
 from hadoctor.collect.inputs.snapshot import HOSTS, SBD
+from hadoctor.collect.pasted.grammars import COROSYNC_GRAMMAR, CRM_GRAMMAR
 from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader
+from hadoctor.model.crm.session import KEYWORDS
 
 
 def _read_cib(part: PastedPart) -> Iterator[PastedNodeData]:
@@ -34,21 +36,8 @@ CIB_READERS = (
 )
 
 
-SECTIONS = "totem|nodelist|quorum|logging|system|resources|nozzle|qb|uidgid|service|amf|aisexec"
-STATEMENTS = (
-    "node|primitive|rsc_template|group|clone|ms|master|bundle|location|colocation|order|rsc_ticket"
-    "|property|rsc_defaults|op_defaults|fencing_topology|role|acl_target|tag|alert|xml"
-)
 CONFIGURE = r"crm conf\w{0,9} "
 _SHOW_FILE = r"(?:cat|less|more|head|tail|vim?|nano|e?grep) .{0,200}"
-_ID = r"[\w.:$=\"-]{1,200}"
-_STATEMENT = (
-    rf"(?:primitive|rsc_template) {_ID} +(?:[\w-]+:\S|@|[\w-]+ *(?:\\|$|params |op |meta ))"
-    rf"|node (?:\d+: \S+|\$id=\S+ \S+)(?: \\)?$|node {_ID} \\$"
-    rf"|(?:property|rsc_defaults|op_defaults) (?:{_ID}(?: *\\$|:$)|(?:\S+ )?[\w-]+=)"
-    rf"|(?:colocation|order) {_ID} (?:[+-]?\w+: |inf )|location {_ID} \S+ (?:\\$|rule |role=|\S+: \S+$)"
-    rf"|(?:group|clone|ms) (?:{_ID} ){{2,40}}\\$"
-)
 _PCS_CONFIG = (
     r"(?:Corosync|Pacemaker) Nodes:$|Cluster Name: \S*$|Resource: \S+ +\(class="
     r"|(?:Group|Clone|Master|Bundle): \S+$|Stonith Devices:$"
@@ -72,22 +61,21 @@ def _read_nothing(_part: PastedPart) -> tuple[PastedNodeData, ...]:
 CONFIGURATION_READERS = (
     Reader(
         CONF,
-        first_line_pattern=rf"(?:{SECTIONS}|node|interface|device) ?\{{",
-        later_line_pattern=r"[\w.]+ ?\{|\}|#|[a-z][a-z\d_.]*:(?: *\S+(?: \S+)?)?$",
+        first_line_pattern=r"(?!)",
+        later_line_pattern=r"(?!)",
         read=_read_nothing,
-        command_pattern=rf"{_SHOW_FILE}corosync\.conf",
+        command_pattern=rf"{_SHOW_FILE}corosync\.conf|pcs cluster corosync",
         config_notation=CONF,
+        grammar=COROSYNC_GRAMMAR,
     ),
     Reader(
         "crm configuration",
-        first_line_pattern=_STATEMENT,
-        later_line_pattern=(
-            rf"(?:{STATEMENTS})(?: \S+){{1,40}}(?<![.?,])$|(?:params|op|meta|attributes|utilization|rule) "
-            r"|[\w.$-]+=|.*\\$"
-        ),
+        first_line_pattern=r"(?!)",
+        later_line_pattern=r"(?!)",
         read=_read_nothing,
         command_pattern=r"crm conf\w* show(?! xml)",
         config_notation=CRM,
+        grammar=CRM_GRAMMAR,
     ),
     Reader(
         "pcs config",
@@ -99,7 +87,7 @@ CONFIGURATION_READERS = (
     ),
     Reader(
         "crm commands",
-        first_line_pattern=rf"{CONFIGURE}(?:{STATEMENTS}) ",
+        first_line_pattern=rf"{CONFIGURE}(?:{'|'.join(sorted(KEYWORDS))}) ",
         later_line_pattern=r"(?!)",
         read=_read_nothing,
         command_pattern="",
