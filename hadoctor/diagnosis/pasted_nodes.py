@@ -13,8 +13,7 @@ from hadoctor.collect.bundle.collected_node import (
     command_name,
 )
 from hadoctor.collect.bundle.tree import BundleFile, FileTree
-from hadoctor.collect.inputs import corosync
-from hadoctor.collect.inputs.configuration import may_be_blanked
+from hadoctor.collect.inputs import corosync, notations
 from hadoctor.collect.inputs.node_subjects import node_subjects
 from hadoctor.collect.inputs.notations import CRM, PCS, PCS_CONFIG
 from hadoctor.collect.inputs.snapshot import (
@@ -46,7 +45,7 @@ from hadoctor.facts.node.daemon_status import Daemons
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running_corosync import RunningMap
-from hadoctor.facts.subject import Subject
+from hadoctor.facts.subject import Input, Subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.scheduler.transition import ClusterAction
@@ -87,7 +86,9 @@ def pasted_members(
         node = _build_snapshot(
             collected, [*shared_parts, *node_parts], configurations, "" if prefix else name
         )
-        member = _build_member(node, prefix, configurations, targets(installed_targets(node)))
+        member = _build_member(
+            node, prefix, configurations, targets(installed_targets(node)), is_alone=len(parts) == 1
+        )
         # The rules from `undecided_rules`, and all rules about name resolution (the layer "names"), may miss
         # defects in pasted text. If they find nothing, they are reported as skipped.
         codes = dict.fromkeys((*undecided_rules(collected), "names"), NOT_PASTED.why)
@@ -197,7 +198,7 @@ def _build_snapshot(
             # declaration must stay at the very start.
             lines_above = 0 if cib.data.startswith(b"<?") else part.line - 1
             texts[CIB] = NodeText(path, b"\n" * lines_above + cib.data)
-        if whole := configurations.get(CIB):
+        if whole := configurations.get(notations.CIB):
             texts[CIB] = NodeText(whole.path, whole.data)
     elif crm_or_pcs := _pacemaker_excerpt(configurations):
         texts[CIB] = NodeText(crm_or_pcs.path, crm_or_pcs.data)
@@ -224,7 +225,8 @@ def _node_names_by_id(
 def _pacemaker_excerpt(configurations: Mapping[str, PastedConfig]) -> PastedConfig | None:
     """Returns the pasted Pacemaker configuration that has its own reader, if there is one."""
     return next(
-        (configurations[n] for n in (CIB, CRM, PCS_CONFIG, PCS) if n in configurations), None
+        (configurations[n] for n in (notations.CIB, CRM, PCS_CONFIG, PCS) if n in configurations),
+        None,
     )
 
 
@@ -235,17 +237,29 @@ def _mark_not_pasted(known: Mapping[Key, Any]) -> dict[Key, Any]:
 
 
 def _build_member(
-    node: NodeSnapshot, prefix: str, configurations: Mapping[str, PastedConfig], targets: Targets
+    node: NodeSnapshot,
+    prefix: str,
+    configurations: Mapping[str, PastedConfig],
+    targets: Targets,
+    *,
+    is_alone: bool,
 ) -> Member:
     """Returns a node with the subjects that the rules check. `prefix` precedes the names of its files,
-    unless it is empty."""
+    unless it is empty. `is_alone` says that the text has only one part."""
     conf, pacemaker = configurations.get(CONF), _pacemaker_excerpt(configurations)
     partial = []
+    readers: dict[str, Callable[[Source, Targets], Subject | Input]] = (
+        {CONF: conf.read} if conf else {}
+    )
     if conf:
         source = Source(f"{prefix}:{conf.path}" if prefix else conf.path, conf.data)
         # If only corosync 2 can run the file, check the node against that release.
         for_corosync_2 = as_corosync_2(corosync.corosync_subject(source, targets.corosync), targets)
         targets = (for_corosync_2 and for_corosync_2.targets) or targets
+        # Nothing shows that a file on its own is in use, so it also gets the findings for corosync 3.
+        if for_corosync_2 and is_alone and conf.file and not conf.file.alterations:
+            both_releases: Subject = for_corosync_2
+            readers[CONF] = lambda *_: both_releases
         # The rules about the node would treat an excerpt as the whole file, so it is checked separately.
         if not conf.is_complete:
             excerpt = conf.read(source, targets)
@@ -256,13 +270,8 @@ def _build_member(
             )
     # If the node has no CIB in XML, `_build_snapshot` has put the crm or pcs text in its place, and that
     # needs its own reader.
-    cib = node.texts[CIB]
-    if isinstance(cib, NodeText) and not (pacemaker and cib == (pacemaker.path, pacemaker.data)):
-        is_blanked = may_be_blanked(cib.data)
-        pacemaker = (
-            PastedConfig(cib.origin, CIB, cib.data, is_complete=True) if is_blanked else None
-        )
-    readers = {name: config.read for name, config in ((CONF, conf), (CIB, pacemaker)) if config}
+    if pacemaker and node.texts[CIB] == NodeText(pacemaker.path, pacemaker.data):
+        readers[CIB] = pacemaker.read
     return Member(
         prefix or node.name,
         (*partial, *node_subjects(node, targets, prefix, readers)),

@@ -1,0 +1,229 @@
+"""The same text gets the same answer from `check`, `diagnose` and the Python interface, by name and on
+standard input."""
+
+import io
+import json
+import quopri
+import textwrap
+from pathlib import Path
+
+import pytest
+
+import hadoctor
+from hadoctor.cli.check import run_check
+from hadoctor.cli.diagnose_once import run_diagnose
+from hadoctor.cli.options import Options
+from hadoctor.collect.inputs.restore import as_displayed, restore
+
+FIXTURES = Path(__file__).parents[2] / "fixtures"
+FORMS = FIXTURES / "forms"
+PATTERNS = ("corpus/*/*.c[or]*", "good/*", "pasted/*/*.*", "forms/*/*", "guides/*/*", "blanked/*")
+FILES = [path for pattern in PATTERNS for path in sorted(FIXTURES.glob(pattern))]
+ONLY_IN_A_FILE = ("a shell prompt was copied", "a code fence", "quoted in a mail", "not filled in")
+"""The errors of `check` that are normal in a paste: what surrounds it, and values that were blanked out."""
+CONF = (FIXTURES / "good/pcs-two-nodes.conf").read_text().replace("two_node", "two_nodes")
+STATUS = (FIXTURES / "pasted/status-agent-missing/status.txt").read_text()
+LOG = """\
+Mar 10 04:12:01 elm1 corosync[1402]:   [TOTEM ] A processor failed, forming new configuration.
+Mar 10 04:12:05 elm1 corosync[1402]:   [TOTEM ] Failed to receive the leave message. failed: 2
+Mar 10 04:12:05 elm1 pacemaker-controld[1431]:  notice: Node elm2 state is now lost
+"""
+CRM = """\
+node 1: elm1
+primitive data Filesystem params device="/dev/mapper/shared-data" directory="/srv/data" fstype=xfs
+primitive vip IPaddr2 params ip=192.0.2.300 cidr_netmask=24 nic=eth0 iflabel=web lvs_support=false
+property stonith-enabled=false
+"""
+
+
+@pytest.fixture
+def errors(tmp_path, monkeypatch, capsys):
+    """Returns the errors that a command finds in the configurations of a text, or None if it is refused."""
+
+    def run(command, data, name="-"):
+        monkeypatch.setattr("sys.stdin", io.TextIOWrapper(io.BytesIO(data)))
+        paths = (name if name == "-" else str(tmp_path / name),)
+        if name != "-":
+            Path(paths[0]).write_bytes(data)
+        options = Options(paths=paths if command == "check" else (), no_config=True, format="json")
+        with pytest.raises(SystemExit) as ended:
+            run_check(options) if command == "check" else run_diagnose(options, None, paths)
+        Path(paths[0]).unlink(missing_ok=True)
+        findings = json.loads(capsys.readouterr().out or "{}").get("findings", ())
+        if ended.value.code == 3 and not findings:
+            return None
+        return {
+            (finding["code"], finding["message"].replace(paths[0], "<stdin>"))
+            for finding in findings
+            if finding["severity"] == "error" and not finding["code"].startswith(("RUN", "DRB"))
+        }
+
+    return run
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("path", FILES, ids=lambda path: f"{path.parent.name}/{path.name}")
+def test_diagnose_reports_the_errors_of_check(errors, path):
+    data = path.read_bytes()
+    checked = errors("check", data)
+    if checked is None:
+        # It has no configuration that can be told by its content.
+        assert hadoctor.check(text=data).unreadable
+        return
+    diagnosed = errors("diagnose", data) or set()
+    assert diagnosed <= checked
+    assert all(any(map(message.__contains__, ONLY_IN_A_FILE)) for _, message in checked - diagnosed)
+    if path.suffix in (".conf", ".crm", ".xml", ".txt"):
+        name = "corosync.conf" if path.suffix == ".conf" else path.name
+        assert errors("check", data, name) == checked
+        assert (errors("diagnose", data, name) or set()) == diagnosed
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("command", ["check", "diagnose"])
+@pytest.mark.parametrize(
+    ("file", "code", "damage"),
+    [
+        ("damaged-files/corosync.conf", "COR005", "line number"),
+        ("damaged-files/cluster.crm", "RES003", "UTF-16"),
+        ("damaged-files/cib.xml", "CON002", "host name"),
+        ("unknown-prefix/corosync.conf", "COR005", "time stamp"),
+    ],
+)
+def test_a_damaged_file_gets_its_damage_and_its_findings(cli, command, file, code, damage):
+    done = cli(f"{command} --no-config --format json {FORMS / file}")
+    findings = json.loads(done.out)["findings"]
+    codes = {finding["code"] for finding in findings}
+    assert code in codes
+    assert sum(damage in finding["message"] for finding in findings) == 1
+    assert not codes & {"COR002", "COR021"}
+
+
+@pytest.mark.real
+@pytest.mark.parametrize(
+    ("line", "code", "phrase"),
+    [
+        ("diagnose --no-config unknown-prefix/status.txt", 1, "RUN044"),
+        ("history unknown-prefix/node3.log", 1, "'db'"),
+    ],
+)
+def test_other_commands_read_altered_text(cli, line, code, phrase):
+    command, _, file = line.rpartition(" ")
+    done = cli(f"{command} {FORMS / file}")
+    assert (done.code, phrase in done.out) == (code, True), done
+
+
+@pytest.mark.real
+def test_a_byte_order_mark_does_not_hide_the_status_of_a_cib(cli):
+    marked = FORMS / "cib-with-byte-order-mark/cib.xml"
+    Path("cib.xml").write_text(marked.read_text("utf-8-sig"))
+    plain, done = (
+        cli(f"plan --no-config --stop alpha --against {path}") for path in ("cib.xml", marked)
+    )
+    assert done == plain
+    assert "beta is on standby" in done.out
+
+
+def restored(text):
+    return restore(as_displayed(text.encode())).text.encode("latin-1").decode()
+
+
+def words(text):
+    return [line.split() for line in text.splitlines() if line.strip()]
+
+
+@pytest.mark.parametrize("text", [CONF, STATUS, LOG, CRM], ids=["conf", "status", "log", "crm"])
+@pytest.mark.parametrize(
+    "prefix",
+    [
+        "[08:00:{n:02}] ",
+        "2026-12-29T08:00:{n:02}.1234567Z ",
+        "Dec 29 08:00:{n:02} ",
+        "[2026-12-29 08:00:{n:02}] ",
+        "elm1  | ",
+        "[elm1] ",
+        "{n:3} | ",
+        "{n}. ",
+        "/etc/notes.txt:{n}:",
+        "> {n:6}\t",
+        "08:00:{n:02}  elm1: ",
+        "build (3) 08:00:{n:02} | ",
+    ],
+)
+def test_any_prefix_is_removed(text, prefix):
+    lines = enumerate(text.splitlines(), 1)
+    prefixed = "".join(f"{prefix.format(n=n)}{line}".rstrip() + "\n" for n, line in lines)
+    assert words(restored(prefixed)) == words(text)
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "Mar 10 04:12:0{n} elm1 nginx[12]: server {{",
+        "Mar 10 04:12:0{n} elm1 postgres[12]: 2026-03-10 04:12:01 UTC LOG:  ready",
+        "2026-03-10 04:12:0{n} 0 [Note] InnoDB: Buffer pool loaded",
+        "04:12:0{n} elm1 corosync[12]: ready",
+        "[  {n}2.000000] drbd r0: conn( Connecting -> Connected )",
+        "type=AVC msg=audit(1717503563.844:82{n}): avc:  denied  {{ read }}",
+        "notice:  * Move vip{n} ( elm1 -> elm2 )",
+        "{n}\telm{n}\tclear",
+        "{n}: eth{n}    inet 192.0.2.{n}/24",
+        "         {n}          1 elm{n}",
+        "nodeid: {n}: connected",
+        "192.0.2.{n} elm{n}",
+        "node {n}: elm{n}",
+        "pcs resource create r{n} Dummy",
+        "ssh 192.0.2.{n} pcs resource cleanup",
+        "[root@elm1 ~]# pcs resource create r{n} Dummy",
+        "# primitive r{n} Dummy",
+    ],
+)
+def test_what_lines_begin_with_by_themselves_stays(line):
+    text = "".join(line.format(n=n) + "\n" for n in range(1, 6))
+    assert restore(as_displayed(text.encode())) == as_displayed(text.encode())
+
+
+def as_ansible(text):
+    result = json.dumps({"changed": True, "stdout_lines": text.splitlines(), "rc": 0}, indent=4)
+    return f"ok: [elm1] => {result}\n"
+
+
+@pytest.mark.parametrize("text", [CONF, STATUS, LOG, CRM], ids=["conf", "status", "log", "crm"])
+def test_the_output_of_ansible_is_decoded(text):
+    assert words(restored(as_ansible(text))) == words(text)
+    assert set(restore(as_displayed(as_ansible(text).encode())).hosts) == {"elm1", ""}
+
+
+@pytest.mark.parametrize("text", [LOG, CRM], ids=["log", "crm"])
+def test_wrapped_lines_are_joined_and_keep_their_numbers(text):
+    filled = "".join(textwrap.fill(line, 72) + "\n" for line in text.splitlines())
+    for wrapped in (filled, quopri.encodestring(text.encode()).decode()):
+        assert words(restored(wrapped)) == words(text)
+        assert restored(wrapped).count("\n") == wrapped.count("\n") > text.count("\n")
+
+
+@pytest.mark.parametrize("after", ["Unit a.service could not be found.", "elm1# date", "done"])
+def test_one_long_line_shows_no_width(after):
+    text = f"{LOG.splitlines()[0]}\n{after}\n"
+    assert restored(text) == text
+
+
+@pytest.mark.parametrize("text", [CONF, CRM], ids=["conf", "crm"])
+@pytest.mark.parametrize(
+    "form", ["{}\n" + LOG, LOG + "\n{}", "Hello, this is our file:\n\n{}\n" + LOG]
+)
+def test_other_text_does_not_change_the_errors(errors, text, form):
+    paste = form.replace("{}", text).encode()
+    expected = errors("check", text.encode())
+    assert expected
+    assert errors("check", paste) == errors("diagnose", paste) == expected
+    reported = hadoctor.check(text=paste).findings
+    assert {entry.code for entry in reported} == {
+        entry.code for entry in hadoctor.check(text=text).findings
+    }
+
+
+def test_a_line_that_does_not_parse_reaches_the_parser(errors):
+    text = CONF.replace("    version: 2", "    version 2")
+    assert errors("diagnose", f"{text}\n{LOG}".encode()) == errors("check", text.encode())
+    assert errors("check", text.encode()) > errors("check", CONF.encode())
