@@ -23,12 +23,12 @@ from hadoctor.collect.inputs.unpack import decompress
 from hadoctor.collect.pasted.large_log import condense_log
 from hadoctor.collect.pasted.lines import FENCE, plain_lines
 from hadoctor.collect.pasted.part import LocatedPart
-from hadoctor.collect.pasted.paste import read_paste
+from hadoctor.collect.pasted.paste import other_versions, read_paste
 from hadoctor.collect.pasted.prompts import Prompt, parse_prompt
 from hadoctor.collect.pasted.split import split
 from hadoctor.diagnosis import bundles
 from hadoctor.diagnosis.bundles import NodeCapture
-from hadoctor.diagnosis.pasted_parts import ParsedPart
+from hadoctor.diagnosis.pasted_parts import ParsedPart, parts_by_node
 from hadoctor.diagnosis.stray_lines import with_stray_lines
 from hadoctor.dropped import Dropped
 from hadoctor.facts.subject import Input
@@ -86,16 +86,20 @@ def read_inputs(paths: Sequence[str], stdin: bytes) -> DiagnoseInput:
         else:
             results += _read_file(entry.path, read_bytes(entry.path))
     parts = _mask_logs([entry for entry in results if isinstance(entry, ParsedPart)])
+    for node_parts in parts_by_node(parts).values():
+        if unchecked := other_versions([part.source for part in node_parts]):
+            parts[0] = parts[0]._replace(dropped=(*parts[0].dropped, *unchecked))
     return DiagnoseInput((), parts, [entry for entry in results if isinstance(entry, Input)])
 
 
 def _mask_logs(parts: list[ParsedPart]) -> list[ParsedPart]:
     """Returns the parts with the passwords of the pasted configurations masked in the pasted log lines."""
-    masks = configuration_masks(
-        part.source.part.text.encode(errors="replace")
-        for part in parts
-        if part.has_cib or part.source.reader.config_notation in (CRM, PCS, PCS_CONFIG)
+    configs = (part.source.config for part in parts)
+    texts = [part.source.part.text.encode(errors="replace") for part in parts if part.has_cib]
+    texts += (
+        config.data for config in configs if config and config.notation in (CRM, PCS, PCS_CONFIG)
     )
+    masks = configuration_masks(dict.fromkeys(texts))
     if not masks.in_messages:
         return parts
     return [

@@ -272,6 +272,13 @@ def _build_member(
     # needs its own reader.
     if pacemaker and node.texts[CIB] == NodeText(pacemaker.path, pacemaker.data):
         readers[CIB] = pacemaker.read
+    # The rules about the node get one Pacemaker configuration. Any other is checked on its own.
+    for config in (configurations.get(notation) for notation in (CRM, PCS_CONFIG, PCS)):
+        if config and node.texts[CIB] != NodeText(config.path, config.data):
+            other = config.read(Source(config.path, config.data), targets)
+            partial.append(
+                other._replace(example_key=config.path) if isinstance(other, Subject) else other
+            )
     return Member(
         prefix or node.name,
         (*partial, *node_subjects(node, targets, prefix, readers)),

@@ -17,7 +17,7 @@ from hadoctor.collect.inputs.restore import as_displayed, restore
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
 FORMS = FIXTURES / "forms"
-PATTERNS = ("corpus/*/*.c[or]*", "good/*", "pasted/*/*.*", "forms/*/*", "guides/*/*", "blanked/*")
+PATTERNS = ("corpus/*/*.c[or]*", "good/*", "pasted/*/*.*", "forms/*/*", "guides/*/*.*", "blanked/*")
 FILES = [path for pattern in PATTERNS for path in sorted(FIXTURES.glob(pattern))]
 ONLY_IN_A_FILE = ("a shell prompt was copied", "a code fence", "quoted in a mail", "not filled in")
 """The errors of `check` that are normal in a paste: what surrounds it, and values that were blanked out."""
@@ -48,12 +48,12 @@ def errors(tmp_path, monkeypatch, capsys):
         options = Options(paths=paths if command == "check" else (), no_config=True, format="json")
         with pytest.raises(SystemExit) as ended:
             run_check(options) if command == "check" else run_diagnose(options, None, paths)
-        Path(paths[0]).unlink(missing_ok=True)
+        (tmp_path / name).unlink(missing_ok=True)
         findings = json.loads(capsys.readouterr().out or "{}").get("findings", ())
         if ended.value.code == 3 and not findings:
             return None
         return {
-            (finding["code"], finding["message"].replace(paths[0], "<stdin>"))
+            (finding["code"], finding["message"].replace(str(tmp_path / name), "<stdin>"))
             for finding in findings
             if finding["severity"] == "error" and not finding["code"].startswith(("RUN", "DRB"))
         }
@@ -122,6 +122,14 @@ def test_a_byte_order_mark_does_not_hide_the_status_of_a_cib(cli):
     )
     assert done == plain
     assert "beta is on standby" in done.out
+
+
+def test_a_second_version_of_a_configuration_is_named(cli):
+    newer = CONF.replace("two_nodes", "two_node")
+    Path("paste").write_text(f"Here is the old file:\n{CONF}\nAnd this is the new one:\n{newer}")
+    for command in ("check", "diagnose"):
+        done = cli(f"{command} --no-config paste")
+        assert ("COR005" in done.out, "another version" in done.out + done.err) == (True, True)
 
 
 def restored(text):

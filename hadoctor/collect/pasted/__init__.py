@@ -5,7 +5,8 @@
 * `readers/` recognises and reads each kind of part; `crm_mon` parses the text of Pacemaker's status for
   it.
 * `log_facts` turns the log lines into facts, and `logged_state` adds the state that they show.
-* `excerpts` makes the pasted configurations readable. `mixed_input` and `corosync_conf` find them for
-  `hadoctor check` and `hadoctor plan`.
+* `paste` is the entry point. It passes a text that is only a configuration to its parser as it is. In any
+  other, `grammars` asks the parsers where each configuration ends, and `joined_parts` makes a `config` of
+  its parts. `mixed_input` chooses what `hadoctor check` checks.
 
 `diagnosis.pasted` diagnoses the nodes that the parts describe."""

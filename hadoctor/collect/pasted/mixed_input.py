@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from hadoctor.collect.inputs.notations import CIB, CONF, NOTATIONS
 from hadoctor.collect.inputs.unsupported import NOT_RECOGNISED
-from hadoctor.collect.pasted.paste import configs_by_notation, read_paste
+from hadoctor.collect.pasted.paste import configs_by_notation, other_versions, read_paste
 from hadoctor.collect.pasted.readers.configurations import CIB_READERS
 from hadoctor.command import sh
 from hadoctor.facts.subject import Input, Subject, allow_no_edit
@@ -66,7 +66,9 @@ def config_to_check(
     if subjects := [result._replace(parts=()) for result in results if isinstance(result, Subject)]:
         if not note and not all(config.is_complete for config in configs):
             note = f"{path}: an excerpt, so only the lines that it has were checked"
-        return MixedInput(subjects[0]._replace(parts=tuple(subjects[1:])), note)
+        first, *rest = subjects
+        dropped = (*first.dropped, *other_versions(paste.parts))
+        return MixedInput(first._replace(parts=tuple(rest), dropped=dropped), note)
     if unchecked and (isinstance(parsed, Subject) or parsed.error == NOT_RECOGNISED):
         return MixedInput(Input(path, "unknown", f"{unchecked}; run: {advice}"))
     return MixedInput(parsed)

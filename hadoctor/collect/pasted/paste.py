@@ -29,12 +29,14 @@ from hadoctor.collect.pasted.part import LocatedPart, PastedPart, Reader
 from hadoctor.collect.pasted.readers import READERS
 from hadoctor.collect.pasted.readers.configurations import CIB_READERS
 from hadoctor.collect.pasted.split import split, typed_command
+from hadoctor.dropped import Dropped
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import Input
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source, decode_for_display
 from hadoctor.target import DEFAULT_TARGETS
 
+OTHER_VERSION = "another version of a configuration; only one is checked"
 _PACKAGING = frozenset(
     (Alteration.PROMPT, Alteration.FENCE, Alteration.QUOTED, Alteration.SURROUNDED, Alteration.SSH)
 )
@@ -88,6 +90,19 @@ def configs_by_notation(parts: Iterable[LocatedPart]) -> dict[str, PastedConfig]
     configs = [part.config for part in parts if part.config]
     configs.sort(key=lambda config: (config.file is None, not config.is_complete))
     return {config.notation: config for config in reversed(configs)}
+
+
+def other_versions(parts: Sequence[LocatedPart]) -> tuple[Dropped, ...]:
+    """Returns the lines of the configurations that `configs_by_notation` does not choose, unless they only
+    repeat the chosen one."""
+    chosen = configs_by_notation(parts)
+    return tuple(
+        Dropped(path, OTHER_VERSION, tuple(at + 1 for at in line_indexes(part)))
+        for path, _, part, config in parts
+        if config
+        and config is not chosen[config.notation]
+        and config.data.strip() != chosen[config.notation].data.strip()
+    )
 
 
 def _reader_of(notation: str) -> Reader:
