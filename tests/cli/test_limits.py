@@ -48,7 +48,7 @@ def sizes(monkeypatch):
         monkeypatch.setattr(module, name, watched)
 
     watch(script, "parts", lambda source: len(source.data))
-    watch(input_files, "restored_lines", len)
+    watch(input_files, "read_paste", len)
     predictor = importlib.import_module("hadoctor.cli.plan_predictor")
     watch(predictor, "read_change", lambda source: len(source.data))
     return seen

@@ -39,7 +39,7 @@ from hadoctor.target import Targets
 PASTED_MAX = 2 * 1024 * 1024
 _PASTED = (
     rb"(?m)^[> \t*]{0,40}(?:[A-Z.\[(<\xe2]|\d|[\w.-]{1,80}@)|\d\d:\d\d:\d\d"
-    rb"|\]: |error: |\}\s+(?:primitive|node \S+\n|node \d|pcs) ?|\n\s?\ntotem"
+    rb"|\]: |error|fail|\}\s+(?:primitive|node \S+\n|node \d|pcs) ?|\n\s?\ntotem"
 )
 """The signs of a paste: a line that begins like prose, a list, a gap or a prompt, a time of day, a log
 message, or a second configuration. A plain configuration rarely has any of them."""

@@ -16,7 +16,7 @@ _MESSAGE = re.compile(
 """The beginning of a message without its time."""
 _STATEMENT = re.compile(
     r"\s*(?:primitive|rsc_template|group|clone|ms|location|colocation|order|property|rsc_defaults"
-    r"|op_defaults) \S+ |node \S+(?: \S+)?(?: \\)?$|\s+(?:params|op|meta|rule|attributes) "
+    r"|op_defaults) \S|node \S+(?: \S+)?(?: \\)?$|\s+(?:params|op|meta|rule|attributes) "
 )
 """The beginning of a line of crm text."""
 _SETTINGS = re.compile(r"\S*[=\"]|(?:params|op|meta) |\\$")
@@ -94,7 +94,9 @@ class _WrappedText:
         folded = [
             re.sub(r"\d", "", line)
             for at, line in enumerate(self.lines)
-            if self.widths[at] == self.width and self._is_rest(at + 1)
+            if self.widths[at] == self.width
+            and self._is_rest(at + 1)
+            and (at in self.entries or self._is_full(at - 1))
         ]
         exact = [at for at in continued if self.widths[at] == self.width]
         # At the widths of mail programs, a few messages can fill their lines by chance.

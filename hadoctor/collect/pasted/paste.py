@@ -28,6 +28,7 @@ from hadoctor.collect.pasted.lines import GAP, PROSE, RestoredLines, restored_li
 from hadoctor.collect.pasted.part import LocatedPart, PastedPart, Reader
 from hadoctor.collect.pasted.readers import READERS
 from hadoctor.collect.pasted.readers.configurations import CIB_READERS
+from hadoctor.collect.pasted.readers.log import STRAY_READER
 from hadoctor.collect.pasted.split import split, typed_command
 from hadoctor.dropped import Dropped
 from hadoctor.facts.pacemaker_file import PacemakerFile
@@ -42,7 +43,7 @@ _PACKAGING = frozenset(
 )
 """What people put around a configuration when they show it. It is an error in a file, but not in a paste."""
 _CHANGING_COMMAND = re.compile(
-    r"\bcrm\(|\bcrm .{0,40}\bconf\w*(?: (?!show)|$)|\bcrm .{0,40}<<"
+    r"\bcrm\(|\bcrm .{0,40}\bconf\w* (?!show)|\bcrm .{0,40}<<"
     r"|\bpcs (?:-f \S+ )?(?:resource|stonith|constraint|property|cluster setup|quorum|alert|acl|tag)"
     r" (?!status|show|config|list|history|cleanup|refresh|debug)\S"
 )
@@ -150,8 +151,8 @@ def _defines_something(config: PastedConfig) -> bool:
 
 
 def _is_post(file: Recognised, lines: Sequence[str], parts: Sequence[LocatedPart]) -> bool:
-    """Returns whether the text looks like a forum post: it has gaps, prose, several configurations or the
-    output of other commands.
+    """Returns whether the text looks like a forum post: it has gaps, prose, error messages, several
+    configurations or the output of other commands.
 
     A single odd line does not count, because it may be damage in a real file."""
     if file.kind == CIB:
@@ -166,6 +167,8 @@ def _is_post(file: Recognised, lines: Sequence[str], parts: Sequence[LocatedPart
         return True
     inside = {at for part in parts for at in line_indexes(part.part)}
     outside = [line for at, line in enumerate(lines) if line and at not in inside]
+    if parts and any(map(_is_error_message, outside)):
+        return True
     commands = [line for line in outside if typed_command(line)]
     if len(commands) > 1 and any(not typed_command(line) and line[0] != "#" for line in outside):
         return True
@@ -176,3 +179,9 @@ def _is_post(file: Recognised, lines: Sequence[str], parts: Sequence[LocatedPart
     return not file.alterations and (
         len(sentences) > 1 or any(sentence[-1] in ":?" for sentence in sentences)
     )
+
+
+def _is_error_message(line: str) -> bool:
+    """Returns whether a line outside all configurations is a program's complaint."""
+    is_message = line[0] not in " \t#" and len(line.split()) > 3 and not typed_command(line)
+    return is_message and any(STRAY_READER.read(PastedPart(line)))
