@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.inputs.embedded import script
-from hadoctor.diagnosis import input_files
+from hadoctor.collect.pasted import paste
 
 FACTS = (Path(__file__).parents[2] / "fixtures/released/facts/n1.json").read_text().rstrip()
 COMMANDS = "pcs resource create r IPaddr2 ip=10.0.0.1 op monitor interval=10s\n" * 60_000
@@ -48,7 +48,7 @@ def sizes(monkeypatch):
         monkeypatch.setattr(module, name, watched)
 
     watch(script, "parts", lambda source: len(source.data))
-    watch(input_files, "read_paste", len)
+    watch(paste, "restored_lines", len)
     predictor = importlib.import_module("hadoctor.cli.plan_predictor")
     watch(predictor, "read_change", lambda source: len(source.data))
     return seen
