@@ -17,8 +17,8 @@ If the cluster works. Many warnings, and some errors, are harmless.
 
 ```facts
 {"Log": {"pasted": true, "complaints": [
-  {"kind": "unknown-error", "values": {"text": "Could not frob the transition"},
-   "line": "pacemaker-controld: error: Could not frob the transition"}
+  {"kind": "unknown-error", "values": {"text": "Could not save the transition: No space left on device"},
+   "line": "pacemaker-controld: error: Could not save the transition: No space left on device"}
 ]}}
 ```
 

@@ -172,3 +172,25 @@ def test_a_failed_test_of_the_fencing_loses_no_node(cli, client, is_lost):
     out = words(cli("history post.txt").out)
     assert "no device can fence it" in out
     assert ("dropped out" in out, "switch elm2 off" in out) == (is_lost, is_lost)
+
+
+@pytest.mark.parametrize(
+    ("message", "is_evidence"),
+    [
+        ("cib[5]: error: Update does not conform to the configured schema", True),
+        (
+            "corosync[5]: [MAIN  ] parse error in config: Not all nodes have the same number of links",
+            False,
+        ),
+    ],
+)
+def test_a_rejection_is_evidence_only_for_its_own_kind_of_file(cli, message, is_evidence):
+    configuration = (
+        "primitive vip ocf:heartbeat:IPaddr2 params ip=192.0.2.9\ncolocation c1 lots: vip web\n"
+    )
+    Path("post.txt").write_text(
+        f"# crm configure show\n{configuration}# journalctl\nMar 10 09:04:41 elm1 {message}\n"
+    )
+    findings = json.loads(cli("diagnose post.txt --format json").out)["findings"]
+    assert any(finding["code"] == "RUN300" for finding in findings) != is_evidence
+    assert ("the file was rejected" in json.dumps(findings)) == is_evidence

@@ -19,7 +19,7 @@ _FAILED, _STOP_FAILED, _TIMED_OUT = "action-failed", "stop-failed", "action-time
 _BANNED = "failure-limit"
 _DENIAL = "selinux"
 """The kind of all denials of SELinux. It does not say whether one is a cause."""
-_RESULT_KINDS = _STOP_FAILED, _TIMED_OUT, _FAILED, "agent-not-installed"
+_RESULT_KINDS = _STOP_FAILED, _TIMED_OUT, _FAILED, "agent-not-installed", "failed-by-hand"
 """The kinds of messages in which Pacemaker reports a failed action."""
 _RECALLED_ACTION = re.compile(r"Unexpected result \([^:]{1,40}(?:: (.*))?\) was recorded for (\w+)")
 
