@@ -23,9 +23,12 @@ def with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> list
     for located, end in zip(parts, ends, strict=False):
         part, own = located.part, parse_parts([located])
         stray = dict(_lines_around(part, lines, end, is_first=located is parts[0]))
-        is_read_whole = located.config or any(entry.extracted.log or entry.has_cib for entry in own)
-        if not is_read_whole and not part.text.lstrip().startswith("<"):
-            stray.update(_unknown_lines_in(located))
+        logs = [bool(entry.extracted.log) for entry in own]
+        is_read_whole = located.config or (own and all(logs)) or any(entry.has_cib for entry in own)
+        inside = {} if is_read_whole else dict(_unknown_lines_in(located))
+        # Between log lines, an unknown line may be a piece of one, which is not worth quoting.
+        if not any(logs):
+            stray.update(inside)
         # The stray lines are assigned to the node of their part, so that they do not add an unnamed node.
         node = own[-1].node if own else part.node
         leftover = PastedPart("\n".join(stray.values()), node, line=part.line)
@@ -33,11 +36,11 @@ def with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> list
         parsed += (*own, *quoted)
         if not own:
             # The reader has found nothing in its part.
-            stray.update(enumerate(part.text.split("\n"), part.line))
+            inside = dict(_numbered_lines(part))
         unread += (
             number
-            for number, line in stray.items()
-            if _has_content(line) and not (quoted and _is_quoted(line))
+            for number, line in {**stray, **inside}.items()
+            if _has_content(line) and not (quoted and number in stray and _is_quoted(line))
         )
     if parsed and unread:
         entry = Dropped(parts[0].path, NOT_UNDERSTOOD, tuple(sorted(unread)))
@@ -62,10 +65,18 @@ def _unknown_lines_in(located: LocatedPart) -> Iterator[tuple[int, str]]:
     """Yields the lines of a part that its reader does not know, with their numbers."""
     reader, part = located.reader, located.part
     patterns = re.compile(reader.first_line_pattern), re.compile(reader.later_line_pattern)
-    for number, whole in enumerate(part.text.split("\n"), part.line):
+    is_xml = part.text.lstrip().startswith("<")
+    for number, whole in _numbered_lines(part):
         line = whole[:PREFIX_LENGTH]
+        # The parser of XML also reads the lines on which a tag continues.
+        if is_xml and re.search('[<>="]', line):
+            continue
         if not any(known.match(line) or known.match(line.lstrip()) for known in patterns):
             yield number, line
+
+
+def _numbered_lines(part: PastedPart) -> Iterator[tuple[int, str]]:
+    return enumerate(part.text.removesuffix("\n").split("\n"), part.line)
 
 
 def _is_quoted(line: str) -> bool:

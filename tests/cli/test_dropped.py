@@ -6,9 +6,17 @@ from pathlib import Path
 
 import pytest
 
+from hadoctor.collect.pasted.lines import plain_lines
+from hadoctor.diagnosis.input_files import read_inputs
+
 FIXTURES = Path(__file__).parents[2] / "fixtures"
 HEALTHY = (FIXTURES / "pasted/status-healthy/status.txt").read_text()
 STRAY = "zebra crossing ahead"
+PASTES = sorted(
+    path
+    for path in (FIXTURES / "pasted").glob("*/*")
+    if path.name != "expected" and path.stat().st_size < 3000
+)
 
 
 @pytest.fixture
@@ -33,6 +41,30 @@ def codes(report):
 
 def dropped_lines(report):
     return [number for entry in report.get("dropped", ()) for number in entry["lines"]]
+
+
+@pytest.mark.parametrize("path", PASTES, ids=lambda path: f"{path.parent.name}/{path.name}")
+def test_a_line_at_any_place_of_a_paste_is_read_or_recorded(path):
+    lines = path.read_bytes().split(b"\n")
+    for index in range(0, len(lines), 1 + len(lines) // 12):
+        data = b"\n".join((*lines[:index], STRAY.encode(), *lines[index:]))
+        restored = plain_lines(data)
+        if STRAY not in restored:
+            # It was joined to a line that looks wrapped.
+            continue
+        parts = read_inputs(["-"], data).parts
+        # The parser of a configuration reports what it does not know, and log lines are searched for trouble.
+        is_read = any(
+            STRAY in part.extracted.log
+            or (
+                STRAY in part.source.part.text
+                and (part.source.reader.config_notation or part.has_cib)
+            )
+            for part in parts
+        )
+        recorded = [n for part in parts for entry in part.dropped for n in entry.lines]
+        is_recorded = any(STRAY in restored[number - 1] for number in recorded)
+        assert is_read or is_recorded or not parts, index
 
 
 def test_an_unknown_line_is_named_and_the_text_is_not_normal(run):
