@@ -23,7 +23,7 @@ from hadoctor.model.pacemaker.services import agent_attributes
 from hadoctor.phrase import quoted
 from hadoctor.repair.agent_result import Result, Status
 from hadoctor.repair.client_requests import ask_services, drill_faults
-from hadoctor.repair.drill_aftermath import takeover_faults, unusable_services
+from hadoctor.repair.drill_aftermath import refusals_of_other_nodes, takeover_faults
 from hadoctor.repair.drill_permission import (
     DrillPreview,
     Examination,
@@ -259,7 +259,9 @@ class _Drill:
         worse = drill_faults(plan.examination.requests, outcome.back.requests)
         refusing = {fault.resource for fault in worse if fault.is_certain}
         faults = takeover_faults(plan.examination, after, plan.node, self._away.cluster)
-        faults += (fault for fault in unusable_services(after) if fault.subject not in refusing)
+        faults += (
+            fault for fault in refusals_of_other_nodes(after) if fault.subject not in refusing
+        )
         self.outcome = outcome._replace(
             problems=(*outcome.problems, *(fault.text for fault in faults)),
             unexamined={**after.unexamined, **outcome.unexamined},

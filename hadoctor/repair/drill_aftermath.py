@@ -4,15 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hadoctor.diagnosis.examined_nodes import ExaminedNode, message_with_code
+from hadoctor.diagnosis.examined_nodes import ExaminedNode
 from hadoctor.diagnosis.stop.judge import judge_stop
-from hadoctor.diagnosis.stop.takeover import named_resources
-from hadoctor.engine.registry import rule_of
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.readiness import Readiness
-from hadoctor.facts.node.requests import Requests
-from hadoctor.facts.node.running_services import RunningServices
-from hadoctor.finding import Severity
+from hadoctor.facts.node.requests import Requests, combined_requests
 from hadoctor.repair.drill_permission import Examination
 from hadoctor.scheduler.objection import Objection, Risk, StopKind
 from hadoctor.scheduler.plan.stop import handover_between
@@ -36,17 +32,13 @@ def takeover_faults(
     return [fault for fault in faults if not before.ignores(fault)]
 
 
-def unusable_services(after: Examination) -> Iterator[Objection]:
-    """Yields the errors about services that clients cannot use. The drill's own requests miss those that
-    spare its node, such as a firewall on that node."""
-    for reported in after.cluster.findings:
-        rule = rule_of(reported.code)
-        is_observed = rule and not {RunningServices, Requests}.isdisjoint(rule.needs.values())
-        if is_observed and reported.severity is Severity.ERROR:
-            for resource in sorted(named_resources(reported)):
-                yield Objection(
-                    Risk.TAKEOVER, resource, f"at the end, {message_with_code(reported)}"
-                )
+def refusals_of_other_nodes(after: Examination) -> Iterator[Objection]:
+    """Yields the refused requests that the examination has made. A service may answer the node of the
+    drill, which is perhaps its own, and refuse the others."""
+    requests = combined_requests(node.facts.get(Requests) for node in after.cluster.nodes.values())
+    for result in requests.refused:
+        if not result.is_standby:
+            yield Objection(Risk.TAKEOVER, result.resource, f"at the end, {result.description}")
 
 
 def _serving(node: ExaminedNode) -> ExaminedNode:

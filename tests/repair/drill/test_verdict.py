@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import signal
-from functools import partial
 
 import pytest
 
@@ -13,7 +12,6 @@ from hadoctor.collect.probe.outage.pollers import Silence
 from hadoctor.collect.probe.pacemaker import live_cib, query_cluster
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
-from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.repair import client_requests, drill, drill_permission, drill_return, drill_wait
 from hadoctor.repair.agent_result import Result, Status
 from hadoctor.repair.drill import MAX_RETRIES, DrillOutcome, DrillPlan, run_drill
@@ -28,7 +26,6 @@ from hadoctor.scheduler.plan.stop import Handover
 from hadoctor.scheduler.preview import BusyError
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.scheduler.stopped import DownResource
-from hadoctor.thing import resources
 from tests.repair.drill.examined import (
     DOCUMENTS,
     given_preview,
@@ -63,13 +60,22 @@ class Drill:
         monkeypatch.setattr(client_requests, "send_requests", self._send)
         self.first, self.unreached = examine(self.cluster), ""
         self.away = self.back = self.pinned = lambda cluster: None
-        self.findings: tuple[Reported, ...] = ()
+        self.asked_by_n1 = Requests()
         self.unpinning = Result(Status.UNDONE)
         self.begun, self.endings = Result(Status.WAITING), [Result(Status.UNDONE)]
         self.calls: list[str] = []
         monkeypatch.setattr(drill, "preview_standby", self._predict)
         monkeypatch.setattr(drill_return, "predict_return", lambda *_: self.way_back)
         monkeypatch.setattr(drill_wait, "require_idle", self._idle_state)
+
+    def _examine_again(self):
+        examination = examine(self.cluster, unreached=self.unreached)
+        if not isinstance(examination, Unknown):
+            nodes = examination.cluster.nodes
+            nodes["n1"] = nodes["n1"]._replace(
+                facts=nodes["n1"].facts.with_({Requests: self.asked_by_n1})
+            )
+        return examination
 
     def _send(self, world, local) -> Requests:
         nodes = (node for item in local.cluster.resources for node in item.nodes)
@@ -87,7 +93,7 @@ class Drill:
 
     def run(self) -> DrillOutcome:
         expected = given_preview(self.first.cluster, "n1", self.expected)
-        again = partial(examine, self.cluster, unreached=self.unreached, findings=self.findings)
+        again = self._examine_again
         plan = DrillPlan("n1", "n3", self.first, expected, (), LIMIT, again, allow_down=True)
         return run_drill(self.world, self, plan, [].append)
 
@@ -123,7 +129,7 @@ class Drill:
 STUCK = Result(Status.STUCK, "crm_attribute has failed", "an entry")
 
 
-def examine(cluster: Cluster, local: str = "n3", unreached: str = "", findings=()):
+def examine(cluster: Cluster, local: str = "n3", unreached: str = ""):
     world = cluster.nodes[local]
     status, cib = pacemaker_status(world), live_cib(world)
     if isinstance(status, Unknown) or isinstance(cib, Unknown):
@@ -132,7 +138,7 @@ def examine(cluster: Cluster, local: str = "n3", unreached: str = "", findings=(
     def ask(pacemaker):
         return client_requests.ask_services(world, LocalCluster(pacemaker, status.cluster, local))
 
-    diagnosis = with_findings(snapshots_of(cluster, local, unreached), *findings)
+    diagnosis = with_findings(snapshots_of(cluster, local, unreached))
     return read_examination(diagnosis, status, cib, (), ask)
 
 
@@ -303,15 +309,13 @@ def test_it_is_said_if_the_old_node_refuses_too(trial):
     assert_fails(trial.run(), "problems", "after moving back, 'app' on n1 refuses")
 
 
-@table("code, severity, expected", {
-    "its port is blocked": ("RUN432", Severity.ERROR, "at the end, clients cannot use it (RUN432)"),
-    "it refuses another node": ("RUN435", Severity.ERROR, "RUN435"),
-    "a standby refuses": ("RUN435", Severity.WARNING, ""),
-    "an error of another kind": ("RES001", Severity.ERROR, ""),
+@table("result, expected", {
+    "it is refused": (LOCKED_OUT, "at the end, 'app' on n2 refuses"),
+    "it is answered": (SITE, ""),
+    "only a standby refuses": (LOCKED_OUT._replace(is_standby=True, resource="db"), ""),
 })  # fmt: skip
-def test_what_spares_the_node_of_the_drill_counts_too(trial, code, severity, expected):
-    finding = Finding("clients cannot use it", None, about=resources("app"))
-    trial.findings = (Reported(code, "", severity, finding),)
+def test_the_request_of_another_node_counts_too(trial, result, expected):
+    trial.asked_by_n1 = Requests((result._replace(node="n2"),))
     outcome = trial.run()
     assert_fails(outcome, "problems", expected)
     assert bool(outcome.brought_back) is bool(expected)
