@@ -39,7 +39,7 @@ from hadoctor.target import Targets
 PASTED_MAX = 2 * 1024 * 1024
 _PASTED = (
     rb"(?m)^[> \t*]{0,40}(?:[A-Z.\[(<\xe2]|\d|[\w.-]{1,80}@)|\d\d:\d\d:\d\d"
-    rb"|\]: |error|fail|\}\s+(?:primitive|node \S+\n|node \d|pcs) ?|\n\s?\ntotem"
+    rb"|\]: |^[^\s#]\S* ?(?:error: |\S+ failed)|^\}\s+(?:node [^{]|pcs )"
 )
 """The signs of a paste: a line that begins like prose, a list, a gap or a prompt, a time of day, a log
 message, or a second configuration. A plain configuration rarely has any of them."""
@@ -169,7 +169,8 @@ def maybe_pasted(subject: Subject | Input, stdin: bytes | None = None) -> Source
     text = Source(path, data)
     if is_script(text) or has_markup(text) or describe_structured(text.text):
         return None
-    return text if isinstance(subject, Input) or re.search(_PASTED, data) else None
+    has_two = b"totem" in data and b"primitive " in data
+    return text if isinstance(subject, Input) or has_two or re.search(_PASTED, data) else None
 
 
 def read_for_conversion(
