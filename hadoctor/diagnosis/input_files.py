@@ -146,8 +146,8 @@ def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
         return [Input(path, "unknown", str(error))]
     if not data.strip():
         return [Input(path, "unknown", unsupported.EMPTY)]
-    if unsupported.describe_binary(data):
-        return [Input(path, "unknown", NOTHING_RECOGNISED)]
+    if why := unsupported.describe_binary(data, "diagnose"):
+        return [Input(path, "unknown", NOTHING_RECOGNISED if why == unsupported.BINARY else why)]
     # A large log is reduced to its relevant lines.
     data, lost_relevant_lines = condense_log(data)
     if why := limit_exceeded_by(path, data, reads_status=True):

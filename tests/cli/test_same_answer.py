@@ -132,6 +132,22 @@ def test_a_second_version_of_a_configuration_is_named(cli):
         assert ("COR005" in done.out, "another version" in done.out + done.err) == (True, True)
 
 
+@pytest.mark.parametrize(
+    ("indent", "reason"),
+    [("\t", "line 2: not valid YAML"), ("\u00a0 ", "line 2: a no-break space")],
+)
+def test_the_damage_in_a_playbook_is_named(indent, reason):
+    text = f"- name: address\n{indent}command: pcs resource create vip IPaddr2 ip=192.0.2.9\n"
+    assert reason in hadoctor.check(text=text, name="play.yml").inputs[0].error
+
+
+@pytest.mark.parametrize("command", ["check", "diagnose"])
+def test_zstd_is_named(cli, command):
+    Path("input").write_bytes(b"\x28\xb5\x2f\xfd" + bytes(40))
+    done = cli(f"{command} --no-config input")
+    assert (done.code, "unpack it first" in done.out + done.err) == (3, True)
+
+
 def restored(text):
     return restore(as_displayed(text.encode())).text.encode("latin-1").decode()
 

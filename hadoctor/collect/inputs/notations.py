@@ -137,7 +137,7 @@ def _recognise_unpacked(name: str, data: bytes, kind: str) -> Recognised:
     recognised = Recognised(kind, "", data, data)
     if b"\0" not in data and embedded.has_markup(Source(name, data)):
         kind = kind or _embedded_notation(name, data.decode("latin-1"))
-        return recognised._replace(kind=kind) if kind else Recognised("", unsupported.NO_CODE)
+        return recognised._replace(kind=kind) if kind else Recognised("", _why_no_code(name, data))
     if _may_be_altered(data) and not unsupported.describe_structured(_decode(data[:_HEAD_SIZE])):
         text, alterations, _ = restore_configuration(data)
         if alterations:
@@ -155,6 +155,23 @@ def _recognise_unpacked(name: str, data: bytes, kind: str) -> Recognised:
         )
     why = why or too_large(kind, recognised.restored)
     return Recognised("", why) if why else recognised._replace(kind=kind)
+
+
+def _why_no_code(name: str, data: bytes) -> str:
+    """Returns why a document or playbook has no configuration that can be read."""
+    source = Source(name, data)
+    if embedded.container_kind(source) != "playbook":
+        return unsupported.NO_CODE
+    from hadoctor.syntax.yaml import YamlError, parse_documents
+
+    # YAML takes a no-break space for a letter, and fails on a later line or not at all.
+    if space := re.search(rb"(?m)^[ -]*(?:[\w.]+:)?\xc2\xa0", data):
+        return f"line {source.line_number(space.start())}: a no-break space instead of a space"
+    try:
+        parse_documents(source)
+    except YamlError as error:
+        return str(error)
+    return unsupported.NO_CODE
 
 
 def limit_exceeded_by(name: str, data: bytes, *, reads_status: bool = False) -> str:

@@ -11,7 +11,7 @@ NOT_RECOGNISED = (
     "not recognised as corosync.conf, crm text, CIB XML or saved facts; the name corosync.conf"
     " (for standard input: --stdin-name corosync.conf) has it checked as one"
 )
-NO_CODE = "no code block or task with a cluster configuration, or not valid YAML"
+NO_CODE = "no code block or task with a cluster configuration"
 ONLY_QUOTES = "a script that only mentions commands, or runs none that configure a cluster"
 AS_VALUES = "crm text as a value in another file; check what it creates: crm configure show"
 EMPTY = "the file is empty"
@@ -93,10 +93,11 @@ def is_packed(data: bytes) -> bool:
     return data.startswith(magic) or data[257:263] in (b"ustar\0", b"ustar ")
 
 
-def describe_binary(data: bytes) -> str:
-    """Returns the message for a binary file that is recognised by its first bytes."""
+def describe_binary(data: bytes, command: str = "check") -> str:
+    """Returns the message for a binary file that is recognised by its first bytes. `command` is the one that
+    was given the file."""
     if data.startswith(b"\x28\xb5\x2f\xfd"):
-        return "zstd data; unpack it first: zstdcat FILE | hadoctor check -"
+        return f"zstd data; unpack it first: zstdcat FILE | hadoctor {command} -"
     # RTF, and the binary format of Microsoft Office.
     if data.startswith((b"{\\rtf", b"\xd0\xcf\x11\xe0")):
         return "a document of a word processor; save it as plain text"
