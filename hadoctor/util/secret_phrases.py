@@ -35,7 +35,7 @@ _ORDINARY_WORDS = """
 """.split()
 """The words with which a sentence about a password goes on, as in "password authentication failed"."""
 _NO_VALUE = (
-    rb"(?i:%s)[.,:;!)\"']{0,3}(?!\S)|--?[a-z][a-z-]*[ =]|\([a-z]* |lrm://"
+    rb"(?i:%s)[.,:;!)\"']{0,3}(?!\S)|--?[a-z][a-z-]*[ =]|\([a-z]* |\\\r?\n|lrm://"
     % "|".join(_ORDINARY_WORDS).encode()
 )
 _LIKE_A_SECRET = (
@@ -49,6 +49,8 @@ _CLUSTER_COMMAND = (
     rb"|\b(?:crm_[a-z]+|stonith_admin|attrd_updater) +-)(?:(?!: )[^;|&#\n])*\Z"
 )
 """Matches a command of the cluster up to the end of a text. Its syntax shows where a secret ends."""
+_WORD = rb"(%s)(?![^\s,;}])|%s|\S+" % (QUOTED_STRING, SHELL_WORD)
+"""Matches a value. Group 1 has one that is only a quoted string."""
 _CLOSERS = {b"(": b")", b"[": b"]", b"'": b"'", b'"': b'"'}
 _MAX_LOOKBACK = 500
 _REJECTED_SETTING = (
@@ -86,9 +88,9 @@ def secret_word_places(text: bytes) -> Iterator[tuple[int, int]]:
     configuration or a command, the rest of the line must stay readable."""
     for name in suspect_names(text):
         start = _value_start(name, is_free_text=False)
-        word = re.compile(SHELL_WORD + rb"|\S+").match(text, start) if start else None
+        word = re.compile(_WORD).match(text, start) if start else None
         if word:
-            yield word.span()
+            yield (word.start() + 1, word.end() - 1) if word[1] else word.span()
 
 
 def _value_start(name: re.Match[bytes], *, is_free_text: bool) -> int:

@@ -113,8 +113,8 @@ def test_a_setting_in_a_saved_file():
 
 
 def test_a_configuration_loses_only_the_word():
-    text = 'net { shared-secret «"abc"»; }\nstray password «Zq7Xw9Kv» ip=1\ngroup g secret web'
-    assert mask_named_secrets(plain(text)) == masked(text.replace("»;", ";»"))
+    text = 'net { shared-secret "«abc»"; }\nstray password «Zq7Xw9Kv» ip=1\ngroup g secret web'
+    assert mask_named_secrets(plain(text)) == masked(text)
 
 
 @pytest.mark.parametrize(
