@@ -22,6 +22,7 @@ from hadoctor.collect.inputs.notations import (
     FACTS,
     NOTATIONS,
     is_template,
+    limit_exceeded_by,
     notation_by_name,
     recognise,
 )
@@ -165,6 +166,8 @@ def maybe_pasted(subject: Subject | Input, stdin: bytes | None = None) -> Source
     if not isinstance(data, bytes) or len(data) > PASTED_MAX or describe_binary(data):
         return None
     if kind == CIB and not re.search(rb"(?m)^\s{0,80}totem\b", data):
+        return None
+    if isinstance(subject, Input) and limit_exceeded_by(path, data):
         return None
     text = Source(path, data)
     if is_script(text) or has_markup(text) or describe_structured(text.text):
