@@ -75,11 +75,14 @@ def _crm_counts(data: bytes) -> Iterator[Count]:
 
 def _pcs_counts(data: bytes) -> Iterator[Count]:
     yield "bytes in a text with pcs commands", len(data), 8 * MIB
-    yield (
-        "words in a text with pcs commands",
-        sum(1 for _ in re.finditer(rb"[^\s()]+|[()]", data)),
-        500_000,
-    )
+    yield "words in a text with pcs commands", _count_words(data), 500_000
+
+
+def _count_words(data: bytes) -> int:
+    """Counts the words, of which each parenthesis is one, without making an object for each."""
+    blanks_and_letters = bytes(32 if byte in b" \t\n\r\f\v()" else 120 for byte in range(256))
+    beginnings = (b" " + data.translate(blanks_and_letters)).count(b" x")
+    return beginnings + data.count(b"(") + data.count(b")")
 
 
 def _cib_counts(data: bytes) -> Iterator[Count]:
