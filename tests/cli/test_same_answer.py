@@ -200,6 +200,7 @@ def test_any_prefix_is_removed(text, prefix):
         "ssh 192.0.2.{n} pcs resource cleanup",
         "[root@elm1 ~]# pcs resource create r{n} Dummy",
         "# primitive r{n} Dummy",
+        "| elm{n} | online |",
     ],
 )
 def test_what_lines_begin_with_by_themselves_stays(line):

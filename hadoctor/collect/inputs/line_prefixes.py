@@ -21,7 +21,7 @@ MAX_LENGTH = 120
 _MAX_NESTED = 3
 _MAX_CANDIDATES = 12
 _SAMPLE_LINES = 200
-_MARKS = re.compile(r" {0,3}(?:>(?: ?>){0,9}|[|+])")
+_MARKS = re.compile(r" {0,3}(?:>(?: ?>){0,9}|\+)")
 """Marks that begin no line of a cluster's text. A mail has any number of `>`."""
 _POSSIBLE_END = re.compile(r">(?: ?>){0,9}|[:|\]│+]|(?<![^\d])-|\d[Z.]?(?=\s|$)")
 _NUMBER = re.compile(r"(?:[\w./-]*[A-Za-z][:-]| *)\d{1,8}(?:\.|[:-]| *[|│])?")
