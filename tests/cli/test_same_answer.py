@@ -248,6 +248,13 @@ def test_other_text_does_not_change_the_errors(errors, text, form):
     }
 
 
+def test_a_line_after_a_finished_item_of_a_status_is_not_its_rest():
+    text = (
+        "  * Current DC: yew1 (version 2.1.5-a3f44794f94) - partition with quorum\nsomething else\n"
+    )
+    assert restored(text) == text
+
+
 def test_a_line_that_does_not_parse_reaches_the_parser(errors):
     text = CONF.replace("    version: 2", "    version 2")
     assert errors("diagnose", f"{text}\n{LOG}".encode()) == errors("check", text.encode())

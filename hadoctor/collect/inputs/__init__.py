@@ -7,9 +7,10 @@
   `compression`.
 * `notations` identifies the notation of a text, with `pcs_output`; `unsupported` recognises wrong
   inputs.
-* `restore` undoes what copying has done to a text, with `line_prefixes`, `line_breaks`, `line_kinds` and
-  `ansible_output`. `restore_lines` applies it to a log of any size. `restore_configuration` and
-  `look_alikes` go on from it for a configuration, and `alteration_finding` reports the damage.
+* `restore` undoes what copying has done to a text, with `line_prefixes`, `line_breaks`, `line_kinds`,
+  `terminal_marks` and `ansible_output`. `restore_lines` applies it to a log of any size.
+  `restore_configuration` and `look_alikes` go on from it for a configuration, and `alteration_finding`
+  reports the damage.
 * `certainty` says how far a file can be taken at face value, with `unknown_text` and `local_files`.
 * `embedded/` extracts configurations from scripts, documents and playbooks.
 * `templates/` reads a text with placeholders.

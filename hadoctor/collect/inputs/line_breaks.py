@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 
 from hadoctor.collect.inputs.line_kinds import LOG_LINE, OWN_LINE
-from hadoctor.collect.inputs.restore import WRAP_WIDTHS, has_pager_mark
+from hadoctor.collect.inputs.terminal_marks import WRAP_WIDTHS, has_pager_mark
 
 _STATUS_ITEM = re.compile(r" {0,12}\* ")
 _MESSAGE = re.compile(
@@ -129,6 +129,12 @@ class _WrappedText:
         rest = self.lines[breaks[0] + 1].lstrip()
         if self.entries[breaks[0]] is _STATEMENT:
             return _SETTINGS.match(rest) is not None
+        line = self.lines[breaks[0]]
+        is_unfinished = (
+            line.count("'") % 2 or line.count("(") > line.count(")") or line.endswith(",")
+        )
+        if self.entries[breaks[0]] is _STATUS_ITEM and not is_unfinished and "=" not in rest:
+            return False
         return not re.match(r"[A-Z][a-z]*,? [a-z]", rest)
 
     def _is_rest(self, at: int) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import re
 
-from hadoctor.collect.inputs.restore import SHELL_PROMPT
+from hadoctor.collect.inputs.terminal_marks import SHELL_PROMPT
 from hadoctor.facts.logs.timestamps import MONTH
 
 TIME = (

@@ -13,7 +13,7 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.line_kinds import LOG_LINE, TIME
-from hadoctor.collect.inputs.restore import PARALLEL_SHELL, SHELL_PROMPT
+from hadoctor.collect.inputs.terminal_marks import PARALLEL_SHELL, SHELL_PROMPT
 from hadoctor.facts.logs.records import known_host, parse_record
 from hadoctor.facts.logs.timestamps import parse_stamp
 

@@ -11,6 +11,8 @@ from collections.abc import Callable, Iterable, Iterator
 from enum import Enum
 from typing import NamedTuple
 
+from hadoctor.collect.inputs.terminal_marks import SHELL_PROMPT
+
 
 class Alteration(Enum):
     """A way in which a text was altered. The value describes it to the user."""
@@ -87,14 +89,8 @@ _PAGER = (
     r"(?m)^(?: ?-- ?More ?--(?:\(\d+%\))?|(?:lines \d+-\d+\S* ?)?\(END\)|lines \d+-\d+(?=\r?$))"
     r"(?:[ \x08\r]{0,200}(?:\x08|\r(?!\n)))?"
 )
-SHELL_PROMPT = (
-    r"(?m)^(?:\[[\w.-]+@[^\]\n]{1,80}\] ?[$#]|[\w.-]+@[\w.-]+(?:[: ][~/][^\s$#]*)? ?[$#%>]"
-    r"|[\w.-]+:[~/][^\s$#]* ?[$#]|(?:ba)?sh-[\d.]+[$#]|PS [A-Z]:[^>\n]*>|\$)(?: [^\r\n]*|(?=\r?$))"
-)
 _SEPARATOR = "\xe2\x80[\xa8\xa9]|\xc2\x85"
 """The Unicode line separator, paragraph separator and next line character, in UTF-8."""
-PARALLEL_SHELL = re.compile(r"\b(?:pdsh|clush)(?: -[wgxl] ?\S+| -\S+)* +['\"]?(?:sudo )?([^'\"]*)")
-"""A command that runs on several hosts. Group 1 is what they run."""
 _SSH_MESSAGE = (
     r"(?m)^(?:Warning: Permanently added '|Pseudo-terminal will not be allocated"
     r"|(?:Shared c|C)onnection to \S+ closed\.\r?$|\S+@\S+'s password: *\r?$)[^\r\n]*"
@@ -277,18 +273,3 @@ def _has_separators(text: str) -> bool:
     """Returns whether a text has Unicode line separators outside quotes. Between quotes, one is part of a
     value."""
     return bool(re.search(_SEPARATOR, re.sub(r"\"[^\"]*\"|'[^']*'", "", text[:HEAD_SIZE])))
-
-
-WRAP_WIDTHS = range(40, 301)
-"""The widths of terminals and mails. A longer limit is that of a logger, which cuts only rare lines."""
-
-
-def has_pager_mark(line: str) -> bool:
-    """Returns whether a line ends in a '>' that is not part of a tag, an arrow or a prompt."""
-    return (
-        line.endswith(">")
-        and len(line) in WRAP_WIDTHS
-        and line.count(" ") > 2
-        and line[-2] not in "-=/\"'>?"
-        and line.rfind("<") <= line.rfind(">", 0, -1)
-    )

@@ -11,14 +11,13 @@ from hadoctor.collect.inputs.pcs_output import is_pcs_output
 from hadoctor.collect.inputs.restore import (
     BOM,
     HEAD_SIZE,
-    SHELL_PROMPT,
     Alteration,
     Restored,
     as_displayed,
-    has_pager_mark,
     restore,
     substitute,
 )
+from hadoctor.collect.inputs.terminal_marks import SHELL_PROMPT, has_pager_mark
 
 _SESSION = (
     r"(?m)^(?![ \t]*#).{0,200}\b(?:crm(?:\(| (?!.{0,80}\b(?:show|status)\b))"

@@ -8,7 +8,8 @@ from itertools import groupby
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.line_kinds import LOG_LINE
-from hadoctor.collect.inputs.restore import BOM, PARALLEL_SHELL, Alteration, as_displayed, restore
+from hadoctor.collect.inputs.restore import BOM, Alteration, as_displayed, restore
+from hadoctor.collect.inputs.terminal_marks import PARALLEL_SHELL
 from hadoctor.source import decode_for_display
 
 FENCE = "```"
