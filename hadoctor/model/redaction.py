@@ -31,6 +31,11 @@ _FREE_TEXT = re.compile(
 )
 """Matches a comment or a description. A `#` before a cluster command is a prompt."""
 
+_BETWEEN_QUOTATIONS = re.compile(r"(?<=\w)'[,:;]? [^']* '(?=\w)")
+"""Matches the words of a message from the end of one quotation to the start of the next."""
+_TIMING_OR_WORD = re.compile(r"(?P<timing>\b(?:interval|timeout)=\"?\d+s?\b)|\w+")
+"""Matches a word, or a time that a fix gives to an operation."""
+
 
 def redact_finding(finding: Finding) -> Finding:
     """Returns the finding with stars instead of the secrets that it quotes."""
@@ -167,18 +172,27 @@ class NearbySecrets:
         if not self.secrets:
             return text
         first_quote, last_quote = text.find("'"), text.rfind("'")
+        # A quote within a secret would pass for the end of a quotation.
+        gaps = [] if "'" in self.secrets else list(_BETWEEN_QUOTATIONS.finditer(text))
 
         def word(match: re.Match[str]) -> str:
-            is_wording = not first_quote < match.start() < last_quote and re.fullmatch(
-                r"[a-z]+|\d+", match[0]
+            is_quoted = first_quote < match.start() < last_quote and not any(
+                gap.start() < match.start() < gap.end() for gap in gaps
             )
+            is_wording = not is_quoted and re.fullmatch(r"[a-z]+|\d+", match[0])
             return match[0] if is_wording else self._word(match)
 
         return re.sub(r"\w+", word, text)
 
     def mask_copied_text(self, text: str) -> str:
         """Returns a text that was copied from the source, with stars instead of the secrets in it."""
-        return re.sub(r"\w+", self._word, text) if self.secrets else text
+
+        def part(match: re.Match[str]) -> str:
+            if match["timing"] and match[0] not in self.secrets:
+                return match[0]
+            return re.sub(r"\w+", self._word, match[0])
+
+        return _TIMING_OR_WORD.sub(part, text) if self.secrets else text
 
     def _word(self, match: re.Match[str]) -> str:
         """Returns stars if the matched word is part of a secret; otherwise the word."""

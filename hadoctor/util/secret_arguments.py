@@ -24,12 +24,14 @@ _UNDERSTOOD_PROGRAM = (
     rb"|firewall-cmd|apt(?:-get)?|dpkg|dnf|yum|rpm|zypper|needrestart|date|timedatectl|hostnamectl|sysctl"
     rb"|modprobe|setenforce|u?mount|[lv][vg](?:change|remove)|rm|mv|cp|ln|mkdir|ch(?:mod|own|grp|attr)"
     rb"|exportfs|fuser|hdbnsutil|cat|head|tail|tee|truncate|(?:sha\d+|md5)sum|ls|df|findmnt|lsblk"
-    rb"|restorecon|semanage|setsebool|ausearch|sealert"
+    rb"|restorecon|semanage|setsebool|ausearch|sealert|zfs|zpool"
     rb"|cd|set|sleep|exit|return|export|local|readonly|declare|test|\[|op|meta"
 )
 """Matches the programs whose arguments are shown: the cluster's tools, commands that help to explain an
 incident, and the shell's built-ins. `op` and `meta` are not programs: they begin the continuation of a crm
 or pcs command whose backslash was lost."""
+_IPMI_CONNECTION = rb"-(?:I lan(?:plus)?|H [\w.:-]+|p \d{1,5}|L (?:ADMINISTRATOR|OPERATOR|USER))"
+"""Matches the options of ipmitool that say where and how it connects. They explain why fencing failed."""
 _WRAPPERS = {
     b"sudo": (b"gu", 0),
     b"env": (b"u", 0),
@@ -130,12 +132,26 @@ def unknown_argument_places(text: bytes, words: list[tuple[int, int]]) -> list[t
         elif re.fullmatch(_UNDERSTOOD_PROGRAM, name):
             break
         elif not re.match(rb"\w+=", word):
+            arguments = words[number + 1 :]
+            shown = _ipmi_connection(text, arguments) if name == b"ipmitool" else set()
             return [
                 (first, min(last, limit))
-                for first, last in words[number + 1 :]
-                if first < limit and not re.fullmatch(_PATH, text[first:last])
+                for first, last in arguments
+                if first < limit
+                and first not in shown
+                and not re.fullmatch(_PATH, text[first:last])
             ]
     return []
+
+
+def _ipmi_connection(text: bytes, arguments: list[tuple[int, int]]) -> set[int]:
+    """Returns where the options in `_IPMI_CONNECTION` and their values begin."""
+    starts: set[int] = set()
+    for number, (value, end) in enumerate(arguments[1:]):
+        option = arguments[number][0]
+        if re.fullmatch(_IPMI_CONNECTION, text[option:end]):
+            starts.update((option, value))
+    return starts
 
 
 def _without_prose(text: bytes, arguments: list[tuple[int, int]]) -> Iterator[tuple[int, int]]:

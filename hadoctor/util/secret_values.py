@@ -10,8 +10,14 @@ from hadoctor.util.secret_names import CERTAIN_SECRET_NAME, is_secret_name, susp
 
 _NAME_JOINED_TO_VALUE = rb"(?i)[\w-]{0,30}?(?:passw(?:or)?d|token|community|[_i]key|_pass)|secret"
 """Matches the name of a secret that is joined to its value because the `=` was lost, as in `passwdabc`."""
+_LOGIN_IN_URL = (
+    rb"://[\w.%+@-]*:(?!\d{1,5}[/?#](?![^\s\"']{0,200}@[\w-]{1,63}(?:\.\w|:\d+\b)))"
+    rb"((?:(?!://|</)[^\s\"']|\b'\b)+)@"
+)
+"""Matches the password in a URL. People do not escape it, so it extends to the last `@`. What looks like a
+port and a path is a password only if a host with a dot or a port follows."""
 _LOGIN_WITHOUT_SCHEME = (
-    rb"(?<![^\s\"'=(])(?!systemd:|service:|mailto:)[A-Za-z][\w.%-]{0,63}:([^\s/@\"':]{1,200})@"
+    rb"(?<![^\s\"'=(])(?!systemd:|service:|mailto:)[A-Za-z][\w.%-]{0,63}:([^\s/\"':]{1,200})@"
     rb"(?:[\w-]{1,63}(?:\.\w|:\d)|\[|(?:tcp|unix)\()"
 )
 """Matches `user:password@host`, as programs quote a URL. The host needs a dot or a port. The agent of a
@@ -34,6 +40,8 @@ _MIN_WRAPPED_LENGTH = 30
 """Only a value longer than this may have been broken across lines (see `_WRAPPED`)."""
 _WRAPPED = rb"(?:\r?\n {8,99}[^\s=:]+=*(?=\r?\n|\Z))*"
 """On a terminal, pcs breaks a word that is too long for one line, and indents the rest."""
+_UP_TO_NEXT_PAIR = rb"(?:%s|[^\"'\r\n]){1,200}?(?=\}, ?\{ ?name: )" % QUOTED_STRING
+"""Matches a value in a YAML list on one line, if another `{name: ...}` follows."""
 _ATTRIBUTE = rb"\s+([\w:-]+)\s*=\s*(\"[^\"<]*\"|'[^'<]*')"
 
 
@@ -77,7 +85,7 @@ def secret_value_places(
     """Yields the places of the values that belong to secret names, and of passwords in URLs. `value_after`
     finds the value of a name outside XML."""
     if b"@" in text:
-        yield from (url.span(1) for url in re.finditer(rb"://[\w.%-]*:([^\s/@\"']+)@", text))
+        yield from (url.span(1) for url in re.finditer(_LOGIN_IN_URL, text))
         yield from (login.span(1) for login in re.finditer(_LOGIN_WITHOUT_SCHEME, text))
     if b"://" in text:
         yield from (query.span(1) for query in re.finditer(_SIGNATURE_IN_URL, text))
@@ -201,7 +209,7 @@ def damaged_value_place(name: re.Match[bytes]) -> tuple[int, int]:
         # The Ansible role ha_cluster writes `name: NAME` and then `value: VALUE`.
         at = _skip(rb"[\"']?,?\s+value: +", text, name.end())
         if at > name.end() and before.rstrip(b"\"' ").endswith(b"name:"):
-            return at, _skip(rb"[^\r\n]*", text, at)
+            return at, _skip(_UP_TO_NEXT_PAIR + rb"|[^\r\n]*", text, at)
     # Among parameters, a name without '=' is a mistake, and the secret follows.
     outside = before.rstrip(b"\"'\\")
     if not in_params or not outside[-1:].isspace() or _open_quote(outside):

@@ -35,12 +35,28 @@ def whole(data, name="a.crm"):
         "a word that is also public": "'Node1' 'NODE1'",
         "our own wording": "a horse 4711",
         "wording in quotes": "'«horse»' and '«4711»'",
+        "a quotation within a quotation": "'a '«horse»' b'",
         "wording around quotes": "horse 'a' horse",
     }
 )
 def test_a_sentence(text):
     sentence = NearbySecrets([whole(TEXT)]).sentence(plain(text).decode())
     assert sentence.encode() == masked(text)
+
+
+def test_a_comment_like_a_key_does_not_garble_a_message():
+    nearby = NearbySecrets([whole(b"# key: value in a comment")])
+    assert nearby.sentence("unknown key 'x' in section 'in'") == "unknown key 'x' in section '**'"
+
+
+def test_a_secret_with_a_quote_does_not_end_a_quotation():
+    nearby = NearbySecrets([whole(b"passwd=\"a' horse 'b\"")])
+    assert "horse" not in nearby.sentence("unknown 'a' horse 'b'")
+
+
+def test_the_interval_that_a_fix_adds_is_not_a_piece_of_a_secret():
+    nearby = NearbySecrets([whole(b'params passwd="a 3.0 timeout=7"')])
+    assert nearby.mask_copied_text("op interval=0 0 timeout=7") == "op interval=0 * *******=*"
 
 
 def test_copied_text_has_no_wording_of_ours():

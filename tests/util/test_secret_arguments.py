@@ -12,7 +12,7 @@ UNDERSTOOD = """
     iptables ip6tables iptables-restore ufw firewall-cmd apt apt-get dpkg dnf yum rpm zypper needrestart date
     timedatectl hostnamectl sysctl modprobe setenforce mount umount lvchange vgchange lvremove vgremove rm mv
     cp ln mkdir chmod chown chgrp chattr exportfs fuser hdbnsutil cat head tail tee truncate cd set sleep exit
-    return export local readonly declare test [ op meta
+    return export local readonly declare test [ op meta zfs zpool
 """.split()
 CLUSTER_COMMANDS = [
     "pcs status", "pcs -f a", "pcs --full", "crm -F a", "crm -w a", "crm $a", "$PCS status",
@@ -63,6 +63,8 @@ UNANNOUNCED = {
     "a score": "score -inf x1, score -infinity x1, score -INFINITY x1",
     "an option in upper case": "tool -E «x1»",
     "a negative number": "offset -5 x1",
+    "ipmitool": "ipmitool -I lanplus -H bmc1 -p 623 -U «a» -P «b» -L USER -y «c» -p «d»",
+    "the options of ipmitool elsewhere": "tool -H «a» -p «623»",
     "two commands": "tool -p «a»; tool -p «b»",
     "after an understood program": "ip -4 a; tool -p «b»",
     "a variable for pcs": "$PCS -f a1",

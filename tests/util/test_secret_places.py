@@ -59,6 +59,8 @@ ASSIGNMENTS = {
     "ha_cluster": "- name: passwd\n  value: «a b»\n- name: ip\n  value: c",
     "ha_cluster in one line": "{name: 'passwd', value: «a}»",
     "ha_cluster without a value": "- name: passwd # a",
+    "ha_cluster with more pairs": "[{name: passwd, value: «a}b»}, {name: ip, value: c}]",
+    "ha_cluster with a pair in quotes": "[{name: passwd, value: «'a}, {name: b'»}, {name: pwd, value: «c}]»",
     "ha_cluster without its label": "- id: passwd\n  value: a",
     "a long value that pcs broke": f"password=«{LONG}a\n        bc==»\n  ip=1",
     "a value too short to be broken": f"password=«{LONG}»\n        bc",
@@ -172,6 +174,12 @@ KEYS = {
 }
 LOGINS = {
     "URL": "https://me:«a:b»@host/",
+    "URL with reserved characters": "amqp://me:«a@b/c#d?e:f'g»@host:5672/ x@y",
+    "URL whose password begins like a port": "amqp://me:«12/a»@mq.example.com/",
+    "URL with an address as the user": "smtp://me@example.com:«abc»@host",
+    "two URLs": "a://me:«b@c»@host,a://me:«d»@host",
+    "URL in an element": "<a>http://host:80</a><b>me@example.com</b>",
+    "login with an at sign": "to me:«a@b»@db.example.com",
     "URL without a user": "redis://:«abc»@host",
     "URL without a password": "https://me@host:80/",
     "URL with a port": "https://host:80/a@b",
