@@ -8,12 +8,16 @@ from pathlib import Path
 
 import pytest
 
+from hadoctor.collect.probe.log.daemon_events import read_log
 from hadoctor.collect.probe.system import System
 from hadoctor.collect.probe.tasks import action_logs, recent_logs
+from hadoctor.collect.probe.world import CommandResult
 from hadoctor.facts.logs.denial_advice import advice_for_denial
-from hadoctor.facts.logs.denials import parse_denial
+from hadoctor.facts.logs.denials import AUDIT_LOG, parse_denial
 from hadoctor.facts.logs.failed_actions import FailedAction
 from tests.cli.test_secrets import STATUS
+from tests.collect.probe.worlds import world
+from tests.rules.test_runtime import codes
 
 BUNDLES = Path(__file__).parents[2] / "fixtures/bundles"
 STARTED = 1717503563
@@ -108,9 +112,12 @@ def test_beside_a_status_in_any_zone(cli, age, is_cause):
     assert ("SELinux did not let" in first_cause(cli, "paste")) is is_cause
 
 
-def test_a_permissive_denial_alone_is_no_problem(cli):
+def test_a_permissive_denial_alone_is_a_warning_for_later(cli):
     Path("paste").write_text(record(permissive=1))
-    assert cli("diagnose --no-config paste").code == 0
+    output = words(cli("diagnose --no-config paste"))
+    assert "will not let haproxy listen on port 8081, once it enforces its policy" in output
+    assert ADVICE in output
+    assert "looks normal" not in output
 
 
 @pytest.mark.parametrize(("audit", "is_cause"), [(record(), True), (NO_CAUSES["old"], False)])
@@ -141,6 +148,31 @@ def test_on_a_node(tmp_path, monkeypatch, age, details, is_cause):
     request = FailedAction("lb", "start", agent="ocf:heartbeat:haproxy")._asdict(), stamp, {}
     (log,) = action_logs.read_failed_actions(System(), [request])
     assert [line.text.split()[0] for line in log.lines] == (["avc:"] if is_cause else [])
+
+
+@pytest.mark.parametrize("origin", [AUDIT_LOG, "journalctl"])
+@pytest.mark.parametrize(
+    ("age", "details", "is_reported"),
+    [
+        (60, {"program": "sbd"}, True),
+        (7200, {"program": "sbd"}, False),
+        (60, {"program": "sbd", "permissive": 1}, False),
+        (60, {"program": "zabbix"}, False),
+    ],
+)
+def test_a_node_reports_recent_denials_of_the_cluster(origin, age, details, is_reported):
+    files = {"/run/systemd/system": ""}
+    if origin == AUDIT_LOG:
+        files[AUDIT_LOG] = record(**details)
+    entry = {"__REALTIME_TIMESTAMP": STARTED * 10**6, "MESSAGE": f"AVC {avc(**details)}"}
+
+    def journalctl(*command, limit):
+        has_entry = origin == "journalctl" and "_TRANSPORT=audit" in command
+        return CommandResult(0, json.dumps(entry) if has_entry else "", "")
+
+    node = world(files, now=float(STARTED + age))
+    node.run = journalctl
+    assert ("RUN041" in codes(read_log(node))) is is_reported
 
 
 def unpacked(bundle):

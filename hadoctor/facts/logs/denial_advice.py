@@ -55,18 +55,25 @@ _FILE_CLASSES = {
 
 
 def describe_denial(denial: Denial) -> str:
-    """Returns what SELinux has denied, as a sentence for a finding."""
+    """Returns what SELinux has denied, or will deny when it enforces, as a sentence for a finding."""
+    sentence = _refusal(denial)
+    return f"{sentence}, once it enforces its policy" if denial.is_permissive else sentence
+
+
+def _refusal(denial: Denial) -> str:
     subject = denial.program or denial.domain or "a program"
     if denial.port:
         verb = "connect to" if "name_connect" in denial.access else "listen on"
-        return f"SELinux did not let {subject} {verb} port {denial.port}"
+        refusal = "will not let" if denial.is_permissive else "did not let"
+        return f"SELinux {refusal} {subject} {verb} port {denial.port}"
     target = _FILE_CLASSES.get(denial.object_class, denial.object_class or "an object")
     name = f" '{denial.name}'" if denial.name else ""
     label = f", which is labelled {denial.label}" if denial.name and denial.label else ""
     access = ", ".join(denial.access)
+    refusal = "will deny" if denial.is_permissive else "denied"
     if denial.object_class.startswith("cap"):
-        return f"SELinux denied {subject} the capability {access}"
-    return f"SELinux denied {subject} access ({access}) to {target}{name}{label}"
+        return f"SELinux {refusal} {subject} the capability {access}"
+    return f"SELinux {refusal} {subject} access ({access}) to {target}{name}{label}"
 
 
 def advice_for_denial(denial: Denial) -> str:

@@ -7,8 +7,8 @@ SELinux or AppArmor denied something to the cluster, or to one of its services.
 An agent or a daemon then fails in a way that its own messages do not explain.
 
 On a node, denials count if they hit the cluster's own programs or the service of a resource; in pasted text, all
-count. One with `permissive=1` has blocked nothing, and is left out. One that made an action fail is reported as the
-cause of that failure instead.
+count. One with `permissive=1` has blocked nothing yet, and is reported only in pasted text. One that made an action
+fail is reported as the cause of that failure instead.
 
 ## When to ignore it
 
@@ -80,7 +80,11 @@ def access_denied_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
         is_own = denial.concerns_cluster or is_denial_of(denial, services)
         if _subject(denial) in causes or not (is_own or log.pasted):
             continue
-        if log.pasted:
+        if denial.is_permissive:
+            if not log.pasted:
+                continue
+            when, is_warning = "", not has_failure
+        elif log.pasted:
             when, is_warning = "", is_own or not has_failure
         else:
             age = log.now - (event.time or log.now)
@@ -115,6 +119,12 @@ def _last_denials(log: Log) -> list[tuple[Denial, Event]]:
         ((denial, event) for denial, event in parsed if denial),
         key=lambda pair: (bool(pair[0].domain), pair[1].kind == "selinux"),
     )
-    last = {_subject(denial): (denial, event) for denial, event in denials}
-    blocked = (pair for pair in last.values() if pair[1].kind == "selinux")
-    return sorted(blocked, key=lambda pair: (not pair[0].concerns_cluster, not pair[0].port))
+    # The line of an event may have been cut before its last field.
+    last = {
+        _subject(denial): (denial._replace(is_permissive=event.kind != "selinux"), event)
+        for denial, event in denials
+    }
+    return sorted(
+        last.values(),
+        key=lambda pair: (pair[0].is_permissive, not pair[0].concerns_cluster, not pair[0].port),
+    )
