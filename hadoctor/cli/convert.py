@@ -36,6 +36,7 @@ def convert(
     from hadoctor.cli.targets import targets_for_files
     from hadoctor.collect.inputs.files import read_for_conversion
     from hadoctor.generate.conversion.convert import configurations, convert
+    from hadoctor.model.redaction import NearbySecrets
     from hadoctor.report.text import printable
     from hadoctor.source import TooLargeError
     from hadoctor.syntax.derived import original_span
@@ -68,5 +69,6 @@ def convert(
     refusals = (*((source.span(0, 0), cause) for cause in damage), *converted.refusals)
     for at, why in (*converted.notes, *refusals):
         line, column = original_span(at).first
-        print_text(printable(f"{source.name}:{line}:{column}: {why}"), sys.stderr)
+        message = NearbySecrets((at, original_span(at))).sentence(why)
+        print_text(printable(f"{source.name}:{line}:{column}: {message}"), sys.stderr)
     sys.exit(Exit.FINDINGS if refusals else Exit.CLEAN)

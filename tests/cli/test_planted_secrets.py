@@ -7,6 +7,8 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.inputs.saved_facts import dump_facts, load_facts
+from tests.cli.test_secrets import STATUS
+from tests.cli.test_selinux import LOG
 from tests.generated import rounds
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
@@ -19,6 +21,7 @@ PHRASES = [
     "erlang_cookie={}",
     "IDENTIFIED BY '{}'",
     "https://me:{}@example.com/",
+    "amqp://me:a@b/c#{}@example.com/",
     "https://example.com/a?sig={}",
     "sshpass -p {}",
 ]
@@ -27,6 +30,41 @@ FORMATS = {
     "diagnose": ("human -v", "json", "html"),
     "history": ("human -v", "json", "html"),
 }
+PLAN_FORMATS = ("human", "json", "markdown")
+CRM = """\
+node 1: n1
+node 2: n2
+primitive db ocf:heartbeat:Dummy params state=/run/db
+location ban db -inf: n1
+property stonith-enabled=false
+"""
+PCS = """\
+pcs resource create db ocf:heartbeat:Dummy state=/run/db
+pcs constraint location db avoids n1
+pcs property set stonith-enabled=false
+"""
+CONF = """\
+totem {
+    version: 2
+    cluster_name: a
+}
+nodelist {
+    node {
+        name: n1
+        nodeid: 1
+        ring0_addr: 192.0.2.1
+    }
+}
+"""
+SUBJECTS = [
+    ("a.crm", CRM, "db"),
+    ("a.sh", PCS, "db"),
+    ("corosync.conf", CONF, "n1"),
+    ("cib.xml", (FIXTURES / "secrets/known-password-in-exit-reason/cib.xml").read_text(), "web"),
+    ("a.log", LOG, "lb"),
+    ("status.txt", STATUS.format("no login"), "web"),
+]
+"""A text of each kind, with the name of its file and of something to ask about."""
 MAX_SIZE = 6000
 """Larger fixtures are cut, which keeps the test quick."""
 EVERY_LINE = 1.0
@@ -70,6 +108,31 @@ def test_no_command_shows_it(cli, seed):
         done = cli(line)
         assert done.out or done.err
         assert leaks(done.out + done.err) == [], f"{line} ({fixture})"
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("seed", range(rounds(len(SUBJECTS))))
+def test_no_other_command_shows_it(cli, seed):
+    chance = random.Random(seed)
+    name, text, subject = SUBJECTS[seed % len(SUBJECTS)]
+    Path(f"old-{name}").write_text(text)
+    Path(name).write_text(planted(text, chance))
+    for line in (
+        f"why {subject} {name} {chance.choice(('-v', '--format json'))}",
+        f"plan {name} --against old-{name} -v --format {chance.choice(PLAN_FORMATS)}",
+        f"plan old-{name} --against {name} -v --format {chance.choice(PLAN_FORMATS)}",
+        f"plan --stop n1 --against {name}",
+        f"show config {name}",
+        f"show config --config {name}",
+        f"generate {name}",
+        f"generate --from {name} --describe",
+    ):
+        done = cli(line)
+        assert done.out or done.err
+        assert leaks(done.out + done.err) == [], line
+    # What `convert` prints is the configuration itself, but its messages are not.
+    for form in ("cmap", "cib", "crm", "pcs"):
+        assert leaks(cli(f"convert {name} --to {form}").err) == [], form
 
 
 @pytest.mark.parametrize("phrase", PHRASES)
