@@ -11,6 +11,7 @@ from hadoctor.collect.inputs import unsupported
 from hadoctor.collect.inputs.compression import UnpackError
 from hadoctor.collect.inputs.file_content import os_error_text, read_bytes, too_large_message
 from hadoctor.collect.inputs.notations import (
+    CIB,
     CRM,
     PCS,
     PCS_CONFIG,
@@ -94,11 +95,14 @@ def read_inputs(paths: Sequence[str], stdin: bytes) -> DiagnoseInput:
 
 def _mask_logs(parts: list[ParsedPart]) -> list[ParsedPart]:
     """Returns the parts with the passwords of the pasted configurations masked in the pasted log lines."""
-    configs = (part.source.config for part in parts)
-    texts = [part.source.part.text.encode(errors="replace") for part in parts if part.has_cib]
-    texts += (
-        config.data for config in configs if config and config.notation in (CRM, PCS, PCS_CONFIG)
-    )
+    texts = []
+    for part in parts:
+        config = part.source.config
+        if config and config.notation in (CRM, PCS, PCS_CONFIG):
+            # The whole text may have commands that no part has, but its other lines can hide some.
+            texts += config.data, part.source.part.text.encode(errors="replace")
+        elif part.has_cib or (config and config.notation == CIB):
+            texts.append(part.source.part.text.encode(errors="replace"))
     masks = configuration_masks(dict.fromkeys(texts))
     if not masks.in_messages:
         return parts

@@ -12,6 +12,9 @@ from hadoctor.collect.pasted.split import PREFIX_LENGTH, typed_command
 from hadoctor.diagnosis.pasted_parts import ParsedPart, parse_parts
 from hadoctor.dropped import NOT_UNDERSTOOD, Dropped
 
+_BINARY_BYTES = 10
+"""A line with this many bytes that are not text is binary data, whichever reader has taken it."""
+
 
 def with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> list[ParsedPart]:
     """Returns the parsed parts, each followed by an extra part with the lines in and around it that its
@@ -42,8 +45,11 @@ def with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> list
             for number, line in {**stray, **inside}.items()
             if _has_content(line) and not (quoted and number in stray and _is_quoted(line))
         )
+    unread += (
+        number for number, line in enumerate(lines, 1) if line.count("\ufffd") >= _BINARY_BYTES
+    )
     if parsed and unread:
-        entry = Dropped(parts[0].path, NOT_UNDERSTOOD, tuple(sorted(unread)))
+        entry = Dropped(parts[0].path, NOT_UNDERSTOOD, tuple(sorted(set(unread))))
         parsed[0] = parsed[0]._replace(dropped=(*parsed[0].dropped, entry))
     return parsed
 

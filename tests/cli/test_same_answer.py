@@ -19,8 +19,10 @@ FIXTURES = Path(__file__).parents[2] / "fixtures"
 FORMS = FIXTURES / "forms"
 PATTERNS = ("corpus/*/*.c[or]*", "good/*", "pasted/*/*.*", "forms/*/*", "guides/*/*.*", "blanked/*")
 FILES = [path for pattern in PATTERNS for path in sorted(FIXTURES.glob(pattern))]
-ONLY_IN_A_FILE = ("a shell prompt was copied", "a code fence", "quoted in a mail", "not filled in")
-"""The errors of `check` that are normal in a paste: what surrounds it, and values that were blanked out."""
+BLANKED = "a placeholder is not filled in"
+"""The error of `check` that is normal in a paste, whose author may have blanked out values."""
+DAMAGE = "each line begins with"
+"""An error only in a file with the name of a configuration."""
 CONF = (FIXTURES / "good/pcs-two-nodes.conf").read_text().replace("two_node", "two_nodes")
 STATUS = (FIXTURES / "pasted/status-agent-missing/status.txt").read_text()
 LOG = """\
@@ -72,11 +74,12 @@ def test_diagnose_reports_the_errors_of_check(errors, path):
         return
     diagnosed = errors("diagnose", data) or set()
     assert diagnosed <= checked
-    assert all(any(map(message.__contains__, ONLY_IN_A_FILE)) for _, message in checked - diagnosed)
+    assert all(BLANKED in message for _, message in checked - diagnosed)
     if path.suffix in (".conf", ".crm", ".xml", ".txt"):
         name = "corosync.conf" if path.suffix == ".conf" else path.name
-        assert errors("check", data, name) == checked
-        assert (errors("diagnose", data, name) or set()) == diagnosed
+        for command, expected in (("check", checked), ("diagnose", diagnosed)):
+            by_name = errors(command, data, name) or set()
+            assert {error for error in by_name if DAMAGE not in error[1]} == expected
 
 
 @pytest.mark.real
@@ -253,6 +256,47 @@ def test_a_line_after_a_finished_item_of_a_status_is_not_its_rest():
         "  * Current DC: yew1 (version 2.1.5-a3f44794f94) - partition with quorum\nsomething else\n"
     )
     assert restored(text) == text
+
+
+@pytest.mark.parametrize(
+    "prefix", ["2025-03-03T07:49:10.12Z ", "    n1.vagrant: ", "n1: ", "{n:6}\t"]
+)
+def test_the_damage_of_a_paste_is_an_error_only_in_the_file_itself(errors, prefix):
+    lines = enumerate(CONF.splitlines(), 1)
+    data = "".join(f"{prefix.format(n=n)}{line}\n" for n, line in lines).encode()
+    plain = errors("check", CONF.encode())
+    for command in ("check", "diagnose"):
+        assert errors(command, data) == plain
+        assert {code for code, _ in errors(command, data, "corosync.conf") - plain} == {"COR019"}
+    assert "COR019" in {entry.code for entry in hadoctor.check(text=data).findings}
+
+
+def test_all_of_crm_configure_show_is_a_whole_configuration(errors):
+    data = f"n1:~ # crm configure show\n{CRM}colocation c inf: vip date\nn1:~ # \n".encode()
+    assert errors("check", data) == errors("diagnose", data)
+    assert "CON001" in dict(errors("check", data))
+
+
+def test_a_cib_that_breaks_off_is_an_error(errors):
+    data = (
+        f'{CONF}\n[root@n1 ~]# cibadmin -Q\n<cib epoch="4">\n <configuration>\n  <crm_con'.encode()
+    )
+    assert errors("check", data) == errors("diagnose", data)
+    assert "PCM007" in dict(errors("diagnose", data))
+
+
+def test_a_file_that_could_not_be_shown_is_named_and_is_no_lead(cli):
+    healthy = (FIXTURES / "pasted/status-after-a-warning-of-ssh/status.txt").read_bytes()
+    denied = b"n1:~ # cat /etc/corosync/corosync.conf\ncat: /etc/corosync/corosync.conf: Permission denied\n"
+    Path("paste").write_bytes(
+        denied
+        + b"n1:~ # cat /var/log/a.log.gz\n"
+        + b"a\x8b" * 20
+        + b"\nn1:~ # crm status\n"
+        + healthy
+    )
+    done = cli("diagnose --no-config paste")
+    assert ("RUN301" in done.out, "lines 2 and 4" in done.out + done.err) == (False, True), done
 
 
 def test_a_line_that_does_not_parse_reaches_the_parser(errors):

@@ -3,6 +3,10 @@ check the restored text."""
 
 from __future__ import annotations
 
+import re
+from collections.abc import Iterable
+
+from hadoctor.collect.inputs.embedded import is_script
 from hadoctor.collect.inputs.look_alikes import (
     SOFT_HYPHEN,
     invisible_in_value,
@@ -33,6 +37,12 @@ _NEEDS_MANUAL_FIX = {
 }
 """The alterations that get no automatic fix: lines may be missing from the text, or a fix would delete what
 somebody wrote around it."""
+_OF_A_FILE = {
+    *(Alteration.UTF16, Alteration.UTF32, Alteration.BOM, Alteration.CR, Alteration.SEPARATORS),
+    *(Alteration.INDENTATION, Alteration.SPACES, Alteration.CUT),
+}
+"""The alterations that a file has before it is shown, or that lose text. The others come from showing it."""
+_PASTE_NAME = r"<stdin>$|<text>$|(?<!cib)(?<!configure_show)\.(?:txt|log|out)$"
 _FIX_TITLES = {
     Alteration.UTF16: "save it as UTF-8 (iconv -f UTF-16 -t UTF-8)",
     Alteration.UTF32: "save it as UTF-8 (iconv -f UTF-32 -t UTF-8)",
@@ -49,6 +59,12 @@ def is_rejected_by_corosync(source: Source, target: Target) -> bool:
         or not any(getattr(child, "name", "") == "totem" for child in file.document.root.children)
         or any(name.fault.rejects_file for name in bad_names(file))
     )
+
+
+def comes_from_pasting(name: str, alterations: Iterable[Alteration]) -> bool:
+    """Returns whether a text was probably altered only on its way here, so that the file in use is intact. A
+    file with the name of a configuration is that file."""
+    return _OF_A_FILE.isdisjoint(alterations) and re.search(_PASTE_NAME, name) is not None
 
 
 def with_alteration_finding(
@@ -85,6 +101,12 @@ def with_alteration_finding(
         severity=Severity.ERROR,
         fix=fix,
     )
+    if comes_from_pasting(file.name, harmful) and not look_alike_names and not is_script(restored):
+        finding = finding._replace(
+            why=f"if the file itself is like this, {finding.why}",
+            blocks=None,
+            severity=Severity.WARNING,
+        )
     only_surrounded = _SURROUNDING_TEXT.issuperset(harmful) and not look_alike_names
     pacemaker_file = subject.facts.get(PacemakerFile)
     # The finding is reported by a rule: for a corosync.conf by COR003 ("lines") or COR019 ("bytes"), and

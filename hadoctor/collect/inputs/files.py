@@ -165,6 +165,8 @@ def maybe_pasted(subject: Subject | Input, stdin: bytes | None = None) -> Source
         data = stdin or subject.original_bytes or subject.source.file.data
     if not isinstance(data, bytes) or len(data) > PASTED_MAX or describe_binary(data):
         return None
+    if isinstance(subject, Input) and limit_exceeded_by(path, data):
+        return None
     if kind == CIB and not re.search(rb"(?m)^\s{0,80}totem\b", data):
         return None
     if isinstance(subject, Input) and limit_exceeded_by(path, data):

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from itertools import pairwise
 from textwrap import dedent
 
-from hadoctor.collect.inputs.notations import CONF, CRM, PCS, PCS_CONFIG
+from hadoctor.collect.inputs.notations import CIB, CONF, CRM, PCS, PCS_CONFIG
 from hadoctor.collect.inputs.snapshot import HOSTS, SBD
 from hadoctor.collect.pasted.config import PastedConfig
 from hadoctor.collect.pasted.grammars import (
@@ -19,7 +19,7 @@ from hadoctor.collect.pasted.grammars import (
 )
 from hadoctor.collect.pasted.lines import GAP, RestoredLines
 from hadoctor.collect.pasted.part import LocatedPart, PastedPart
-from hadoctor.collect.pasted.readers.configurations import CONFIGURE
+from hadoctor.collect.pasted.readers.configurations import CIB_READERS, CONFIGURE
 from hadoctor.dropped import Dropped
 
 INCOMPLETE = "a part of the configuration that is cut off, or has a gap"
@@ -60,6 +60,15 @@ def with_configs(parts: Sequence[LocatedPart], text: RestoredLines) -> list[Loca
         config = _joined([parts[index] for index in group], lines)
         for index in group:
             result[index] = parts[index]._replace(config=config)
+    cibs = [index for index, part in enumerate(parts) if part.reader in CIB_READERS]
+    # A whole CIB is read as the output of cibadmin. If the only one breaks off, its parser says where.
+    if len(cibs) == 1 and not re.search(r"</cib>|\.{3}|…", parts[cibs[0]].part.text):
+        path, _, part, _ = parts[cibs[0]]
+        lines_above = 0 if part.text.startswith("<?") else part.line - 1
+        data = ("\n" * lines_above + part.text).encode(errors="replace")
+        if data.lstrip().startswith(b"<"):
+            cut_off = PastedConfig(path, CIB, data, is_complete=True)
+            result[cibs[0]] = parts[cibs[0]]._replace(config=cut_off)
     return result
 
 

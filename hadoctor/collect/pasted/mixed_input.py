@@ -5,13 +5,15 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from hadoctor.collect.inputs.notations import CIB, CONF, NOTATIONS
+from hadoctor.collect.inputs.notations import CIB, CONF, CRM, NOTATIONS
 from hadoctor.collect.inputs.unsupported import NOT_RECOGNISED
+from hadoctor.collect.pasted.config import PastedConfig
 from hadoctor.collect.pasted.paste import configs_by_notation, other_versions, read_paste
 from hadoctor.collect.pasted.readers.configurations import CIB_READERS
 from hadoctor.command import sh
 from hadoctor.facts.subject import Input, Subject, allow_no_edit
 from hadoctor.facts.subject_streams import with_parts
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed
 from hadoctor.source import Source
 from hadoctor.target import Targets
@@ -48,7 +50,8 @@ def config_to_check(
         for notation, config in configs_by_notation(paste.parts).items()
         if notation in NOTATIONS
     ]
-    if isinstance(parsed, Subject) and (paste.is_one_file or parsed.input.kind == CIB):
+    is_one_file = paste.is_one_file and not _is_shown_whole(parsed, configs)
+    if isinstance(parsed, Subject) and (is_one_file or parsed.input.kind == CIB):
         # The parser has read all of the text, except for a corosync.conf next to another configuration.
         has_conf = any(member.input.kind == CONF for member in (parsed, *parsed.parts))
         confs = (
@@ -72,3 +75,12 @@ def config_to_check(
     if unchecked and (isinstance(parsed, Subject) or parsed.error == NOT_RECOGNISED):
         return MixedInput(Input(path, "unknown", f"{unchecked}; run: {advice}"))
     return MixedInput(parsed)
+
+
+def _is_shown_whole(parsed: Subject | Input, configs: list[PastedConfig]) -> bool:
+    """Returns whether a session, which only changes a cluster, is in fact all of `crm configure show`."""
+    pacemaker = parsed.facts.get(Pacemaker) if isinstance(parsed, Subject) else None
+    is_shown = any(
+        config.notation == CRM and config.is_complete and not config.file for config in configs
+    )
+    return is_shown and isinstance(pacemaker, Pacemaker) and pacemaker.is_partial

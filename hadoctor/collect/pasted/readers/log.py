@@ -78,6 +78,8 @@ _PERSONAL = re.compile(
 )
 """Matches what the author of a post has written: a sentence about themselves, a question, an introduction
 or a heading."""
+_VIEWER_ERROR = re.compile(r"(?:z?cat|less|more|head|tail|z?e?grep): ")
+"""The error of a program that was to show a file. It tells nothing about the cluster."""
 _NO_TIME = "00"
 """The timestamp of a line without a time. It has the place of a timestamp, but gives no date."""
 
@@ -113,7 +115,11 @@ def read_log_lines(part: PastedPart) -> Iterator[PastedNodeData]:
 def read_stray_lines(part: PastedPart) -> Iterator[PastedNodeData]:
     """Yields the lines that no reader knows and that look like trouble, as log lines without a time."""
     lines = (line.strip() for line in part.text.split("\n"))
-    stray = (line for line in lines if trouble_in(line) and not _PERSONAL.search(line))
+    stray = (
+        line
+        for line in lines
+        if trouble_in(line) and not _PERSONAL.search(line) and not _VIEWER_ERROR.match(line)
+    )
     if log := "".join(f"{_NO_TIME} - {line}\n" for line in stray):
         yield PastedNodeData(log=log)
 
