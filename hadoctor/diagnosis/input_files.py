@@ -95,15 +95,13 @@ def read_inputs(paths: Sequence[str], stdin: bytes) -> DiagnoseInput:
 
 def _mask_logs(parts: list[ParsedPart]) -> list[ParsedPart]:
     """Returns the parts with the passwords of the pasted configurations masked in the pasted log lines."""
-    texts = []
-    for part in parts:
-        config = part.source.config
-        if config and config.notation in (CRM, PCS, PCS_CONFIG):
-            # The whole text may have commands that no part has, but its other lines can hide some.
-            texts += config.data, part.source.part.text.encode(errors="replace")
-        elif part.has_cib or (config and config.notation == CIB):
-            texts.append(part.source.part.text.encode(errors="replace"))
-    masks = configuration_masks(dict.fromkeys(texts))
+    # Only the parts are searched. In a text with the log, a password would look like a name that it mentions.
+    masks = configuration_masks(
+        part.source.part.text.encode(errors="replace")
+        for part in parts
+        if part.has_cib
+        or (part.source.config and part.source.config.notation in (CIB, CRM, PCS, PCS_CONFIG))
+    )
     if not masks.in_messages:
         return parts
     return [

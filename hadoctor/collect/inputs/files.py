@@ -39,7 +39,7 @@ from hadoctor.target import Targets
 
 PASTED_MAX = 2 * 1024 * 1024
 _PASTED = (
-    rb"(?m)^[> \t*]{0,40}(?:[A-Z.\[(<\xe2]|\d|[\w.-]{1,80}@)|\d\d:\d\d:\d\d"
+    rb"(?m)^[> \t*]{0,40}(?:[A-Z.\[(<\xe2]|\d|[\w.-]{1,80}(?:@|:[~/])|# (?:crm|cat) )|\d\d:\d\d:\d\d"
     rb"|\]: |^[^\s#]\S* ?(?:error: |\S+ failed)|^\}\s+(?:node [^{]|pcs )"
 )
 """The signs of a paste: a line that begins like prose, a list, a gap or a prompt, a time of day, a log
