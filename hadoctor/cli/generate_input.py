@@ -82,6 +82,7 @@ def _describe_existing(origin: str) -> tuple[dict[str, Any], tuple[str, ...]]:
     out."""
     from hadoctor.generate.from_existing import describe_existing_cluster
     from hadoctor.target import DEFAULT_TARGETS
+    from hadoctor.util.secrets import mask_line
 
     unreadable: list[str] = []
     with showing_progress("reading the existing cluster"):
@@ -97,7 +98,8 @@ def _describe_existing(origin: str) -> tuple[dict[str, Any], tuple[str, ...]]:
         for program in ("corosync", "pacemaker", "crmsh")
         if getattr(targets, program).name != getattr(DEFAULT_TARGETS, program).name
     }
-    return {**existing.data, **({"versions": versions} if versions else {})}, existing.dropped_parts
+    dropped = tuple(map(mask_line, existing.dropped_parts))
+    return {**existing.data, **({"versions": versions} if versions else {})}, dropped
 
 
 def _noting_unreadable(

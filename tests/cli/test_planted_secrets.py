@@ -135,6 +135,24 @@ def test_no_other_command_shows_it(cli, seed):
         assert leaks(cli(f"convert {name} --to {form}").err) == [], form
 
 
+@pytest.mark.parametrize(
+    "line",
+    [
+        *(f"plan old.conf --against new.conf --format {form}" for form in PLAN_FORMATS),
+        "generate --from new.conf --describe",
+    ],
+)
+def test_a_name_in_corosync_conf_does_not_show_it(cli, line):
+    Path("old.conf").write_text(CONF)
+    comment = f" # password={SECRET}"
+    Path("new.conf").write_text(
+        CONF.replace(": n1", f": n1{comment}").replace(": a", f": a{comment}")
+    )
+    output = cli(line).out
+    assert "password=*" in output
+    assert leaks(output) == []
+
+
 @pytest.mark.parametrize("phrase", PHRASES)
 def test_saved_facts_lack_it(phrase):
     saved = json.loads((FIXTURES / "bundles/fenced-live2.json").read_text())

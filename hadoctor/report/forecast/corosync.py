@@ -17,6 +17,7 @@ from hadoctor.scheduler.plan.corosync import (
     CorosyncStep,
 )
 from hadoctor.syntax.derived import original_span
+from hadoctor.util.secrets import mask_named_secrets
 
 Quote = Callable[[str], str]
 """A function that formats a name or value from the configuration for the terminal, Markdown or JSON."""
@@ -60,7 +61,7 @@ def lines(plan: CorosyncPlan, _verbose: bool) -> Iterator[list[Piece]]:
     width = max((len(NEEDS[edit.required_action][1]) for edit in plan.edits), default=0)
     for edit in plan.edits:
         style, label, _ = NEEDS[edit.required_action]
-        what, place = _describe_edit(edit, printable), printable(_location(edit))
+        what, place = _describe_edit(edit, _for_terminal), printable(_location(edit))
         yield [(style, f"  {label:{width}}  "), HANG, ("", what), ("dim", f"  {place}")]
         for why in _reasons(edit):
             yield [("", " " * (width + 6)), HANG, ("note", why)]
@@ -71,15 +72,15 @@ def lines(plan: CorosyncPlan, _verbose: bool) -> Iterator[list[Piece]]:
         yield [
             ("", f"  {number}. "),
             HANG,
-            ("", _format_step(step, printable)),
+            ("", _format_step(step, _for_terminal)),
             (style, _format_votes(step)),
         ]
     if plan.notes:
         yield []
     for note in plan.notes:
-        yield [("note", "  note: "), HANG, ("", _format_note(note, printable))]
+        yield [("note", "  note: "), HANG, ("", _format_note(note, _for_terminal))]
     yield []
-    for sentence in _summary(plan, printable):
+    for sentence in _summary(plan, _for_terminal):
         yield [HANG, ("path", sentence)]
 
 
@@ -87,14 +88,14 @@ def markdown(plan: CorosyncPlan) -> Iterator[str]:
     yield from (
         f"### corosync.conf{_describe_baseline(plan)}",
         "",
-        " ".join(_summary(plan, code_span)),
+        " ".join(_summary(plan, _for_markdown)),
         "",
     )
     if plan.edits:
         rows = (
             (
                 NEEDS[edit.required_action][1],
-                _describe_edit(edit, code_span),
+                _describe_edit(edit, _for_markdown),
                 code_span(_location(edit)),
                 "; ".join(_reasons(edit)),
             )
@@ -102,11 +103,11 @@ def markdown(plan: CorosyncPlan) -> Iterator[str]:
         )
         yield from (*table(("needs", "edit", "place", "why"), rows), "")
     for number, step in enumerate(plan.steps, 1):
-        yield f"{number}. {_format_step(step, code_span)}{_format_votes(step)}"
+        yield f"{number}. {_format_step(step, _for_markdown)}{_format_votes(step)}"
     if plan.steps:
         yield ""
     for note in plan.notes:
-        yield from (f"Note: {_format_note(note, code_span)}", "")
+        yield from (f"Note: {_format_note(note, _for_markdown)}", "")
 
 
 def document(plan: CorosyncPlan) -> dict[str, object]:
@@ -115,12 +116,12 @@ def document(plan: CorosyncPlan) -> dict[str, object]:
         "release": plan.release or None,
         "running": plan.running,
         "needs": _needs_name(plan.required_action),
-        "rejected": plan.rejected or None,
-        "unknown": list(plan.unknown),
+        "rejected": _masked(plan.rejected) or None,
+        "unknown": list(map(_masked, plan.unknown)),
         "edits": [
             {
-                "key": edit.key,
-                "node": edit.node or None,
+                "key": _masked(edit.key),
+                "node": _masked(edit.node) or None,
                 "kind": "changed" if edit.old and edit.new else "added" if edit.new else "removed",
                 "old": None if edit.key == NODE_PATH else _masked_value(edit.old),
                 "new": None if edit.key == NODE_PATH else _masked_value(edit.new),
@@ -134,12 +135,12 @@ def document(plan: CorosyncPlan) -> dict[str, object]:
         "steps": [
             {
                 "action": step.action.value,
-                "nodes": list(step.nodes),
+                "nodes": list(map(_masked, step.nodes)),
                 "quorum": step.quorum and step.quorum._asdict(),
             }
             for step in plan.steps
         ],
-        "notes": [{"kind": note.kind, "text": _format_note(note, str)} for note in plan.notes],
+        "notes": [{"kind": note.kind, "text": _format_note(note, _masked)} for note in plan.notes],
     }
 
 
@@ -150,6 +151,20 @@ def _needs_name(needs: Requires) -> str:
 def _describe_baseline(plan: CorosyncPlan) -> str:
     basis = "the running daemon" if plan.running else "a file only"
     return f" (corosync {plan.release}, compared with {basis})" if plan.release else ""
+
+
+def _masked(text: str) -> str:
+    """Returns a text without secrets. Even a name can have one, as corosync reads a comment behind it as a
+    part of it."""
+    return mask_named_secrets(text.encode(errors="surrogatepass")).decode(errors="replace")
+
+
+def _for_terminal(text: str) -> str:
+    return printable(_masked(text))
+
+
+def _for_markdown(text: str) -> str:
+    return code_span(_masked(text))
 
 
 def _masked_value(entry: Entry | None) -> str | None:
