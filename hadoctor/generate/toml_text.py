@@ -8,6 +8,7 @@ from typing import Any
 
 from hadoctor.generate.reading.values import is_secret
 from hadoctor.util.formats import DESCRIPTION, Format
+from hadoctor.util.secrets import secret_places
 
 
 def to_toml(data: Mapping[str, Any], kind: Format = DESCRIPTION) -> str:
@@ -29,7 +30,8 @@ def _empty_secrets(value: Any, key: str = "") -> Any:
         return {name: _empty_secrets(item, name) for name, item in value.items()}
     if isinstance(value, list):
         return [_empty_secrets(item) for item in value]
-    return "" if is_secret(key) else value
+    has_secret = isinstance(value, str) and secret_places(value.encode())
+    return "" if is_secret(key) or has_secret else value
 
 
 def _table(data: Mapping[str, Any], path: tuple[str, ...]) -> Iterator[str]:
