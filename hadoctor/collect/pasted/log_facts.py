@@ -37,7 +37,7 @@ _RELEVANT_PROGRAM = re.compile(
     r"|haproxy: .{0,40}Server |\S+: SELinux is preventing "
     "|emerg:|crit:|error:|warning:|notice:|Error:|ERROR:|Warning: Agent '"
     "|.{1,450}: (?:bad interpreter|cannot execute): "
-    r"|\S+: (?:Failure|State change failed): \("
+    r"|\S+: (?:(?:Failure|State change failed): \(|Parse error: )|drbd|modprobe: .{0,40}drbd"
     rf"|\S+: (?:(?:{CLUSTER_PROGRAMS})[\w-]*\.service: |Failed to start|Dependency failed)"
     "|systemd: Stopping (?:corosync-qdevice|Corosync Qdevice)"
 )
