@@ -8,6 +8,7 @@ from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import OBSERVED, UNOBSERVABLE, causal_role, prevents_fencing
 from hadoctor.engine import Cause
 from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.logs.complaints import FencedNode
 from hadoctor.facts.node.absent_nodes import Alive, WaitsForAll
 from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
 from hadoctor.facts.node.packet_paths import PacketPath
@@ -264,6 +265,10 @@ def nodes_to_confirm(cause: Cause) -> list[str]:
             if thing.kind is ThingKind.NODE
         }
     )
+    if not any(role.shows & Condition.FENCING_FAILED for _, role in roles):
+        data = (reported.finding.data for reported in cause.findings)
+        fenced = {entry.name for entry in data if isinstance(entry, FencedNode)}
+        lost = [name for name in lost if name not in fenced]
     lacks_any_device = Condition.NO_FENCE_DEVICE | Condition.RESOURCE_STOPPED
     if not lost or not any(
         prevents_fencing(reported, role) and lacks_any_device not in role.causes

@@ -23,9 +23,10 @@ from hadoctor.collect.inputs.snapshot_secrets import configuration_masks
 from hadoctor.collect.inputs.unpack import decompress
 from hadoctor.collect.pasted.large_log import condense_log
 from hadoctor.collect.pasted.lines import FENCE, plain_lines
-from hadoctor.collect.pasted.part import LocatedPart
+from hadoctor.collect.pasted.part import LocatedPart, PastedPart
 from hadoctor.collect.pasted.paste import other_versions, read_paste
 from hadoctor.collect.pasted.prompts import Prompt, parse_prompt
+from hadoctor.collect.pasted.readers.log import STRAY_READER
 from hadoctor.collect.pasted.split import split
 from hadoctor.diagnosis import bundles
 from hadoctor.diagnosis.bundles import NodeCapture
@@ -124,7 +125,9 @@ def _read_folder(folder: str) -> Sequence[ParsedPart | Input]:
     paths = [path for path in paths if os.path.isfile(path) and not os.path.islink(path)]
     if len(paths) > MAX_FILES or sum(map(os.path.getsize, paths)) > SIZE_MAX:
         return [Input(folder, "unknown", "not a support bundle, and too large; name the files")]
-    results = [result for path in paths for result in _read_file(path, read_bytes(path))]
+    results = [
+        result for path in paths for result in _read_file(path, read_bytes(path), is_named=False)
+    ]
     parts = [result for result in results if isinstance(result, ParsedPart)]
     if not parts:
         return [Input(folder, "unknown", NOTHING_RECOGNISED)]
@@ -136,8 +139,11 @@ def _read_folder(folder: str) -> Sequence[ParsedPart | Input]:
     return [parts[0]._replace(dropped=(*parts[0].dropped, *skipped)), *parts[1:]]
 
 
-def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
-    """Returns the parts of a text file, or one `Input` that says why the file cannot be used."""
+def _read_file(
+    path: str, data: bytes | Input, *, is_named: bool = True
+) -> Sequence[ParsedPart | Input]:
+    """Returns the parts of a text file, or one `Input` that says why the file cannot be used. A file that
+    merely lies in a folder is not `is_named`, and may have nothing to do with the cluster."""
     if isinstance(data, Input):
         return [data]
     try:
@@ -158,10 +164,21 @@ def _read_file(path: str, data: bytes | Input) -> Sequence[ParsedPart | Input]:
     is_whole = any(part.config and part.config.file for part in paste.parts)
     cut = lost_relevant_lines or (Alteration.CUT in paste.text.alterations and not is_whole)
     parsed = with_stray_lines(paste.parts, paste.text.lines)
+    if not parsed and _has_only_commands(data):
+        return [Input(path, "unknown", ONLY_COMMANDS)]
+    if not parsed and is_named:
+        parsed = _error_messages(path, paste.text.lines)
     parts: Sequence[ParsedPart | Input] = [part._replace(is_truncated=cut) for part in parsed]
-    return parts or [
-        Input(path, "unknown", ONLY_COMMANDS if _has_only_commands(data) else NOTHING_RECOGNISED)
-    ]
+    return parts or [Input(path, "unknown", NOTHING_RECOGNISED)]
+
+
+def _error_messages(path: str, lines: Sequence[str]) -> list[ParsedPart]:
+    """Returns the lines that look like trouble in a text of which no reader knows any part."""
+    reader = STRAY_READER._replace(name="error messages")
+    # All lines are stray ones before an empty part.
+    end = PastedPart("", line=len(lines) + 1)
+    parts = with_stray_lines([LocatedPart(path, reader, end)], lines)
+    return [part._replace(source=part.source._replace(reader=reader)) for part in parts]
 
 
 def _has_only_commands(data: bytes) -> bool:

@@ -13,7 +13,7 @@ from hadoctor.diagnosis import run
 from hadoctor.diagnosis.input_files import STDIN
 from hadoctor.diagnosis.pasted_nodes import pasted_logs, pasted_members
 from hadoctor.diagnosis.pasted_parts import MAX_NODES, ParsedPart, parts_by_node
-from hadoctor.diagnosis.urgency import is_current_problem, when_of
+from hadoctor.diagnosis.urgency import is_current_problem, layer_of, when_of
 from hadoctor.diagnosis.wanted_output import commands_to_request
 from hadoctor.dropped import Dropped, merge_dropped
 from hadoctor.engine import Cause, Coverage
@@ -52,9 +52,7 @@ def diagnose(
     snapshots = Snapshots(nodes, unreadable=tuple(unreadable), cib_paths=paths)
     history = _pasted_history(parts, nodes, current_time)
     report = run.diagnose(snapshots, rules, settings, history).report
-    causes = tuple(
-        with_pasted_sources(cause, parts) for cause in sorted(report.causes, key=_display_order)
-    )
+    causes = tuple(with_pasted_sources(cause, parts) for cause in _in_display_order(report.causes))
     info_causes = (
         Cause(reported, ()) for reported in report.findings if reported.severity is Severity.INFO
     )
@@ -152,6 +150,25 @@ def _unless_vague(history: History | None) -> History | None:
         if any(incident.fenced or incident.trigger not in vague for incident in incidents)
         else None
     )
+
+
+def _in_display_order(causes: Sequence[Cause]) -> list[Cause]:
+    """Returns the causes in the order of the report. A line that is merely quoted gives way to an error in
+    the definition of a resource, which is certain and has a fix."""
+    ordered = sorted(causes, key=_display_order)
+    if not ordered or not _is_mere_quote(ordered[0]):
+        return ordered
+    return sorted(ordered, key=lambda cause: not _is_error_of_resource(cause.finding))
+
+
+def _is_mere_quote(cause: Cause) -> bool:
+    finding = cause.finding.finding
+    is_past = when_of(cause.finding) is When.PAST
+    return is_past and not (cause.consequences or finding.about or finding.fix)
+
+
+def _is_error_of_resource(reported: Reported) -> bool:
+    return reported.severity is Severity.ERROR and layer_of(reported) == "resources"
 
 
 def _display_order(cause: Cause) -> tuple[bool, bool]:

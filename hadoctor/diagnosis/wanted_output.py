@@ -14,7 +14,7 @@ from hadoctor.diagnosis.pasted_parts import ParsedPart, parts_by_node
 from hadoctor.engine import Cause
 from hadoctor.engine.registry import is_selected
 from hadoctor.facts.logs.incidents import Trigger
-from hadoctor.facts.node.action_failures import FailedOn
+from hadoctor.facts.node.action_failures import FailedOn, headline_of
 from hadoctor.facts.node.cluster import ClusterState, is_real_name
 from hadoctor.host_name import short_name
 from hadoctor.thing import ThingKind
@@ -85,6 +85,9 @@ def commands_to_request(
     if is_selected(finding, Condition.DRBD_FAULTY) or (
         isinstance(data, KeptFromRunning) and data.explained
     ):
+        return ()
+    headlines = map(headline_of, data.actions if isinstance(data, FailedOn) else ())
+    if any(headline and headline.is_specific and headline.meaning for headline in headlines):
         return ()
     about = [
         component.name for component in finding.finding.about if component.kind is ThingKind.NODE

@@ -12,6 +12,7 @@ from hadoctor.facts.logs.complaints import (
     UNKNOWN_AGENT_ERROR,
     UNKNOWN_ERROR,
     Complaint,
+    FencedNode,
     RejectedFile,
 )
 from hadoctor.facts.logs.denials import parse_denial
@@ -113,6 +114,7 @@ def complaint_finding(complaint: Complaint, meaning: MessageExplanation, log: Lo
     )
     recovered = any(event.values.get("resource") == resource for event in started)
     scope = message_kinds()[complaint.kind].rejected_scope
+    fenced = FencedNode(target) if target and complaint.kind == "fenced" else None
     return Finding(
         # The message of a resource or fencing target gets no count, which would mislead: several nodes log
         # the same failure, and the scheduler repeats it.
@@ -123,7 +125,7 @@ def complaint_finding(complaint: Complaint, meaning: MessageExplanation, log: Lo
         severity=Severity.ERROR if meaning.causes and not recovered else Severity.WARNING,
         fix=guided(meaning.next_step) if meaning.next_step else None,
         about=(*(resources(resource) if resource else ()), *((node(target),) if target else ())),
-        data=RejectedFile(scope) if scope else None,
+        data=RejectedFile(scope) if scope else fenced,
         layer=next((layer for mask, layer in LAYERS if mask & conditions), "corosync"),
         causes=meaning.causes,
         shows=conditions,

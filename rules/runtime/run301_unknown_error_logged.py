@@ -80,6 +80,8 @@ def unknown_error_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
         if is_unrecognised(complaint)
         and not (is_explained and not is_from_cluster(complaint.line))
         and complaint.values.get("resource") not in failed
+        # systemd only repeats that the daemon has failed.
+        and not (known and complaint.line.startswith("systemd") and is_general(complaint.line))
         and (
             complaint.kind == UNKNOWN_AGENT_ERROR
             or trouble_in(complaint.line) >= min_trouble

@@ -194,3 +194,123 @@ def test_a_rejection_is_evidence_only_for_its_own_kind_of_file(cli, message, is_
     findings = json.loads(cli("diagnose post.txt --format json").out)["findings"]
     assert any(finding["code"] == "RUN300" for finding in findings) != is_evidence
     assert ("the file was rejected" in json.dumps(findings)) == is_evidence
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "pacemaker-controld[7]: notice: vip_monitor_0@elm1 output"
+        " [ ocf-exit-reason:Setup problem: couldn't find command: ip\\n ]",
+        "IPaddr2(vip)[8]: ERROR: Invalid parameter value: nic [eth0] Calculated nic: [ens3]",
+        "Filesystem(fs)[8]: ERROR: Couldn't unmount /srv, giving up!",
+        "kernel: drbd r0/0 drbd1: Unrelated data, aborting!",
+    ],
+)
+def test_history_gives_a_line_the_meaning_and_advice_of_diagnose(cli, line):
+    Path("post.txt").write_text(f"Mar 10 09:04:41 elm1 {line}\n")
+    finding = json.loads(cli("diagnose post.txt --format json").out)["findings"][0]
+    (lead,) = json.loads(cli("history post.txt --format json").out)["leads"]
+    assert lead["cause"] == finding["message"]
+    assert f"fix: {lead['advice']}" in first_cause(cli, "post.txt")
+    out = words(cli("history post.txt").out)
+    assert f"cause: {lead['cause']} next: {lead['advice']}" in out
+    assert not re.search("cannot explain|no known message", out)
+
+
+@pytest.mark.parametrize(
+    ("output", "is_headline"),
+    [("ERROR: the token has expired", True), ("ERROR: shop is not running", False)],
+)
+def test_a_tool_may_say_why_a_monitor_found_nothing(cli, output, is_headline):
+    prefix = "Mar 10 09:04:41 elm1 pacemaker-controld[7]: notice:"
+    Path("post.txt").write_text(
+        f"{prefix} Result of monitor operation for web on elm1: not running\n"
+        f"{prefix} web_monitor_60000@elm1 output [ {output}\n"
+    )
+    text = output.removeprefix("ERROR: ")
+    first = json.loads(cli("diagnose post.txt --format json").out)["findings"][0]
+    assert (text in first["message"]) == is_headline
+    assert text in first_cause(cli, "post.txt")
+    if is_headline:
+        assert text in words(cli("history post.txt").out)
+
+
+@pytest.mark.parametrize(
+    ("text", "code", "expected"),
+    [
+        ("tool: the licence server is unreachable", 1, "lead is this line: tool: the licence"),
+        ("modprobe: ERROR: could not insert 'drbd': Key was rejected by service", 1, "Secure Boot"),
+        ("r0.res:4: Parse error: 'an option keyword' expected,\n but got 'quorum'", 1, "DRBD 9"),
+        ("# drbdadm up r0\nNo valid meta data found", 1, "DRBD finds no metadata"),
+        ("the weather is fine", 3, "no status output"),
+        ("Why did my failover test fail?", 3, "no status output"),
+    ],
+)
+def test_an_error_message_alone_is_not_refused(cli, text, code, expected):
+    Path("post.txt").write_text(f"{text}\n")
+    done = cli("diagnose post.txt")
+    assert done.code == code
+    assert expected in words(done.out + done.err)
+
+
+def test_a_command_that_failed_follows_the_error_that_it_printed(cli):
+    lines = "volume 'pool/disk' already exists", "ERROR: command 'zfs send' failed: got signal 13"
+    Path("post.txt").write_text("".join(f"2026-04-29 22:30:21 {line}\n" for line in lines))
+    assert f"lead is this line: {lines[0]}" in first_cause(cli, "post.txt")
+
+
+@pytest.mark.parametrize(("parameter", "code"), [("addr", "RES002"), ("ip", "RUN301")])
+def test_an_error_of_a_resource_outranks_a_line_that_is_only_quoted(cli, parameter, code):
+    Path("post.txt").write_text(
+        "An error occurred when calling the service\n\n"
+        f"crm configure primitive vip ocf:heartbeat:IPaddr2 params {parameter}=192.0.2.9\n"
+    )
+    assert json.loads(cli("diagnose post.txt --format json").out)["findings"][0]["code"] == code
+
+
+def test_a_fencing_that_succeeded_blocks_nothing(cli):
+    lines = (
+        "pacemaker-fenced[5]: notice: Operation 'reboot' targeting elm1 by elm2 for crmd.9@elm2: OK",
+        "pacemaker-controld[7]: crit: We were allegedly just fenced by elm2 for elm2!",
+    )
+    Path("post.txt").write_text("".join(f"Mar 10 09:04:41 elm1 {line}\n" for line in lines))
+    out = first_cause(cli, "post.txt")
+    assert "only cut off the storage" in out
+    assert not re.search("blocks everything|--confirm", out)
+
+
+@pytest.mark.parametrize(
+    ("reason", "asks"), [("Resource must be configured with notify=true", False), ("", True)]
+)
+def test_a_status_that_names_the_cause_asks_for_no_log(cli, reason, asks):
+    Path("post.txt").write_text(
+        "Online: [ elm1 elm2 ]\n\nFull list of resources:\n\n"
+        " db (ocf::mssql:ag): FAILED elm1 (blocked)\n\nFailed Actions:\n"
+        f"* db_stop_0 on elm1 'not configured' (6): call=41, status=complete, exitreason='{reason}',\n"
+        "    last-rc-change='Mon Apr  1 00:53:06 2019', queued=0ms, exec=32ms\n"
+    )
+    assert ("to find the cause" in cli("diagnose post.txt").out) == asks
+
+
+@pytest.mark.parametrize(("status", "asks"), [(18, False), (8, True)])
+def test_an_exit_code_that_names_the_cause_asks_for_no_log(cli, status, asks):
+    Path("post.txt").write_text(
+        "● corosync.service - Corosync Cluster Engine\n"
+        "   Loaded: loaded (/lib/systemd/system/corosync.service; enabled)\n"
+        "   Active: failed (Result: exit-code) since Sat 2018-08-11 18:03:18 CST; 26s ago\n"
+        f" Main PID: 3006 (code=exited, status={status})\n"
+    )
+    assert ("to find the cause" in cli("diagnose post.txt").out) == asks
+
+
+@pytest.mark.parametrize(
+    ("nodes", "vote", "is_normal"),
+    [((1, 2), "No change (ACK)", True), ((1, 2), "No change (NACK)", False), ((1,), "ACK", False)],
+)
+def test_the_status_of_qnetd_is_normal_if_all_nodes_have_its_vote(cli, nodes, vote, is_normal):
+    clients = "".join(
+        f"    Node ID {node}:\n        Configured node list: 1, 2\n        Vote: {vote}\n"
+        for node in nodes
+    )
+    Path("post.txt").write_text(f'QNetd address: *:5403\nCluster "elm":\n{clients}')
+    assert (cli("diagnose post.txt").code == 0) == is_normal

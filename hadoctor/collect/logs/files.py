@@ -41,6 +41,7 @@ from hadoctor.facts.logs.actions_in_text import (
     with_action_logs,
 )
 from hadoctor.facts.logs.catalogue import search_keys
+from hadoctor.facts.logs.complaints import explain_complaint_line
 from hadoctor.facts.logs.denials import AUDIT_RECORD, MAX_DENIALS, audit_records
 from hadoctor.facts.logs.events import NodeLog, read_events
 from hadoctor.facts.logs.executions import FAILED_RESULT
@@ -131,7 +132,7 @@ def read_log_files(
         gaps.append(f"{len(reader.gaps) - _MAX_GAPS} more files could not be read")
     if not nodes and not gaps:
         gaps.append("an audit log alone shows no incident; hadoctor diagnose explains its denials")
-    if nodes and not any(log.events for log in nodes.values()):
+    if nodes and not any(map(_has_known_message, nodes.values())):
         gaps.append("these logs have no known message of a cluster")
     # Each file of saved facts adds a note to the gaps, although it was read. Any gap beyond these notes means
     # that an input could not be read.
@@ -432,3 +433,8 @@ def _node_folder(name: str, *, is_input: bool) -> str:
     if name == STDIN or _LOG_NAME.fullmatch(base) or _TIME_ZONE_FILE.fullmatch(base):
         return folder or "unnamed"
     return folder if folder and not is_input else base.partition(".")[0] or "unnamed"
+
+
+def _has_known_message(log: NodeLog) -> bool:
+    meanings = (explain_complaint_line(record.line, log.node) for record in log.records)
+    return bool(log.events) or any(meanings)

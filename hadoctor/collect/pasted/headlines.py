@@ -12,7 +12,7 @@ from hadoctor.facts.logs.executions import Execution
 from hadoctor.facts.logs.failed_actions import ActionLog, FailedAction
 from hadoctor.facts.logs.headline import Headline, choose_headline
 from hadoctor.facts.logs.quoting import strip_log_prefix
-from hadoctor.facts.logs.trouble import is_from_cluster
+from hadoctor.facts.logs.trouble import Trouble, is_from_cluster, trouble_in
 
 MAX_HEADLINES = 20
 _FAILED, _STOP_FAILED, _TIMED_OUT = "action-failed", "stop-failed", "action-timed-out"
@@ -61,10 +61,18 @@ def with_headlines(
             )
             # If a monitor has found nothing running, its agent only says how it noticed that.
             is_missing = action.task == "monitor" and "not running" in lead.values.get("result", "")
-            if headline and headline.is_specific and (log.by_service or not is_missing):
+            if not headline or not headline.is_specific:
+                continue
+            if log.by_service or not is_missing or _is_error_of_a_tool(headline.line):
                 result = _with_headline(result, lead, headline, action, log._replace(node=node))
                 break
     return result
+
+
+def _is_error_of_a_tool(line: str) -> bool:
+    """Returns whether a line of an agent is the error of a program that it ran. The level of the agent's own
+    messages has been removed."""
+    return trouble_in(line) >= Trouble.ERROR and "not running" not in line.lower()
 
 
 def _by_action(complaints: Sequence[Complaint]) -> dict[tuple[str, bool], list[Complaint]]:

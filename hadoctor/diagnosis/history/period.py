@@ -9,6 +9,7 @@ from hadoctor.collect.logs.period import Period
 from hadoctor.diagnosis.history.run import build_history
 from hadoctor.facts.logs.complaints import (
     MAX_UNRECOGNISED_LINES,
+    explain_complaint_line,
     find_complaints,
     is_unrecognised_error,
 )
@@ -70,15 +71,21 @@ def history_of_period(logs: Logs, period: Period, current_time: float) -> Histor
 
 
 def _find_leads(logs: Sequence[NodeLog], since: float, until: float) -> tuple[SuspiciousLine, ...]:
-    """Returns the lines of a period that `hadoctor diagnose` would report if they were pasted, the earliest
-    of the most severe first."""
+    """Returns the lines of a period that `hadoctor diagnose` would report if they were pasted: those that
+    give a reason, and then the earliest of the most severe."""
     leads = [
         SuspiciousLine(complaint.last, log.node, complaint.line)
         for log in logs
         for complaint in find_complaints([record for record in log.records if record.time >= since])
         if complaint.first <= until
     ]
-    leads.sort(key=lambda lead: (-trouble_in(lead.text), lead))
+    leads.sort(
+        key=lambda lead: (
+            not explain_complaint_line(lead.text, lead.node),
+            -trouble_in(lead.text),
+            lead,
+        )
+    )
     return tuple(dict.fromkeys(leads))[:MAX_UNRECOGNISED_LINES]
 
 

@@ -78,6 +78,18 @@ def parse_agent_line(record: Record) -> AgentLine | None:
     return None
 
 
+def relayed_output(record: Record) -> Iterator[AgentLine]:
+    """Yields the lines of an agent's output that the controller has logged in one record."""
+    whole = _WHOLE_OUTPUT.search(record.line)
+    if whole:
+        # The last piece of a line that was cut off is incomplete.
+        pieces = whole[3].split("\\n")
+        for text in pieces if whole[4] or not pieces[1:] else pieces[:-1]:
+            plain = text.replace(EXIT_REASON, "", 1).strip()
+            is_reason = EXIT_REASON in text
+            yield AgentLine(whole[1], "", plain, True, True, is_reason, whole[2], record.time)
+
+
 def output_of_successes(records: Sequence[Record]) -> Iterator[int]:
     """Yields the positions of the records that belong to successful actions, and so show no problem: all that
     an agent says in a probe, which finds files missing on a standby, and the standard error of other actions.
@@ -132,15 +144,10 @@ def _agent_lines(records: Iterable[Record], resource: str) -> Iterator[AgentLine
     for record in records:
         if resource not in record.line:
             continue
-        whole = _WHOLE_OUTPUT.search(record.line)
+        relayed = [line for line in relayed_output(record) if line.resource == resource]
         parsed = parse_agent_line(record)
-        if whole and whole[1] == resource:
-            # The last piece of a line that was cut off is incomplete.
-            pieces = whole[3].split("\\n")
-            for text in pieces if whole[4] or not pieces[1:] else pieces[:-1]:
-                plain = text.replace(EXIT_REASON, "", 1).strip()
-                is_reason = EXIT_REASON in text
-                yield AgentLine(resource, "", plain, True, True, is_reason, whole[2], record.time)
+        if relayed:
+            yield from relayed
         elif parsed and parsed.resource == resource:
             for text in _EMBEDDED_LINE.split(parsed.text):
                 yield parsed._replace(text=text.strip(), time=record.time)

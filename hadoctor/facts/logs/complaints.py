@@ -16,6 +16,7 @@ from hadoctor.facts.logs.agent_output import (
     output_of_successes,
     parse_agent_line,
     rank_agent_lines,
+    relayed_output,
 )
 from hadoctor.facts.logs.catalogue import MessageKind, message_kinds
 from hadoctor.facts.logs.events import (
@@ -24,6 +25,12 @@ from hadoctor.facts.logs.events import (
     Event,
     masked_matches,
     shorten_and_mask,
+)
+from hadoctor.facts.logs.explanations import (
+    NODE_PLACEHOLDER,
+    MessageExplanation,
+    explain_kind,
+    with_system_error,
 )
 from hadoctor.facts.logs.failed_actions import MAX_QUOTED_LINES
 from hadoctor.facts.logs.headline import choose_headline, is_general
@@ -79,6 +86,12 @@ class RejectedFile(NamedTuple):
 
     scope: str
     """The scope of the rules that check such a file."""
+
+
+class FencedNode(NamedTuple):
+    """The data of a finding about a message which says that a fencing has succeeded."""
+
+    name: str
 
 
 def find_complaints(
@@ -158,6 +171,15 @@ def is_understood(line: str) -> bool:
     return states_level(line) or bool(_line_events(line))
 
 
+def explain_complaint_line(line: str, node: str) -> MessageExplanation | None:
+    """Returns the meaning of the line of a complaint on `node`; None unless it gives a reason."""
+    for event in _line_events(line):
+        meaning = explain_kind(event.kind, {**event.values, NODE_PLACEHOLDER: node})
+        if meaning and meaning.causes and not _is_expected(event, message_kinds()[event.kind]):
+            return with_system_error(meaning, event.kind, line)
+    return None
+
+
 def _is_harmless(line: str) -> bool:
     return any(message_kinds()[event.kind].harmless for event in _line_events(line))
 
@@ -189,6 +211,8 @@ def _unrecognised_complaints(records: Sequence[Record]) -> list[Complaint]:
             # looks like trouble.
             if output.is_reason or (trouble_in(output.text) if output.is_stderr else trouble):
                 runs.setdefault((output.resource, output.pid), {})[output] = record
+        elif errors := [line for line in relayed_output(record) if trouble_in(line.text)]:
+            runs.setdefault((errors[0].resource, ""), {}).update(dict.fromkeys(errors, record))
         elif trouble:
             suspects.append((trouble, record, []))
     worst_runs: dict[str, tuple[Trouble, Record, list[Complaint]]] = {}

@@ -37,6 +37,7 @@ _BARE_FAILURE = re.compile(
     r"|(?:can't|cannot|could not|unable to) get [\w ]{0,40}status\W*(?:rc=\d+)?$"
     r"|(?:systemd: )?(?:\S+ ){0,2}(?:start operation timed out|entered failed state)"
     r"|command '[^']*' terminated with exit code"
+    r"|(?:.{0,200} failed - )?command '.*' failed: (?:exit code|got signal) \d+\W*$"
     r"|connection error \(connection to the server went bad"
 )
 """Matches a message that names the action and the service, but nothing else."""

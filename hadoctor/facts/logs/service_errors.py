@@ -14,7 +14,8 @@ from hadoctor.facts.logs.trouble import Trouble, states_level, trouble_in
 SYSTEM_ERROR = re.compile(
     r"\w(?:Error|Exception): |no such (?:file|device)|permission denied|not permitted|already in use"
     r"|no space left|read-only file|too many open|connection refused|no route to|is unreachable"
-    r"|cannot assign|cannot allocate|resource busy|is busy|input/output error|not found",
+    r"|cannot assign|cannot allocate|resource busy|is busy|input/output error|not found"
+    r"|already exists",
     re.I,
 )
 """Matches an exception or the text of an errno, which is closer to the cause than a program's own

@@ -36,7 +36,7 @@ FAILURE_WORDS = (
     "|offline|faulty|degraded|aborting|aborted|hung|lockup|blocked for more|already in use|read-only"
     "|not running|not installed|not configured|no quorum|not quorate|inquorate|without quorum|fenced"
     "|to fence|requesting fencing|self-fence|-> no|-> down|-> diskless|-> outdated|-> standalone"
-    "|is busy|no active links|-> networkfailure|-> brokenpipe|-> timeout"
+    "|is busy|no active links|-> networkfailure|-> brokenpipe|-> timeout|already exists"
 ).split("|")
 _LEVELS = {
     **dict.fromkeys(("emerg", "alert", "crit", "critical", "fatal", "panic"), Trouble.CRITICAL),

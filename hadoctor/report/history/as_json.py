@@ -6,6 +6,7 @@ import json
 from typing import TYPE_CHECKING, Any, TextIO
 
 from hadoctor import __version__
+from hadoctor.facts.logs.complaints import explain_complaint_line
 from hadoctor.report.history import words
 from hadoctor.report.history.report import HistoryReport
 from hadoctor.report.history.series import find_series
@@ -43,7 +44,7 @@ def document(report: HistoryReport) -> dict[str, Any]:
         },
         "incidents": incident_objects(history),
         "leads": [
-            {"time": _iso_time(time, history), "node": node, "text": text}
+            {"time": _iso_time(time, history), "node": node, "text": text, **_meaning(text, node)}
             for time, node, text in history.suspicious_lines
         ],
         "repeated": [
@@ -129,3 +130,8 @@ def timeline(history: History) -> list[dict[str, str]]:
         }
         for step in sorted(steps, key=lambda step: step.time)
     ]
+
+
+def _meaning(line: str, node: str) -> dict[str, str]:
+    meaning = explain_complaint_line(line, node)
+    return {"cause": meaning.sentence, "advice": meaning.next_step} if meaning else {}

@@ -42,6 +42,8 @@ def text_document(report: HistoryReport, *, verbose: bool = False) -> Lines:
     yield from ([HANG, ("warning", printable(gap))] for gap in report.gaps)
     if history.suspicious_lines:
         yield []
+        for label, text in words.explain_leads(history):
+            yield from labelled_lines(label, [text])
         yield from labelled_lines("lines", words.describe_leads(history))
     if not incidents:
         return

@@ -8,6 +8,7 @@ from datetime import datetime, timedelta, timezone
 from math import ceil, floor
 from typing import TYPE_CHECKING
 
+from hadoctor.facts.logs.complaints import explain_complaint_line
 from hadoctor.phrase import listed
 from hadoctor.report.text import plural
 
@@ -161,9 +162,19 @@ def incident_count(history: History) -> str:
     count = len(history.incidents)
     if count:
         return plural(count, "incident")
+    if any(explain_complaint_line(text, node) for _, node, text in history.suspicious_lines):
+        return "a known error"
     if history.suspicious_lines:
         return "signs of trouble that hadoctor cannot explain"
     return "no incident" if history.complete else "cannot tell whether there was an incident"
+
+
+def explain_leads(history: History) -> Iterator[tuple[str, str]]:
+    """Yields the cause and the next step for each lead that gives a reason, with their labels."""
+    meanings = (explain_complaint_line(text, node) for _, node, text in history.suspicious_lines)
+    for meaning in dict.fromkeys(filter(None, meanings)):
+        yield "cause", meaning.sentence
+        yield "next", meaning.next_step
 
 
 def describe_leads(history: History) -> list[str]:

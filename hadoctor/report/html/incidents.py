@@ -46,6 +46,7 @@ def document(report: HistoryReport) -> str:
         bullets(
             [
                 *report.gaps,
+                *(f"{label}: {text}" for label, text in words.explain_leads(history)),
                 *words.describe_leads(history),
                 *map(words.describe_skew, history.skews),
             ],

@@ -64,11 +64,16 @@ from hadoctor.thing import daemon, file
 
 from . import not_running_finding, reported_down_finding
 
+ALREADY_RUNNING = 18
+END_THE_OTHER = (
+    "find it with pgrep -a corosync; stop Pacemaker if it runs, and end that process;"
+    " then: systemctl start corosync"
+)
 EXIT_CODES = {
     7: "; exit code 7 means that it rejects its logging section",
     8: "; exit code 8 means that it rejects corosync.conf, or cannot read that or its key",
     16: "; exit code 16 means that it cannot use /var/lib/corosync",
-    18: "; exit code 18 means that another corosync runs, which systemd has not started",
+    ALREADY_RUNNING: "; exit code 18 means that another corosync runs, which systemd has not started",
 }
 """The meaning of corosync's exit codes, from its exec/util.h."""
 SETTING = r"(?m)^[ \t]*(COROSYNC_OPTIONS|COROSYNC_MAIN_CONFIG_FILE|OPTIONS)=(.*)"
@@ -99,6 +104,10 @@ def corosync_down(
             finding = reported_down_finding(
                 "corosync", daemons, why, EXIT_CODES.get(unit.exit_status if unit else 0, "")
             )
+            if unit and unit.exit_status == ALREADY_RUNNING:
+                finding = finding._replace(
+                    causes=Condition.COROSYNC_DOWN, fix=guided(END_THE_OTHER)
+                )
             yield finding._replace(
                 about=about, notes=tuple(_start_failure_notes(log)) or finding.notes
             )

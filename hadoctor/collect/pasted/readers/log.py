@@ -10,8 +10,9 @@ import time
 from collections.abc import Iterator
 
 from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader
+from hadoctor.facts.logs.catalogue import match_line
 from hadoctor.facts.logs.denials import AUDIT_RECORD, audit_records
-from hadoctor.facts.logs.records import known_host, read_json_log
+from hadoctor.facts.logs.records import LINE_MAX, known_host, read_json_log
 from hadoctor.facts.logs.scan import with_numeric_pid
 from hadoctor.facts.logs.service_logs import SERVICE_STAMP
 from hadoctor.facts.logs.timestamps import MONTH
@@ -118,10 +119,16 @@ def read_stray_lines(part: PastedPart) -> Iterator[PastedNodeData]:
     stray = (
         line
         for line in lines
-        if trouble_in(line) and not _PERSONAL.search(line) and not _VIEWER_ERROR.match(line)
+        if _is_complaint(line) and not _PERSONAL.search(line) and not _VIEWER_ERROR.match(line)
     )
     if log := "".join(f"{_NO_TIME} - {line}\n" for line in stray):
         yield PastedNodeData(log=log)
+
+
+def _is_complaint(line: str) -> bool:
+    """Returns whether a line looks like trouble, or is a known reason that has no word of failure."""
+    kinds = (kind for kind, _ in match_line(line[:LINE_MAX], "cause"))
+    return bool(trouble_in(line)) or any(kind.causes for kind in kinds)
 
 
 def _normalize_timestamp(match: re.Match[str]) -> str:
