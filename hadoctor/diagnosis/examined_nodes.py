@@ -34,7 +34,9 @@ class ExaminedNode(NamedTuple):
         return None if isinstance(known, Unknown) else known
 
     def quote(self, reported: Reported) -> str:
-        return f"on {self.name}, {message_with_code(reported)}"
+        """Returns a finding with the name of this node, which it has only once."""
+        text = message_with_code(reported)
+        return text if self.name in text.split() else f"on {self.name}, {text}"
 
 
 def conditions_of(reported: Reported) -> Condition:

@@ -74,7 +74,7 @@ class DownExplainer:
 
     def _no_usable_node(self, resource: Resource) -> Iterator[str]:
         """Yields a reason if every online node is in standby, in maintenance or banned."""
-        known = self._pacemaker.cached(_location_bans)
+        known = self._pacemaker.cached(location_bans)
         bans = {
             node: location
             for ancestor in resource.self_and_ancestors
@@ -97,7 +97,7 @@ class DownExplainer:
         return (setting.value or "") if setting else ""
 
 
-def _location_bans(pacemaker: Pacemaker) -> dict[str, dict[str, str]]:
+def location_bans(pacemaker: Pacemaker) -> dict[str, dict[str, str]]:
     """Returns the ID of an unconditional location constraint that bans a resource from a node, by resource
     and node."""
     bans: dict[str, dict[str, str]] = {}

@@ -80,6 +80,16 @@ class TestConfiguration:
         assert "as far as the input shows" in plan("--stop n1", form="human").out
         assert "1. `crm node standby n1`" in plan("--stop n1", form="markdown").out
 
+    @pytest.mark.parametrize(("banned", "code"), [("n2", 1), ("n1 n2", 0)])
+    def test_a_standby_that_leaves_a_service_down_fails_the_check(self, plan, banned, code):
+        bans = "".join(f"location not-{name} batch -inf: {name}\n" for name in banned.split())
+        Path("cluster.crm").write_text(
+            "node 1: n1 attributes standby=on\nnode 2: n2\nproperty stonith-enabled=false\n"
+            f"primitive batch ocf:pacemaker:Dummy\n{bans}"
+        )
+        done = plan("--stop n1 --fail-on unsafe")
+        assert (done.code, done.document["stop"]["down_now"]) == (code, ["batch"])
+
     def test_only_unsafe_fails(self, plan):
         assert plan("--stop n1 --fail-on unsafe").code == 0
         done = plan("--stop n1 --stop n2 --fail-on unsafe")

@@ -15,7 +15,7 @@ from hadoctor.diagnosis.stop import plan as stop
 from hadoctor.diagnosis.stop.plan import may_be_printed, plan_stop
 from hadoctor.facts import Facts
 from hadoctor.facts.interfaces import read_interfaces
-from hadoctor.facts.node.cluster import ResourceState
+from hadoctor.facts.node.cluster import Failure, ResourceState
 from hadoctor.facts.node.drbd_status import Drbd, DrbdPeer, DrbdResource
 from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.readiness import Readiness
@@ -558,7 +558,7 @@ def test_the_request_comes_between_the_standby_and_the_stop(ask, option, is_show
     plan = ask(cluster(3)._replace(resources=resources), "n1", crm=DATABASE, handover=PROMOTION)
     standby, wait, *site, again, shutdown = (step.command for step in plan.stop_commands)
     assert ("standby n1" in standby, "--wait" in wait, shutdown) == (True, True, "crm cluster stop")
-    assert site == (["redis-cli -h 192.0.2.7 -p 4711 ping"] if is_shown else [])
+    assert site == (["timeout 10 redis-cli -h 192.0.2.7 -p 4711 ping"] if is_shown else [])
     assert again.startswith("hadoctor plan --stop=n1 --all --fail-on unsafe")
     assert ("4711" in str(printed(plan))) is is_shown
     assert document(plan)["if_refused"][0]["command"] == "crm node online n1"
@@ -572,6 +572,10 @@ def test_the_request_comes_between_the_standby_and_the_stop(ask, option, is_show
         ("psql host={address}", "psql host={address},password=Medlar"),
         ("curl -fsS http://{address}/up", "curl -fsS http://{address}/up?k=Medlar"),
         ("curl -f http://{address}/", "curl -fu app:Medlar http://{address}/"),
+        (
+            "curl -fsS -m5 --cacert /ca.crt --resolve shop:443:{address} https://shop/",
+            "curl -fsS --cert /me.pem:Medlar https://{address}/",
+        ),
         ("redis-cli -h {address} ping", "redis-cli -h {address} AUTH Medlar"),
         ("/usr/local/bin/try-shop {address}", "/usr/local/bin/try-shop {address} Medlar"),
     ],
@@ -586,6 +590,85 @@ def test_a_request_is_only_printed_without_a_password(harmless, secret):
 def test_a_script_is_printed_if_it_reads_the_password_from_a_file(password, is_shown):
     script = f"REDISCLI_AUTH={password} redis-cli -e -h $0 --user app DEL hadoctor"
     assert may_be_printed(["sh", "-c", script, "{address}"]) is is_shown
+
+
+def with_standby(*resources, failed_on="", standby=True):
+    state = cluster(3)
+    nodes = (state.nodes[0]._replace(standby=standby), *state.nodes[1:])
+    failures = tuple(Failure("web", "start", node, 1) for node in failed_on.split())
+    return state._replace(nodes=nodes, resources=resources, failures=failures)
+
+
+STOPPED = ResourceState("web", "ocf:heartbeat:Dummy", "Stopped")
+REPLICA = ResourceState("db", "ocf:pacemaker:Stateful", "Unpromoted", ("n2",))
+ON_BOTH = ActiveNodes(("n1", "n2"))
+BANNED = "location never web -inf: n1\n"
+
+
+@table(
+    {
+        "it would come back": (NO, "web", with_standby(STOPPED), {"web": ON_N1}, ""),
+        "it has no primary": (NO, "db", with_standby(REPLICA), {"db": ON_BOTH}, ""),
+        "on-fail keeps it down": (NO, "web", with_standby(STOPPED, failed_on="n2"), {}, ""),
+        "it has failed here too": (YES, "web", with_standby(STOPPED, failed_on="n1 n2"), {}, ""),
+        "it may not run here": (YES, "web", with_standby(STOPPED, failed_on="n2"), {}, BANNED),
+        "it has no instance here": (YES, "db", with_standby(REPLICA), {"db": ON_N2}, ""),
+        "no standby": (YES, "web", with_standby(STOPPED, failed_on="n2", standby=False), {}, ""),
+        "it is disabled": (YES, "", with_standby(STOPPED._replace(target_role="Stopped")), {}, ""),
+    }
+)
+def test_a_node_on_standby_is_the_way_back_for_what_is_down(ask, row):
+    answer, down, state, places, crm = row
+    plan = ask(
+        state, "n1", crm=WEB + DATABASE + crm, handover=IDLE._replace(without_standby=places)
+    )
+    assert (plan.answer, document(plan)["down_now"]) == (answer, tuple(down.split()))
+    assert (f"  down now     '{down}'" in printed(plan)) is bool(down)
+    assert ("crm node online n1" in str(plan.objections)) is (answer is NO)
+
+
+@table(
+    {
+        "it answers": (YES, True, asked(ANSWERED, "n2", False)),
+        "it cannot be asked": (UNKNOWN, True, asked(NOT_TRIED, "n2", False)),
+        "it was not asked": (UNKNOWN, True, Requests()),
+        "no standby": (YES, False, asked(NOT_TRIED, "n2", False)),
+    }
+)
+def test_after_the_standby_the_sites_request_must_be_tried(ask, row):
+    answer, standby, requests = row
+    set_site_services(read_catalogue('[db]\nresources = ["db"]\nrequest = ["ask", "{address}"]\n'))
+    address = ResourceState("ip", "ocf:heartbeat:IPaddr2", "Started", ("n2",))
+    state = with_standby(REPLICA._replace(role="Promoted"), address, standby=standby)
+    known = requests, running([1, 1, 1], 3, 2)
+    plan = ask(state, "n1", *known, crm=DATABASE, handover=AFTER_THE_STANDBY, live=True)
+    assert plan.answer is answer
+
+
+@pytest.mark.parametrize("standby", [True, False])
+def test_the_answer_after_the_standby_ends_it_too(ask, standby):
+    plan = ask(with_standby(standby=standby), "n1")
+    assert (("crm node online n1", "n2") in plan.return_commands) is standby
+
+
+@pytest.mark.parametrize("findings", [[], [finding(Severity.WARNING)]])
+def test_a_diagnosis_is_only_suggested_if_it_has_something_to_show(ask, findings):
+    on = {"n3": [Readiness(), *findings]}
+    plan = ask(cluster(3), "n1 n2", running([1, 1, 1], 3, 2), on=on, live=True)
+    assert (plan.answer, bool(plan.next_command)) == (NO, bool(findings))
+
+
+def test_a_doubt_is_listed_beside_a_no_and_says_nothing_about_the_reboot(ask):
+    groups = frozenset({"n1"}), frozenset({"n2"})
+    on = {"n2": [finding(Severity.WARNING, data=DifferingSettings(("db",), groups))]}
+    plan = ask(cluster(3, "n3"), "n1", crm=DATABASE, handover=PROMOTION, on=on)
+    assert (plan.answer, plan.reboots[0].doubts) == (NO, ())
+    assert "  - in doubt: what was found" in "\n".join(printed(plan))
+
+
+@pytest.mark.parametrize(("name", "start"), [("n1", "on n1, what"), ("was", "what")])
+def test_a_quoted_finding_names_its_node_once(name, start):
+    assert ExaminedNode(name, Facts({})).quote(finding()).startswith(start)
 
 
 CONTINUES, MOVE = ResourceChange("a", "continue"), ResourceChange("b", "move")

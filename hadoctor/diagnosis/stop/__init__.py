@@ -4,6 +4,7 @@
 * `preconditions` says whether the state of the cluster allows an answer, and a drill.
 * `takeover` says whether the remaining nodes can serve the resources.
 * `requests` says which services were tried where they would serve.
+* `standby` says what forbids the stop of a node that has handed its services over already.
 * `fencing` says whether the remaining nodes can still fence.
 * `loss` asks for the verdict, which knows only a configuration.
 * `plan` adds the commands that `plan --stop` prints."""
@@ -108,6 +109,8 @@ class StopPlan(NamedTuple):
     """The command that helps if the answer is not yes."""
     handover: Handover | None = None
     """The scheduler's prediction; None if the state allows none."""
+    down_now: tuple[str, ...] = ()
+    """The services that are meant to run, but are down or have no primary before the stop."""
 
     @property
     def answer(self) -> StopAnswer:

@@ -9,12 +9,13 @@ from collections.abc import Iterator, Sequence
 from typing import Protocol
 
 from hadoctor.condition import Condition
-from hadoctor.defect import DifferingSettings, ShortStopTimeout
+from hadoctor.defect import ShortStopTimeout
 from hadoctor.diagnosis.examined_nodes import ExaminedNode, conditions_of
 from hadoctor.diagnosis.reboot import Reboot, predict_reboot
 from hadoctor.diagnosis.stop import ExaminedCluster, ResourceChange, StopPlan
 from hadoctor.diagnosis.stop.fencing import fencing_faults, lost_fencing
 from hadoctor.diagnosis.stop.preconditions import why_unfit_for_test, why_unpredictable
+from hadoctor.diagnosis.stop.standby import stranded_services, untried_requests
 from hadoctor.diagnosis.stop.takeover import (
     TakeoverJudge,
     added_nodes,
@@ -105,8 +106,9 @@ class _StopJudge:
         may_reboot = Risk.REBOOT in self.kind.risks
         reboots = tuple(map(self._reboot, self.leaving)) if may_reboot else ()
         fencing_lost = [*lost_fencing(self.pacemaker, self.online, self.staying)]
+        is_shutdown = self.kind is StopKind.SHUTDOWN
         # hadoctor's own changes do not wait for what an agent may decide.
-        elections = [*self._elections()] if self.kind is StopKind.SHUTDOWN else []
+        elections = [*self._elections()] if is_shutdown else []
         requests = self.takeover.requests
         found = (
             *self._cluster_objections(),
@@ -115,13 +117,16 @@ class _StopJudge:
             *(() if elections else self._outages()),
             *self._unmoved(changes),
             *(obstacle for change in changes for obstacle in change.obstacles),
-            *(requests.lasting_refusals() if self.kind is StopKind.SHUTDOWN else ()),
+            *(stranded_services(self.cluster, self.leaving, self.handover) if is_shutdown else ()),
+            *(requests.lasting_refusals() if is_shutdown else ()),
             *(objection for name in self.online for objection in self._node_objections(name)),
             *self._lost_primaries(),
             *(Objection(Risk.REBOOT, boot.node, why) for boot in reboots for why in boot.dangers),
         )
         objections = (objection for objection in found if objection.risk in self.kind.risks)
         unseen = [why for change in changes for why in change.unknown]
+        if is_shutdown:
+            unseen += untried_requests(self.cluster, self.leaving, requests.requests)
         unchecked = [why for change in changes for why in change.unchecked]
         unchecked += (*self._unasked_replicas(changes), *requests.why_untried())
         if names := self.handover.unpredicted_attributes:
@@ -349,17 +354,7 @@ class _StopJudge:
         )
         peers = [self.takeover.node(other) for other in self.online if other != name]
         reboot = predict_reboot(self.takeover.node(name), peers, self.pacemaker)
-        # The instance of a clone starts there again, with files that it may not have read yet.
-        places = self.handover.before.items()
-        clones = {id_ for id_, place in places if name in place.nodes and place.nodes[1:]}
-        doubts = dict.fromkeys(
-            message_with_ignore_hint(reported)
-            for reported, difference in self.takeover.findings_with(DifferingSettings)
-            if clones & {*difference.resources} and name.lower() in difference.with_own_lines
-        )
-        return reboot._replace(
-            obstacles=(*reboot.obstacles, *waiting), doubts=(*reboot.doubts, *doubts)
-        )
+        return reboot._replace(obstacles=(*reboot.obstacles, *waiting))
 
     def _notes(self, changes: Sequence[ResourceChange]) -> Iterator[str]:
         for name in added_nodes(self.online, self.leaving):

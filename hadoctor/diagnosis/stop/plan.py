@@ -7,10 +7,13 @@ import re
 from collections.abc import Iterator, Sequence
 from functools import partial
 
+from hadoctor.collect.probe.world import REQUEST_TIMEOUT
 from hadoctor.command import Command, joined, sh
 from hadoctor.diagnosis.stop import ExaminedCluster, StopAnswer, StopCommand, StopPlan
 from hadoctor.diagnosis.stop.judge import judge_stop
 from hadoctor.diagnosis.stop.requests import has_served
+from hadoctor.diagnosis.stop.standby import services_down
+from hadoctor.facts.node.readiness import Readiness
 from hadoctor.facts.node.request_targets import request_targets
 from hadoctor.facts.node.requests import RequestResult
 from hadoctor.model.pacemaker.services import ADDRESS
@@ -25,7 +28,10 @@ _HARMLESS_OPTIONS = {
     "psql": r"-[AXqtw]*[hpUdcv]?",
     "mariadb": r"-[BNs]*[hPuDe]?|--(?:defaults-[\w-]+|connect-timeout|login-path)=.*",
     "redis-cli": r"-[ehpn]|--(?:user|tls)",
-    "curl": r"-[fsSkLn]*[mo]?|--(?:fail|silent|insecure|max-time|netrc)",
+    "curl": (
+        r"-[fsSkLnI46]*(?:m[\d.]*|o|o/dev/null)?|--(?:fail|silent|show-error|insecure|location|head"
+        r"|output|max-time|connect-timeout|netrc|netrc-file|cacert|capath|resolve|connect-to|noproxy)"
+    ),
 }
 _HARMLESS_OPTIONS |= {
     "mysql": _HARMLESS_OPTIONS["mariadb"],
@@ -41,12 +47,19 @@ def plan_stop(scheduler: Scheduler, cluster: ExaminedCluster, nodes: Sequence[st
     cluster = cluster._replace(state=with_stopped_offline(cluster.state, cluster.situation.cib))
     predict = partial(predict_handover, scheduler, cluster.situation, cluster.state, tuple(nodes))
     plan = judge_stop(cluster, nodes, StopKind.SHUTDOWN, predict)
+    plan = plan._replace(down_now=tuple(service.name for service in services_down(cluster)))
     wait = sh("hadoctor diagnose {} --wait {}", cluster.source_options, WAIT_SECONDS)
     if plan.answer > StopAnswer.MOVES:
         command = sh("hadoctor diagnose {}", cluster.source_options) if plan.handover else wait
-        return plan._replace(next_command=command if cluster.live else "")
+        helps = not plan.handover or plan.down_now or _has_more_to_diagnose(cluster)
+        return plan._replace(next_command=command if cluster.live and helps else "")
     plan = _with_commands(plan, cluster)
     return plan._replace(return_commands=(*plan.return_commands, StopCommand(wait)))
+
+
+def _has_more_to_diagnose(cluster: ExaminedCluster) -> bool:
+    """Returns whether a node has a finding or was not examined. A healthy cluster can get a no, too."""
+    return any(node.findings or node.fact(Readiness) is None for node in cluster.nodes.values())
 
 
 def _with_commands(plan: StopPlan, cluster: ExaminedCluster) -> StopPlan:
@@ -55,7 +68,7 @@ def _with_commands(plan: StopPlan, cluster: ExaminedCluster) -> StopPlan:
     members = (node.name for node in state.nodes if node.type == "member" and node.online)
     peer = next(name for name in members if name not in plan.nodes)
     online = [node for node in state.nodes if node.name in plan.nodes and node.online]
-    # A standby can be ended at once if a move fails. One that somebody else has set stays.
+    # A standby can be ended at once if a move fails.
     emptied = [node.name for node in online if plan.answer is StopAnswer.MOVES and not node.standby]
     # The idlest node comes first, so that no resource moves twice.
     emptied.sort(key=lambda name: sum(name in resource.nodes for resource in state.resources))
@@ -66,11 +79,16 @@ def _with_commands(plan: StopPlan, cluster: ExaminedCluster) -> StopPlan:
             request_commands=tuple(map(StopCommand, _requests(plan, cluster))),
             retreat_commands=tuple(map(StopCommand, _retreat(plan, cluster, emptied))),
         )
+    # The question is asked again after the standby, and that answer must end it too.
+    idle = [
+        *emptied,
+        *(node.name for node in state.nodes if node.name in plan.nodes and node.standby),
+    ]
     starts = [StopCommand(shell.start_here, name) for name in plan.nodes]
     return plan._replace(
         shutdown_commands=tuple(StopCommand(shell.stop_here, name) for name in plan.nodes),
         # On a node that has only just started, `crm node online` reports success but has no effect.
-        return_commands=(*starts, *(StopCommand(shell.online(name), peer) for name in emptied)),
+        return_commands=(*starts, *(StopCommand(shell.online(name), peer) for name in idle)),
     )
 
 
@@ -80,7 +98,11 @@ def _requests(plan: StopPlan, cluster: ExaminedCluster) -> list[Command]:
     targets = list(request_targets(cluster.situation.pacemaker, cluster.state))
     floating = {str(target.floating) for target in targets if target.floating}
     commands = [
-        sh("{}", target.site_entry.request_command(target.floating))
+        sh(
+            "timeout {} {}",
+            int(REQUEST_TIMEOUT),
+            target.site_entry.request_command(target.floating),
+        )
         for target in targets
         if target.site_entry and target.floating and may_be_printed(target.site_entry.request)
     ]

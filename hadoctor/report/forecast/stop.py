@@ -60,6 +60,7 @@ def document(plan: StopPlan) -> dict[str, object]:
         "answer": plan.answer.name.lower(),
         "tried": plan.is_tried,
         "not_tried": plan.untried,
+        "down_now": plan.down_now,
         "nodes": plan.nodes,
         "live": plan.live,
         "objections": [objection.text for objection in plan.objections],
@@ -114,8 +115,14 @@ def _command_objects(commands: Sequence[StopCommand]) -> list[dict[str, str | No
 
 
 def _reasons(plan: StopPlan) -> Sequence[str]:
+    if not plan.objections:
+        return plan.unknown
+    # A no needs no further examination, but a doubt about another resource remains when it is resolved.
+    unseen = {why for change in plan.changes for why in change.unknown}
+    settled = {why for change in plan.changes if change.obstacles for why in change.doubts}
+    doubts = (f"in doubt: {why}" for why in plan.unknown if why not in unseen | settled)
     # One finding can be an obstacle for several resources.
-    return [*dict.fromkeys(objection.text for objection in plan.objections)] or plan.unknown
+    return [*dict.fromkeys(objection.text for objection in plan.objections), *doubts]
 
 
 def _headline(plan: StopPlan) -> str:
@@ -130,6 +137,8 @@ def _headline(plan: StopPlan) -> str:
     unseen = {node for change in plan.changes if change.unknown for node in change.nodes}
     if unseen:
         text += f" ({listed(sorted(unseen))} not examined)"
+    if plan.down_now:
+        text += f"; down now: {quoted(plan.down_now, MAX_LISTED)}"
     stuck = [reboot.node for reboot in plan.reboots if reboot.comes_back is False]
     if stuck:
         return f"{text}; but {listed(stuck)} will need help after a reboot"
@@ -148,6 +157,12 @@ def _what_was_shown(plan: StopPlan) -> str:
 
 
 def _rows(plan: StopPlan, verbose: bool) -> Iterator[Row]:
+    if plan.down_now:
+        yield (
+            "down now",
+            "error",
+            quoted(plan.down_now, len(plan.down_now) if verbose else MAX_LISTED),
+        )
     # Without a prediction, there is no sentence about fencing either.
     if not plan.fencing:
         return
