@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from hadoctor.condition import Condition
+from hadoctor.defect import DifferingSettings
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.member_view import matching_node, pacemaker_name
 from hadoctor.engine.registry import rule_of
@@ -63,7 +64,10 @@ def examined_nodes(diagnosis: Diagnosis, state: ClusterState) -> dict[str, Exami
         findings = tuple(
             reported
             for reported in diagnosis.report.findings
-            if reported.severity > Severity.INFO and member.name in (reported.on or [member.name])
+            if member.name in (reported.on or [member.name])
+            # The answer about a stop also mentions harmless differences.
+            if reported.severity > Severity.INFO
+            or isinstance(reported.finding.data, DifferingSettings)
         )
         name, readiness = pacemaker_name(member, state), member.facts.get(Readiness)
         has_failed = snapshots.ssh_results and isinstance(readiness, Unknown)

@@ -16,6 +16,7 @@ from hadoctor.diagnosis.stop.standby import services_down
 from hadoctor.facts.node.readiness import Readiness
 from hadoctor.facts.node.request_targets import request_targets
 from hadoctor.facts.node.requests import RequestResult
+from hadoctor.finding import Severity
 from hadoctor.model.pacemaker.services import ADDRESS
 from hadoctor.scheduler.objection import StopKind
 from hadoctor.scheduler.plan.stop import predict_handover, with_stopped_offline
@@ -58,8 +59,11 @@ def plan_stop(scheduler: Scheduler, cluster: ExaminedCluster, nodes: Sequence[st
 
 
 def _has_more_to_diagnose(cluster: ExaminedCluster) -> bool:
-    """Returns whether a node has a finding or was not examined. A healthy cluster can get a no, too."""
-    return any(node.findings or node.fact(Readiness) is None for node in cluster.nodes.values())
+    """Returns whether a node has a warning or an error, or was not examined."""
+    return any(
+        node.fact(Readiness) is None or any(item.severity > Severity.INFO for item in node.findings)
+        for node in cluster.nodes.values()
+    )
 
 
 def _with_commands(plan: StopPlan, cluster: ExaminedCluster) -> StopPlan:

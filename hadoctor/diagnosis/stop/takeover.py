@@ -156,7 +156,7 @@ class TakeoverJudge:
                         and _is_rejected(need, id_, active or readiness)
                     ):
                         doubts.append(f"'{id_}' may not start on {name}: {need.description}")
-                    elif need.why_unchecked and is_started:
+                    elif need.why_unchecked and (is_started or need.kind is NeedKind.SERVER):
                         unchecked.append(f"the test of '{id_}' on {name}: {need.why_unchecked}")
                     elif need.problem and (is_started or need.kind is NeedKind.AGENT):
                         why = f"{name} cannot take over '{id_}': {need.description}"
@@ -247,7 +247,10 @@ class TakeoverJudge:
             if not difference.depends_on_client and self.requests.is_tried(change.resource):
                 notes.append(f"{message}; but a request has passed on {listed(change.nodes)}")
             elif difference.is_tuning:
-                notes.append(f"{message}; that only affects speed, capacity or logging")
+                notes.append(
+                    f"{message}; that only affects speed, capacity or logging"
+                    " (secrets and the nodes' own names were not compared)"
+                )
             else:
                 doubts.append(message_with_ignore_hint(reported))
         return change._replace(doubts=tuple(doubts), notes=tuple(notes))
