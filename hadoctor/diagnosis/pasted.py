@@ -19,6 +19,7 @@ from hadoctor.dropped import Dropped, merge_dropped
 from hadoctor.engine import Cause, Coverage
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
+from hadoctor.facts.input_facts import AlteredByDisplay
 from hadoctor.facts.logs.complaints import is_unrecognised_error
 from hadoctor.facts.logs.events import shorten_and_mask
 from hadoctor.facts.logs.incidents import History, Trigger
@@ -171,11 +172,13 @@ def _is_error_of_resource(reported: Reported) -> bool:
     return reported.severity is Severity.ERROR and layer_of(reported) == "resources"
 
 
-def _display_order(cause: Cause) -> tuple[bool, bool]:
-    """Returns a sort key: current problems, then past events, then the configuration. People paste the log
-    lines that they are asking about."""
+def _display_order(cause: Cause) -> tuple[bool, bool, bool]:
+    """Returns a sort key: current problems, past events, the configuration, and then what pasting has done to
+    it. People paste the log lines that they are asking about."""
     is_current = is_current_problem(cause.findings)
-    return not is_current, not is_current and when_of(cause.finding) is not When.PAST
+    is_from_pasting = isinstance(cause.finding.finding.data, AlteredByDisplay)
+    is_setup = not is_current and when_of(cause.finding) is not When.PAST
+    return is_from_pasting, not is_current, is_setup
 
 
 _FACT_BY_COMMAND = {"crm_mon -1 -r --output-as=xml": ClusterState, "drbdsetup status --json": Drbd}

@@ -23,6 +23,11 @@ class AlteredConf(NamedTuple):
     finding: Finding
 
 
+class AlteredByDisplay(NamedTuple):
+    """The data of a finding about damage that comes from showing a file, such as line numbers. The file in
+    use may well be intact."""
+
+
 class CibNames(NamedTuple):
     """The names of the nodes in the cluster's CIB, by node ID. Only read for an upgrade."""
 

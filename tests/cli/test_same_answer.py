@@ -19,10 +19,8 @@ FIXTURES = Path(__file__).parents[2] / "fixtures"
 FORMS = FIXTURES / "forms"
 PATTERNS = ("corpus/*/*.c[or]*", "good/*", "pasted/*/*.*", "forms/*/*", "guides/*/*.*", "blanked/*")
 FILES = [path for pattern in PATTERNS for path in sorted(FIXTURES.glob(pattern))]
-BLANKED = "a placeholder is not filled in"
-"""The error of `check` that is normal in a paste, whose author may have blanked out values."""
-DAMAGE = "each line begins with"
-"""An error only in a file with the name of a configuration."""
+ONLY_IN_A_FILE = ("a shell prompt was copied", "a code fence", "quoted in a mail", "not filled in")
+"""The errors of `check` that are normal in a paste: what surrounds it, and values that were blanked out."""
 CONF = (FIXTURES / "good/pcs-two-nodes.conf").read_text().replace("two_node", "two_nodes")
 STATUS = (FIXTURES / "pasted/status-agent-missing/status.txt").read_text()
 LOG = """\
@@ -63,6 +61,10 @@ def errors(tmp_path, monkeypatch, capsys):
     return run
 
 
+def of_a_paste(errors):
+    return {error for error in errors if not any(words in error[1] for words in ONLY_IN_A_FILE)}
+
+
 @pytest.mark.real
 @pytest.mark.parametrize("path", FILES, ids=lambda path: f"{path.parent.name}/{path.name}")
 def test_diagnose_reports_the_errors_of_check(errors, path):
@@ -74,12 +76,11 @@ def test_diagnose_reports_the_errors_of_check(errors, path):
         return
     diagnosed = errors("diagnose", data) or set()
     assert diagnosed <= checked
-    assert all(BLANKED in message for _, message in checked - diagnosed)
+    assert of_a_paste(checked) <= diagnosed
     if path.suffix in (".conf", ".crm", ".xml", ".txt"):
         name = "corosync.conf" if path.suffix == ".conf" else path.name
-        for command, expected in (("check", checked), ("diagnose", diagnosed)):
-            by_name = errors(command, data, name) or set()
-            assert {error for error in by_name if DAMAGE not in error[1]} == expected
+        assert errors("check", data, name) == checked
+        assert (errors("diagnose", data, name) or set()) == diagnosed
 
 
 @pytest.mark.real
@@ -261,14 +262,16 @@ def test_a_line_after_a_finished_item_of_a_status_is_not_its_rest():
 @pytest.mark.parametrize(
     "prefix", ["2025-03-03T07:49:10.12Z ", "    n1.vagrant: ", "n1: ", "{n:6}\t"]
 )
-def test_the_damage_of_a_paste_is_an_error_only_in_the_file_itself(errors, prefix):
+def test_the_damage_of_a_paste_comes_after_the_mistake_in_it(cli, errors, prefix):
     lines = enumerate(CONF.splitlines(), 1)
     data = "".join(f"{prefix.format(n=n)}{line}\n" for n, line in lines).encode()
     plain = errors("check", CONF.encode())
     for command in ("check", "diagnose"):
-        assert errors(command, data) == plain
-        assert {code for code, _ in errors(command, data, "corosync.conf") - plain} == {"COR019"}
-    assert "COR019" in {entry.code for entry in hadoctor.check(text=data).findings}
+        assert errors(command, data) == errors(command, data, "corosync.conf")
+        assert {code for code, _ in errors(command, data) - plain} == {"COR019"}
+    Path("paste").write_bytes(data)
+    report = cli("diagnose --no-config paste").out
+    assert report.index("COR005") < report.index("COR019"), report
 
 
 def test_all_of_crm_configure_show_is_a_whole_configuration(errors):
@@ -281,7 +284,7 @@ def test_a_cib_that_breaks_off_is_an_error(errors):
     data = (
         f'{CONF}\n[root@n1 ~]# cibadmin -Q\n<cib epoch="4">\n <configuration>\n  <crm_con'.encode()
     )
-    assert errors("check", data) == errors("diagnose", data)
+    assert of_a_paste(errors("check", data)) == errors("diagnose", data)
     assert "PCM007" in dict(errors("diagnose", data))
 
 

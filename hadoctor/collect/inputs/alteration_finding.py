@@ -3,10 +3,6 @@ check the restored text."""
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterable
-
-from hadoctor.collect.inputs.embedded import is_script
 from hadoctor.collect.inputs.look_alikes import (
     SOFT_HYPHEN,
     invisible_in_value,
@@ -15,7 +11,7 @@ from hadoctor.collect.inputs.notations import CIB, CONF, NOTATIONS
 from hadoctor.collect.inputs.restore import Alteration
 from hadoctor.collect.inputs.restore_configuration import restore_configuration
 from hadoctor.facts import Unknown
-from hadoctor.facts.input_facts import AlteredConf
+from hadoctor.facts.input_facts import AlteredByDisplay, AlteredConf
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import Subject, allow_no_edit
 from hadoctor.finding import Blocks, Edit, Finding, Fix, Severity, guided
@@ -42,7 +38,6 @@ _OF_A_FILE = {
     *(Alteration.INDENTATION, Alteration.SPACES, Alteration.CUT),
 }
 """The alterations that a file has before it is shown, or that lose text. The others come from showing it."""
-_PASTE_NAME = r"<stdin>$|<text>$|(?<!cib)(?<!configure_show)\.(?:txt|log|out)$"
 _FIX_TITLES = {
     Alteration.UTF16: "save it as UTF-8 (iconv -f UTF-16 -t UTF-8)",
     Alteration.UTF32: "save it as UTF-8 (iconv -f UTF-32 -t UTF-8)",
@@ -59,12 +54,6 @@ def is_rejected_by_corosync(source: Source, target: Target) -> bool:
         or not any(getattr(child, "name", "") == "totem" for child in file.document.root.children)
         or any(name.fault.rejects_file for name in bad_names(file))
     )
-
-
-def comes_from_pasting(name: str, alterations: Iterable[Alteration]) -> bool:
-    """Returns whether a text was probably altered only on its way here, so that the file in use is intact. A
-    file with the name of a configuration is that file."""
-    return _OF_A_FILE.isdisjoint(alterations) and re.search(_PASTE_NAME, name) is not None
 
 
 def with_alteration_finding(
@@ -101,12 +90,9 @@ def with_alteration_finding(
         severity=Severity.ERROR,
         fix=fix,
     )
-    if comes_from_pasting(file.name, harmful) and not look_alike_names and not is_script(restored):
-        finding = finding._replace(
-            why=f"if the file itself is like this, {finding.why}",
-            blocks=None,
-            severity=Severity.WARNING,
-        )
+    if _OF_A_FILE.isdisjoint(harmful) and not look_alike_names:
+        why = f"if the file itself is like this, {finding.why}"
+        finding = finding._replace(why=why, data=AlteredByDisplay())
     only_surrounded = _SURROUNDING_TEXT.issuperset(harmful) and not look_alike_names
     pacemaker_file = subject.facts.get(PacemakerFile)
     # The finding is reported by a rule: for a corosync.conf by COR003 ("lines") or COR019 ("bytes"), and

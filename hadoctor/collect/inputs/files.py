@@ -169,8 +169,6 @@ def maybe_pasted(subject: Subject | Input, stdin: bytes | None = None) -> Source
         return None
     if kind == CIB and not re.search(rb"(?m)^\s{0,80}totem\b", data):
         return None
-    if isinstance(subject, Input) and limit_exceeded_by(path, data):
-        return None
     text = Source(path, data)
     if is_script(text) or has_markup(text) or describe_structured(text.text):
         return None

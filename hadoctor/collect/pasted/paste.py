@@ -11,7 +11,6 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from hadoctor.collect.inputs import embedded
-from hadoctor.collect.inputs.alteration_finding import comes_from_pasting
 from hadoctor.collect.inputs.notations import (
     CIB,
     CONF,
@@ -42,7 +41,7 @@ OTHER_VERSION = "another version of a configuration; only one is checked"
 _PACKAGING = frozenset(
     (Alteration.PROMPT, Alteration.FENCE, Alteration.QUOTED, Alteration.SURROUNDED, Alteration.SSH)
 )
-"""What people put around a configuration when they show it."""
+"""What people put around a configuration when they show it. It is an error in a file, but not in a paste."""
 _CHANGING_COMMAND = re.compile(
     r"\bcrm\(|\bcrm .{0,40}\bconf\w* (?!show)|\bcrm .{0,40}<<"
     r"|\bpcs (?:-f \S+ )?(?:resource|stonith|constraint|property|cluster setup|quorum|alert|acl|tag)"
@@ -113,15 +112,8 @@ def _reader_of(notation: str) -> Reader:
     )
 
 
-def _whole_config(path: str, file: Recognised) -> PastedConfig:
-    """Returns a whole text as a configuration. What pasting has done to it is no fault of the cluster."""
-    if comes_from_pasting(path, file.alterations) and Alteration.HOSTS not in file.alterations:
-        file = file._replace(data=file.restored, alterations=())
-    return PastedConfig(path, file.kind, file.restored, is_complete=True, file=file)
-
-
 def _as_one_file(path: str, file: Recognised, text: RestoredLines) -> Paste:
-    config = _whole_config(path, file)
+    config = PastedConfig(path, file.kind, file.restored, is_complete=True, file=file)
     restored = decode_for_display(file.restored)
     part = PastedPart(restored + "\n" * (len(text.lines) - restored.count("\n")))
     return Paste(text, [LocatedPart(path, _reader_of(file.kind), part, config)], is_one_file=True)
@@ -130,7 +122,9 @@ def _as_one_file(path: str, file: Recognised, text: RestoredLines) -> Paste:
 def _with_commands(parts: Sequence[LocatedPart], path: str, file: Recognised) -> list[LocatedPart]:
     """Returns the parts of a session or script, with the whole text as their configuration. The parser for
     shell sessions leaves out the output of the commands."""
-    config = _whole_config(path, file)
+    if _PACKAGING.intersection(file.alterations):
+        file = file._replace(data=file.restored, alterations=())
+    config = PastedConfig(path, file.kind, file.restored, is_complete=True, file=file)
     if any(part.reader.config_notation == file.kind for part in parts):
         return [
             part._replace(config=config) if part.reader.config_notation == file.kind else part
