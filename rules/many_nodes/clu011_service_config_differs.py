@@ -13,6 +13,9 @@ addresses are left out. Equal files never differ, even if they list all nodes.
 With `--all` or `--on`, the settings in effect are compared too, and the finding names each setting and its line.
 That covers the files that a configuration includes, and a unit's drop-ins and environment files.
 
+The finding is only information if the nodes differ in nothing but tuning, or if a request has passed with each
+version of the settings.
+
 ## When to ignore it
 
 If the file must differ in more than the host's own names and addresses, as for nodes with different amounts of
@@ -51,6 +54,7 @@ from typing import NamedTuple
 from hadoctor.command import sh
 from hadoctor.defect import DifferingSettings
 from hadoctor.facts.node.readiness import ComparedSetting, Readiness, ServiceSettings
+from hadoctor.facts.node.requests import Requests, combined_requests
 from hadoctor.facts.node.service_files import ServiceConfigs
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
@@ -59,7 +63,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import service_files
 from hadoctor.phrase import listed, quoted
 from hadoctor.rule import Findings, rule
-from hadoctor.thing import resources
+from hadoctor.thing import node, resources
 
 from ._sides import ValueGroup, cib_names, group_by_value, group_locations, minority_nodes
 
@@ -115,6 +119,7 @@ def service_config_differs(peers: Peers) -> Findings:
             yield Unchecked(why, peer.evidence(service.unread_files[0]))
         else:
             differing[name], examined[name] = _differing_lines(nodes), nodes
+    requests = combined_requests(peer.get(Requests) for peer in peers.members)
     reported: set[str] = set()
     compared: set[tuple[frozenset[str], frozenset[Peer]]] = set()
     for resource in configuration.services:
@@ -151,8 +156,10 @@ def service_config_differs(peers: Peers) -> Findings:
                 for service in configuration.services
                 if {path, folder} & {*service_files(service)}
             )
+            difference = _difference(readers, groups, candidates, () if missing else lines)
+            detail = f": {quoted(_names(lines), LINES_MAX)}" if difference.is_tuning else ""
             yield Finding(
-                f"'{path}' {' and '.join(phrases)}",
+                f"'{path}' {' and '.join(phrases)}{detail}",
                 at,
                 (
                     *notes,
@@ -162,11 +169,12 @@ def service_config_differs(peers: Peers) -> Findings:
                 why=WHY,
                 fix=FIX,
                 about=minority_nodes(groups),
-                data=_difference(readers, groups, candidates, () if missing else lines),
+                severity=_severity(difference, requests),
+                data=difference,
             )
     for name, lines in differing.items():
         if remaining := [line for line in lines if line.path not in reported]:
-            yield _settings_finding(name, remaining, examined[name])
+            yield _settings_finding(name, remaining, examined[name], requests)
 
 
 def _settings_by_resource(
@@ -212,7 +220,11 @@ def _differing_lines(nodes: dict[Peer, ServiceSettings]) -> list[_Line]:
             left, right = _without(left, right, key_of), _without(right, left, key_of)
         lines |= dict.fromkeys(_Line(first, setting) for setting in left)
         lines |= dict.fromkeys(_Line(peer, setting) for setting in right)
-    return sorted(lines, key=lambda line: _normal_name(line.setting))
+    return sorted(lines, key=lambda line: (line.setting.is_tuning, _normal_name(line.setting)))
+
+
+def _names(lines: Iterable[_Line]) -> list[str]:
+    return list({_normal_name(line.setting): line.setting.name for line in lines}.values())
 
 
 def _normal_name(setting: ComparedSetting) -> str:
@@ -244,6 +256,33 @@ def _difference(
     return DifferingSettings(tuple(readers), names, cib_names(with_own_lines), is_tuning)
 
 
+def _severity(difference: DifferingSettings, requests: Requests) -> Severity:
+    """Returns INFO if something shows that the services work with each version of their settings."""
+    has_served = bool(difference.resources) and all(
+        any(_has_served(requests, resource, name) for name in group)
+        for resource in difference.resources
+        for group in difference.groups
+    )
+    return Severity.INFO if difference.is_tuning or has_served else Severity.WARNING
+
+
+def _has_served(requests: Requests, resource: str, lower_name: str) -> bool:
+    names = {result.node for result in requests.results if result.node.lower() == lower_name}
+    return any((result := requests.on_node(resource, name)) and result.has_served for name in names)
+
+
+def _show_commands(lines: Sequence[_Line]) -> str:
+    """Returns the command that shows the first setting, for each node with a line of its own. Which of
+    these lines is the wrong one is not known."""
+    commands: dict[Peer, str] = {}
+    for line in lines:
+        if _normal_name(line.setting) == _normal_name(lines[0].setting):
+            number = line.setting.place.rpartition(":")[2]
+            show = sh("sed -n {} {}", f"{number}p", line.path)
+            commands.setdefault(line.peer, f"on {line.peer.name}: {show}")
+    return "; ".join(list(commands.values())[:LINES_MAX])
+
+
 def _group_by_settings(peers: dict[Peer, ServiceSettings]) -> tuple[ValueGroup, ...]:
     def first_equal(peer: Peer) -> Peer:
         return next(
@@ -256,28 +295,26 @@ def _group_by_settings(peers: dict[Peer, ServiceSettings]) -> tuple[ValueGroup, 
 
 
 def _settings_finding(
-    resource: str, lines: list[_Line], peers: dict[Peer, ServiceSettings]
+    resource: str, lines: list[_Line], peers: dict[Peer, ServiceSettings], requests: Requests
 ) -> Finding:
-    first, names = (
-        lines[0],
-        list({_normal_name(line.setting): line.setting.name for line in lines}.values()),
-    )
+    first, names = lines[0], _names(lines)
     if len(lines) == 1 and len(peers) == 2:
         (other,) = (peer for peer in peers if peer is not first.peer)
         detail = f"{other.name} lacks the line '{names[0]}' that {first.peer.name} has at {first.setting.place}"
     else:
         detail = quoted(names, LINES_MAX)
-    show = sh("sed -n {} {}", f"{first.setting.place.rpartition(':')[2]}p", first.path)
+    difference = _difference(
+        [resource], _group_by_settings(peers), (line.peer for line in lines), lines
+    )
     return Finding(
         f"the settings of '{resource}' differ between {listed(peer.name for peer in peers)}: {detail}",
         first.note.at,
         tuple(line.note for line in lines[1:LINES_MAX]),
         WHY,
+        severity=_severity(difference, requests),
         fix=guided(
-            f"give all nodes the correct settings; to see the line, on {first.peer.name}: {show}"
+            f"give all nodes the correct settings; to see the line, {_show_commands(lines)}"
         ),
-        about=tuple(resources(resource)),
-        data=_difference(
-            [resource], _group_by_settings(peers), (line.peer for line in lines), lines
-        ),
+        about=(*(node(peer.name) for peer in peers), *resources(resource)),
+        data=difference,
     )

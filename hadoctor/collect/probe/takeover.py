@@ -275,8 +275,9 @@ class _NodeInspector:
             if config or (is_loaded and not (entry.compare_settings and entry.config)):
                 data = self._first_existing(entry.data) or "/dev/null"
                 others = tuple(name.replace("{data}", data) for name in entry.also_reads if config)
+                per_node = (*entry.per_node, *(entry.per_replica if resource.clone else ()))
                 services[resource.id] = ComparedFiles(
-                    config, units, others, entry.repeatable, entry.per_node
+                    config, units, others, entry.repeatable, per_node
                 )
         if not services:
             return {}

@@ -46,6 +46,11 @@ class RequestResult(NamedTuple):
     """What a client may object to in the certificate, each as a predicate, such as `is self-signed`."""
 
     @property
+    def has_served(self) -> bool:
+        """Returns whether the answer shows a working service. A status such as 404 may not be normal."""
+        return self.outcome is Outcome.ANSWERED and self.status < 400
+
+    @property
     def url(self) -> str:
         """Returns the URL of a GET; empty for any other request."""
         host = f"[{self.address}]" if ":" in self.address else self.address

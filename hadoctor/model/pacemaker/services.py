@@ -97,6 +97,8 @@ class ServiceEntry(NamedTuple):
     """Regular expressions for further ways in which a sound replica declines the request."""
     resources: tuple[str, ...] = ()
     """The IDs of the resources that the request is for, if not for all with its agents and units."""
+    per_replica: tuple[str, ...] = ()
+    """Like `per_node`, but only for a service that is cloned. A single instance has no replica."""
 
     @property
     def has_only_request(self) -> bool:
