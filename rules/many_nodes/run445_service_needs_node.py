@@ -48,6 +48,7 @@ finding in hadoctor.toml, `plan --stop` does not say yes to a stop of that node.
 """
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from hadoctor.defect import NeedsNode
 from hadoctor.facts import Unknown
@@ -64,12 +65,19 @@ from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
-from hadoctor.thing import resources
+from hadoctor.thing import node, resources
 
 from ._sides import cib_names
 
 SERVER_PARAMETERS = {"ocf:heartbeat:Filesystem": "device", "ocf:heartbeat:iscsi": "portal"}
 """The parameter in which each agent names a server, as HOST:PATH or HOST:PORT."""
+
+
+class _Use(NamedTuple):
+    """A server that a resource uses, and the place that shows it."""
+
+    endpoint: str
+    at: Span
 
 
 @rule("RUN445", severity=Severity.WARNING, since="0.3", layer="resources")
@@ -88,27 +96,31 @@ def service_needs_node(peers: Peers) -> Findings:
                 for item in _served_by(resource, peer, server, floating)
                 if not item.place
             ]
-            places = {
-                peer: place
+            uses = {
+                peer: use
                 for peer in peers.members
                 if peer is not server and not is_banned[peer](resource)
-                for place in (
-                    *_server_places(resource, peer, server, connected, floating),
-                    *map(cib_peer.place, _parameter_places(resource, server, floating)),
+                for use in (
+                    *_measured_uses(resource, peer, server, connected, floating),
+                    *(
+                        _Use(text, cib_peer.place(resource.id_at))
+                        for text in _storage_servers(resource, server, floating)
+                    ),
                 )[:1]
             }
-            if places:
-                user, place = next(iter(places.items()))
+            if uses:
+                user, use = next(iter(uses.items()))
                 yield Finding(
-                    f"'{resource.id}' on {user.name} needs a server that runs only on {server.name}",
-                    at=place,
+                    f"'{resource.id}' on {user.name} needs the server {use.endpoint},"
+                    f" which runs only on {server.name}",
+                    at=use.at,
                     why=f"the cluster does not move that server, so requests fail without {server.name}",
                     fix=guided(
                         "run that server on several nodes and name them all, or let the cluster move it"
                         " with a floating address"
                     ),
-                    about=resources(resource.id),
-                    data=NeedsNode(resource.id, server.names, cib_names(places)),
+                    about=(*(node(peer.name) for peer in (*uses, server)), *resources(resource.id)),
+                    data=NeedsNode(resource.id, server.names, cib_names(uses)),
                 )
 
 
@@ -161,30 +173,31 @@ def _served_by(
             yield item
 
 
-def _server_places(
+def _measured_uses(
     resource: Resource,
     peer: Peer,
     server: Peer,
     connected: list[tuple[Peer, Destination]],
     floating: set[str],
-) -> Iterator[Span]:
+) -> Iterator[_Use]:
     """Yields what shows that a resource on `peer` would use `server`: a line of its own files, or one of the
     `connected` instances."""
     for item in _served_by(resource, peer, server, floating):
         if item.place:
-            yield peer.evidence(item.place, f"{item.host}:{item.port}" if item.port else item.host)
+            yield _Use(item.endpoint, peer.evidence(item.place, item.endpoint))
     for client, item in connected:
         # A service that uses a server on its own node may do the same on any node that has one.
         if client is not server or not _listens(peer, item.port):
-            yield client.evidence("ss -tnp", f"a connection to port {item.port} of {item.address}")
+            text = f"a connection to port {item.port} of {item.address}"
+            yield _Use(item.endpoint, client.evidence("ss -tnp", text))
 
 
-def _parameter_places(resource: Resource, server: Peer, floating: set[str]) -> Iterator[Span]:
-    """Yields the place of the resource if a parameter names `server` as the server of its storage."""
+def _storage_servers(resource: Resource, server: Peer, floating: set[str]) -> Iterator[str]:
+    """Yields the host in each parameter that names `server` as the server of a resource's storage."""
     for agent, parameter in SERVER_PARAMETERS.items():
         if is_agent(resource, agent):
             host = setting_text(resource.param(parameter)).partition(":")[0]
             if host not in floating and (
                 _has_address(server, host) or host.lower() in server.names
             ):
-                yield resource.id_at
+                yield host

@@ -4,6 +4,7 @@ services that it names are refused after a failover."""
 from __future__ import annotations
 
 import json
+import re
 
 import pytest
 
@@ -126,9 +127,11 @@ def test_the_named_services_fail_and_no_other(lab: Lab) -> None:
         install(cluster)
         active, standby = HAPROXY.active(cluster), HAPROXY.standby(cluster)
         assert until(lambda: refused(cluster), lambda names: not names) == set(), cluster.logs()
-        assert warnings(active) == [
-            f"'cache' on {active.name} needs a server that runs only on {standby.name}"
-        ]
+        (message,) = warnings(active)
+        assert re.search(
+            rf"^'cache' on {active.name} needs the server \S+:\d+, which runs only on {standby.name}$",
+            message,
+        )
 
         standby.sh(
             f"set -e; rm /opt/shop/prices.py; gpasswd -d shop keys; {EXPIRED.format(HAPROXY.certificate)};"

@@ -17,8 +17,9 @@ from hadoctor.facts.interfaces import Interfaces, read_interfaces
 from hadoctor.facts.node.footprint import Destination, Footprint
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.readiness import BoundPort, Need, NeedKind, Readiness
+from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
 from hadoctor.facts.peers import Peer, Peers
-from hadoctor.finding import Finding
+from hadoctor.finding import Finding, Severity
 from hadoctor.source import Source
 from rules.many_nodes import clu011_service_config_differs as clu011
 from rules.many_nodes.run445_service_needs_node import service_needs_node
@@ -57,10 +58,20 @@ def interfaces(address):
     return read_interfaces(Source("ip -j addr", json.dumps(shown).encode()))
 
 
-def compare(folder, monkeypatch, service, first, second, rule=clu011.service_config_differs):
+def compare(
+    folder,
+    monkeypatch,
+    service,
+    first,
+    second,
+    rule=clu011.service_config_differs,
+    *,
+    crm="",
+    requests=(),
+):
     """Returns the findings if the nodes append these texts to the files of a service."""
     primitive, main = (text.format(folder) for text in SERVICES[service])
-    cluster = read_cluster([str(cib(folder, f"primitive app {primitive}", settled=False))])
+    cluster = read_cluster([str(cib(folder, f"primitive app {primitive}\n{crm}", settled=False))])
     (folder / "conf.d").mkdir()
     monkeypatch.setattr(takeover, "TESTS_MAX", 0)
     # The servers in these files are not this machine's, so no packet may go to them.
@@ -82,6 +93,7 @@ def compare(folder, monkeypatch, service, first, second, rule=clu011.service_con
         facts = cluster.facts.with_(
             {
                 Readiness: readiness,
+                Requests: Requests(tuple(requests)),
                 Identity: Identity(name),
                 Interfaces: interfaces(address.decode()),
             }
@@ -135,8 +147,8 @@ def test_a_line_of_one_node(tmp_path, monkeypatch, service, path, line, place):
         ),
         ("mysql", "main", "skip_name_resolve = ON", "", False),
         ("mysql", "main", "key_buffer_size = 1M", "key_buffer_size = 9M", True),
-        ("redis", "main", "", "replicaof alice 6379\nrequirepass other", False),
-        ("pgsql", "main", "synchronous_standby_names = 'bob'", "primary_conninfo = 'a=b'", False),
+        ("redis", "main", "", "requirepass other", False),
+        ("pgsql", "main", "cluster_name = 'a'", "primary_conninfo = 'a=b'", False),
         (
             "pgsql",
             "hba",
@@ -207,7 +219,8 @@ def test_a_connection_that_ends_on_one_node(tmp_path, address, alice, bob, neede
         known = {Readiness: readiness, Identity: Identity(name), Interfaces: interfaces(own)}
         peers.append(Peer(name, name, cluster.facts.with_(known), None))
         peers[-1].node = None
-    findings = service_needs_node.check(Peers(peers))
+    findings = list(service_needs_node.check(Peers(peers)))
+    assert all(f"the server {address}:6379, which" in finding.message for finding in findings)
     assert [name for finding in findings for name in finding.data.needed] == needed
 
 
@@ -224,6 +237,47 @@ def test_a_connection_that_ends_on_one_node(tmp_path, address, alice, bob, neede
 def test_a_difference_in_tuning(tmp_path, monkeypatch, first, second, only_tuning):
     (finding,) = compare(tmp_path, monkeypatch, "pgsql", {"main": first}, {"main": second})
     assert finding.data.is_tuning is only_tuning
+    assert finding.severity is (Severity.INFO if only_tuning else Severity.WARNING)
+
+
+@pytest.mark.real
+@pytest.mark.parametrize(
+    ("on_bob", "severity"),
+    [(Outcome.ANSWERED, Severity.INFO), (Outcome.NOT_TRIED, Severity.WARNING)],
+)
+def test_a_difference_with_which_a_request_has_passed(tmp_path, monkeypatch, on_bob, severity):
+    requests = [
+        RequestResult("app", Outcome.ANSWERED, node="alice"),
+        RequestResult("app", on_bob, node="bob"),
+    ]
+    second = {"hba": "host shop shop 10.10.0.0/24 md5"}
+    (finding,) = compare(tmp_path, monkeypatch, "pgsql", {}, second, requests=requests)
+    assert finding.severity is severity
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("crm", ["", "clone app-clone app meta promotable=true"])
+@pytest.mark.parametrize(
+    ("service", "line"),
+    [
+        ("mysql", "read_only = 1"),
+        ("redis", "replicaof alice 6379"),
+        ("pgsql", "synchronous_standby_names = 'alice'"),
+    ],
+)
+def test_only_replicas_may_differ_in_their_role(tmp_path, monkeypatch, crm, service, line):
+    findings = compare(tmp_path, monkeypatch, service, {}, {"main": line}, crm=crm)
+    assert len(findings) == (0 if crm else 1)
+
+
+@pytest.mark.real
+def test_the_fix_shows_the_line_in_effect_on_each_node(tmp_path, monkeypatch):
+    first = {"conf.d/a.cnf": "[mysqld]\nbind-address = 0.0.0.0"}
+    second = first | {"conf.d/z.cnf": "[mysqld]\n\nbind-address = 127.0.0.1"}
+    (finding,) = compare(tmp_path, monkeypatch, "mysql", first, second)
+    assert finding.fix.title.endswith(
+        f"on alice: sed -n 2p {tmp_path}/conf.d/a.cnf; on bob: sed -n 3p {tmp_path}/conf.d/z.cnf"
+    )
 
 
 @pytest.mark.parametrize(

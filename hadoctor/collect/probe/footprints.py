@@ -14,6 +14,7 @@ from hadoctor.collect.probe.tasks.service_needs import (
     CheckedNeed,
     check_footprints,
     inspect_services,
+    is_loopback,
 )
 from hadoctor.collect.probe.tasks.service_sources import ServiceQuestion
 from hadoctor.collect.probe.world import World
@@ -27,6 +28,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resource_paths import parameter_values
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import setting_text
+from hadoctor.phrase import listed
 from hadoctor.util.secret_names import is_secret_name
 
 _ROUTING_AGENT = re.compile(r"Route|IPsrcaddr|iface-.*|ipsec|.*vpn.*|wg-quick.*|.*swan.*")
@@ -39,14 +41,29 @@ def shares_files(pacemaker: Pacemaker, resource: Resource) -> bool:
     return any(is_agent(other, "ocf:heartbeat:Filesystem") for other in before)
 
 
-def _routes_move(resources: Iterable[Resource]) -> bool:
-    """Returns whether a resource adds routes to the one node that runs it, which a standby lacks by right."""
-    return any(
-        resource.agent
-        and _ROUTING_AGENT.fullmatch(resource.agent.type)
-        and resource.outermost.kind != "clone"
-        for resource in resources
+def _routing_resource(resources: Iterable[Resource]) -> str:
+    """Returns the ID of a resource that adds routes to the one node that runs it, which a standby lacks by
+    right; empty if there is none."""
+    for resource in resources:
+        is_routing = resource.agent and _ROUTING_AGENT.fullmatch(resource.agent.type)
+        if is_routing and resource.outermost.kind != "clone":
+            return resource.id
+    return ""
+
+
+def _untried_servers(footprint: Footprint, floating: Collection[str], routing: str) -> list[Need]:
+    """Returns a need that says which servers are not tried because the resource `routing` moves."""
+    names = dict.fromkeys(
+        item.endpoint
+        for item in footprint.destinations
+        if not (item.is_outside_cluster or item.address in floating or is_loopback(item.address))
     )
+    if not (routing and names):
+        return []
+    why = (
+        f"the way to {listed(names, 3)} is not tried, as '{routing}' moves routes between the nodes"
+    )
+    return [Need(NeedKind.SERVER, "behind a route that moves", why_unchecked=why)]
 
 
 def parameter_lines(resource: Resource) -> list[str]:
@@ -78,13 +95,14 @@ def with_services_inspected(
 ) -> Readiness:
     """Returns the readiness of a node with the footprints of its services, and the needs in their scripts."""
     floating = {str(parse(text) or text) for text in parameter_values(pacemaker, "ip", "ipv6addr")}
+    routing = _routing_resource(pacemaker.services)
     answer = best_effort(world).on_node(
         inspect_services,
         [*map(tuple, questions)],
         readiness.hidden_folders,
         volatile_folders,
         sorted(floating),
-        _routes_move(pacemaker.services),
+        bool(routing),
     )
     needs, footprints = dict(readiness.needs), {}
     if isinstance(answer, Unknown):
@@ -95,7 +113,7 @@ def with_services_inspected(
         if any(footprint):
             footprints[id_] = footprint
         own = (_with_ip_versions(need, readiness) for need in _as_needs(answer.needs.get(id_, ())))
-        needs[id_] += tuple(dict.fromkeys(own))
+        needs[id_] += (*dict.fromkeys(own), *_untried_servers(footprint, floating, routing))
     return readiness._replace(
         needs=needs, footprints=footprints, quorum_server=answer.quorum_server
     )

@@ -22,6 +22,12 @@ class Destination(NamedTuple):
     """Whether neither the server nor the way to it moves with a resource. Only then can another node be
     expected to reach it before a move."""
 
+    @property
+    def endpoint(self) -> str:
+        """Returns the host with the port, if that is known."""
+        host = f"[{self.host}]" if ":" in self.host else self.host
+        return f"{host}:{self.port}" if self.port else self.host
+
 
 class Account(NamedTuple):
     """A user or a group with which a process runs."""

@@ -82,6 +82,10 @@ def start_obstacles(
             obstacles.append(
                 StartObstacle(resource, target.node, need._replace(problem=problem), active_node)
             )
+    # Only the active node knows the servers that no file names.
+    for need in compared_needs or ():
+        if need.kind is NeedKind.SERVER and need.why_unchecked:
+            obstacles.append(StartObstacle(resource, target.node, need))
     for need in _port_problems(compared_needs or (), target.needs.get(resource, ()), target.ports):
         obstacles.append(StartObstacle(resource, target.node, need, active_node))
     # A parameter and a configuration may name the same file, also as a program.
@@ -101,6 +105,14 @@ def serving_obstacles(
     for obstacle in start_obstacles(resource, target, active):
         if obstacle.need.kind in kinds and obstacle.need.problem:
             yield obstacle
+
+
+def untried_servers(resource: str, node: str, active: Readiness | None) -> Iterator[str]:
+    """Yields why it is not known whether a running instance on a node reaches the servers of the `active`
+    one."""
+    for need in active.needs.get(resource, ()) if active else ():
+        if need.kind is NeedKind.SERVER and need.why_unchecked:
+            yield f"the test of '{resource}' on {node}: {need.why_unchecked}"
 
 
 def _port_problems(

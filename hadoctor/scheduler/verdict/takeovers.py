@@ -16,7 +16,12 @@ from hadoctor.facts.node.failover import (
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.facts.node.readiness import Need, NeedKind, Readiness
 from hadoctor.facts.node.replication import DataCopy, Replications
-from hadoctor.facts.node.start_obstacles import StartObstacle, serving_obstacles, start_obstacles
+from hadoctor.facts.node.start_obstacles import (
+    StartObstacle,
+    serving_obstacles,
+    start_obstacles,
+    untried_servers,
+)
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.bans import make_exclusion_test
@@ -118,6 +123,7 @@ class _TakeoverChecker:
                     need = Need(NeedKind.REPLICA, resource, problem=why)
                     obstacles.append(StartObstacle(resource, node, need))
                 obstacles += self._serving_obstacles(resource, node, lost, promotes=True)
+                unchecked += self._untried_servers(resource, node, lost)
             elif node not in self.readiness or resource not in self.readiness[node].needs:
                 unchecked.append(f"'{resource}' would move to {node}, which was not examined")
             else:
@@ -133,6 +139,7 @@ class _TakeoverChecker:
             for resource, place in self.now.items():
                 if {lost, node} <= {*place.nodes} and not place.promoted:
                     obstacles += self._serving_obstacles(resource, node, lost, promotes=False)
+                    unchecked += self._untried_servers(resource, node, lost)
         return Failover(lost, tuple(targets), tuple(down), tuple(obstacles), tuple(unchecked))
 
     def _targets(self, loss: Loss) -> Iterator[TakeoverTarget]:
@@ -152,6 +159,9 @@ class _TakeoverChecker:
         # to prevent a start count.
         active = (self.readiness.get(name) for name in running if node not in running)
         return start_obstacles(resource, self.readiness[node], next(filter(None, active), None))
+
+    def _untried_servers(self, resource: str, node: str, lost: str) -> Iterator[str]:
+        return untried_servers(resource, node, self.readiness.get(lost))
 
     def _serving_obstacles(
         self, resource: str, node: str, lost: str, *, promotes: bool

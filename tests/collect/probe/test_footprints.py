@@ -20,9 +20,10 @@ from hadoctor.collect.probe.tasks import destinations, process_footprint, servic
 from hadoctor.collect.probe.tasks.local_files import LocalFiles
 from hadoctor.collect.probe.tasks.service_sources import ServiceQuestion, ServiceSources
 from hadoctor.facts import Unknown, serialize
-from hadoctor.facts.node.footprint import Account, Footprint, Membership, Program
+from hadoctor.facts.node.footprint import Account, Destination, Footprint, Membership, Program
 from hadoctor.facts.node.readiness import BoundPort, Need, NeedKind, Readiness
-from hadoctor.facts.node.start_obstacles import serving_obstacles, start_obstacles
+from hadoctor.facts.node.start_obstacles import serving_obstacles, start_obstacles, untried_servers
+from tests.collect.probe.test_requests import configuration
 from tests.required import require
 
 
@@ -309,6 +310,35 @@ def test_a_missing_route_needs_no_packet(monkeypatch):
     assert destinations.why_unreachable([("127.0.0.1", 80)]) == {
         ("127.0.0.1", 80): "there is no route"
     }
+
+
+@pytest.mark.parametrize(
+    ("agent", "address", "is_listed"),
+    [
+        ("Route", "192.0.2.9", True),
+        ("Dummy", "192.0.2.9", False),
+        ("Route", "192.0.2.100", False),
+        ("Route", "127.0.0.1", False),
+    ],
+)
+def test_a_server_behind_a_moving_route_is_listed_as_not_checked(agent, address, is_listed):
+    server = Destination(address, 7000, address, is_outside_cluster=False)
+
+    class Active(System):
+        def on_node(self, task, *arguments):
+            return service_needs.InspectedServices(
+                {}, {"app": Footprint(destinations=(server,))}, ""
+            )
+
+    crm = f"primitive way {agent}\nprimitive vip IPaddr2 params ip=192.0.2.100\n"
+    alice, bob = (Readiness(name, {"app": ()}) for name in ("alice", "bob"))
+    alice = footprints.with_services_inspected(
+        Active(), configuration(crm), alice, [ServiceQuestion("app", True)], []
+    )
+    why = "the way to 192.0.2.9:7000 is not tried, as 'way' moves routes between the nodes"
+    reasons = [item.need.why_unchecked for item in start_obstacles("app", bob, alice)]
+    assert reasons == ([why] if is_listed else [])
+    assert any(untried_servers("app", "bob", alice)) is is_listed
 
 
 def checked(**fields):

@@ -241,7 +241,7 @@ class _Network:
             item = Destination(address, port, address, "", f"port {port}" if has_others else "")
             is_outside = self._is_outside(item, origin)
             # On another node, the service may use that node's own address instead.
-            is_own = source_address(address) == address and not _is_loopback(address)
+            is_own = source_address(address) == address and not is_loopback(address)
             if is_server_address(address) and (is_outside or not is_own):
                 yield item._replace(is_outside_cluster=is_outside and not is_own)
 
@@ -250,7 +250,7 @@ class _Network:
         source = source_address(server.address)
         if not {server.address, source, origin}.isdisjoint(self._floating):
             return False
-        if source != server.address and not _is_loopback(server.address):
+        if source != server.address and not is_loopback(server.address):
             return not self._routes_move
         inodes = [inode for inode, item in self._listeners.items() if item.port == server.port]
         return bool(server.port) and all(self._is_foreign(inode) for inode in inodes)
@@ -263,7 +263,7 @@ class _Network:
         )
 
 
-def _is_loopback(address: str) -> bool:
+def is_loopback(address: str) -> bool:
     return address.startswith("127.") or address == "::1"
 
 
@@ -285,10 +285,10 @@ def _server_needs(destinations: dict[str, list[Destination]]) -> dict[str, list[
         for item in own:
             why = reasons[item.address, item.port]
             if not (why and item.pool and item.pool in served):
-                host = f"[{item.host}]" if ":" in item.host else item.host
-                name = f"{host}:{item.port}" if item.port else item.host
                 problem = f"cannot be reached: {why}" if why else ""
-                needs[id_].append(CheckedNeed("server", name, item.place or MEASURED, problem))
+                needs[id_].append(
+                    CheckedNeed("server", item.endpoint, item.place or MEASURED, problem)
+                )
     return needs
 
 
