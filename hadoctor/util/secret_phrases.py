@@ -38,6 +38,10 @@ _NO_VALUE = (
     rb"(?i:%s)[.,:;!)\"']{0,3}(?!\S)|--?[a-z][a-z-]*[ =]|\([a-z]* |\\\r?\n|lrm://"
     % "|".join(_ORDINARY_WORDS).encode()
 )
+_REDIS_REFUSAL = (
+    rb"(?m)(?<=invalid username-password )pair(?: or user is disabled\.?)?(?:\"(?!\S)|\r?$)"
+)
+"""Matches the end of the fixed text with which Redis refuses a login."""
 _LIKE_A_SECRET = (
     rb"[\"']?(?![/$<{%(-]|0x|\d+[a-z]{0,3}\b)(?=[^\s=]{0,99}\d)(?=\S{0,99}[A-Za-z])"
     rb"[^\s=:\"']{6,}(?![^\s\"'])"
@@ -110,7 +114,7 @@ def _value_start(name: re.Match[bytes], *, is_free_text: bool) -> int:
     is_password = re.search(_PASSWORD, word)
     link = re.compile(_LINKING_WORDS).match(text, at) if is_password else None
     at = link.end() if link else at
-    if re.compile(_NO_VALUE).match(text, at):
+    if any(re.compile(words).match(text, at) for words in (_NO_VALUE, _REDIS_REFUSAL)):
         return 0
     # In `name=passwd` and "the parameter 'passwd'", the word is itself a value.
     is_mentioned = before == b"=" or (separator["quote"] in (b"'", b'"') and not sign)

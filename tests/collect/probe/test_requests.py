@@ -17,6 +17,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import read_catalogue, service_of, set_site_services
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS
+from hadoctor.util.secrets import mask_line
 from tests.collect.probe.frozen import Frozen
 from tests.collect.probe.worlds import world
 
@@ -133,6 +134,35 @@ def test_only_a_replica_may_decline_to_write(line, on_replica):
     requests, _ = asked(DATABASE, PROMOTED, SITE + 'replica_answers = ["Nur Lesen"]', replies)
     assert requests.on_node("db", "n1").outcome is REFUSED
     assert requests.on_node("db", "n2").outcome is on_replica
+
+
+CURL_ADVICE = (
+    "More details here: https://curl.se/docs/sslcerts.html",
+    "curl failed to verify the legitimacy of the server and therefore could not",
+)
+
+
+@pytest.mark.parametrize(
+    ("before", "reason", "after"),
+    [
+        ((), "curl: (60) SSL certificate problem: certificate has expired", CURL_ADVICE),
+        ((), "curl: (60) SSL: no alternative certificate subject name matches", CURL_ADVICE),
+        (("-----", "SELECT 1"), "ERROR 1146 (42S02) at line 1: Table 'a.b' doesn't exist", ()),
+        (("WARNING: option --ssl is disabled",), "ERROR 2002 (HY000): Can't connect to server", ()),
+        ((), "AUTH failed: WRONGPASS invalid username-password pair or user is disabled.", ()),
+    ],
+)
+def test_the_first_specific_error_is_quoted(before, reason, after):
+    requests, _ = asked(DATABASE, PROMOTED, SITE, {VIP: failure(*before, reason, *after)})
+    text = requests.on_node("db", "n1").text
+    assert (text, mask_line(text)) == (f'"{reason}"',) * 2
+
+
+@pytest.mark.parametrize(
+    "words", ["Medlar", "pair Medlar", 'pair"Medlar', "pair or user is disabled. Medlar"]
+)
+def test_only_the_fixed_text_of_redis_is_left_unmasked(words):
+    assert "Medlar" not in mask_line(f"WRONGPASS invalid username-password {words}")
 
 
 def test_an_address_for_readers_does_not_count_as_that_of_the_primary():

@@ -13,7 +13,9 @@ from hadoctor.collect.probe.tasks.web_ports import WebPort, web_ports
 from hadoctor.collect.probe.world import Mounts, Reply, World
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.events import shorten_and_mask
+from hadoctor.facts.logs.headline import is_general
 from hadoctor.facts.logs.quoting import best_line, quote_line
+from hadoctor.facts.logs.service_errors import first_errors
 from hadoctor.facts.node.request_targets import RequestTarget, request_targets
 from hadoctor.facts.node.requests import Outcome, RequestResult, Requests, what_is_worse
 from hadoctor.model.pacemaker.services import requests_without_resource, service_of
@@ -31,6 +33,7 @@ _READ_ONLY = (
 _NO_CONNECTION = re.compile(
     r"(?i)connection refused|(?:n't|failed to) connect|not accepting connections|is starting up"
 )
+_CURL_ERROR = re.compile(r"curl: \(\d+\) ")
 
 
 class _Question(NamedTuple):
@@ -199,12 +202,20 @@ def _judge_get(question: _Question, reply: Reply) -> RequestResult:
     return result._replace(outcome=Outcome.REFUSED if is_refused else Outcome.ANSWERED)
 
 
+def _reason(lines: Sequence[str]) -> str:
+    """Returns the first specific error of a client. Later lines only explain it, or follow from it."""
+    for line in lines:
+        if _CURL_ERROR.match(line) or (first_errors([line]) and not is_general(line)):
+            return line
+    return best_line(lines) or "".join(lines[:1])
+
+
 def _judge_command(question: _Question, reply: Reply) -> RequestResult:
     result = question.result
     # A client may repeat a password from its command line.
     masks = Masks([" ".join(question.command).encode()])
     lines = [shorten_and_mask(masks.line(line)) for line in reply.lines]
-    text = quote_line(best_line(lines) or "".join(lines[:1])) or reply.text
+    text = quote_line(_reason(lines)) or reply.text
     if not reply.is_conclusive:
         return result._replace(text=f"on {result.sender}, {text}")
     if not reply.is_refused:
