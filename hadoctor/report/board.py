@@ -8,6 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
+from hadoctor.condition import Condition
+from hadoctor.defect import DifferingSettings, NeedsNode
+from hadoctor.diagnosis.examined_nodes import conditions_of
 from hadoctor.diagnosis.health import HealthVerdict, Operation, judge_health, judge_operation
 from hadoctor.diagnosis.urgency import (
     count_urgent,
@@ -297,11 +300,15 @@ def _problem_lines(causes: Sequence[FoldedCause], verbose: bool, columns: int) -
     sections = causes_by_section(causes)
     current = sections.pop(When.NOW)
     yield from full_cause_lines(current, columns, detail)
+    has_outage = any(
+        reported.severity is Severity.ERROR for cause in current for reported in cause.findings
+    )
     advice = [
         cause
         for when in (When.SETUP, When.PAST)
         for cause in sections[when]
         if all(reported.severity < Severity.ERROR for reported in cause.findings)
+        if has_outage or not any(map(_endangers_takeover, cause.findings))
     ]
     counted = [] if verbose else advice[0 if current else MAX_ADVICE :]
     for when, section in sections.items():
@@ -317,6 +324,14 @@ def _problem_lines(causes: Sequence[FoldedCause], verbose: bool, columns: int) -
     if counted:
         codes = listed(dict.fromkeys(cause.shown.reported.code for cause in counted), 4)
         yield [HANG, ("warning", f"-v shows {plural(len(counted), 'more warning')}: {codes}")]
+
+
+def _endangers_takeover(reported: Reported) -> bool:
+    """Returns whether a finding says that a service may not work after a failover. `plan --stop` refers to
+    `diagnose` for these, so only an outage may hide them."""
+    return isinstance(reported.finding.data, DifferingSettings | NeedsNode) or bool(
+        conditions_of(reported) & Condition.STANDBY_UNREACHABLE
+    )
 
 
 def _closing_lines(

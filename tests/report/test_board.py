@@ -15,6 +15,7 @@ from hadoctor.cli.options import Options
 from hadoctor.collect.inputs.node_subjects import node_subjects
 from hadoctor.collect.inputs.saved_facts import dump_facts, load_facts
 from hadoctor.collect.inputs.snapshot import CIB, CONF, NodeSnapshot, NodeText
+from hadoctor.defect import DifferingSettings
 from hadoctor.engine import Report, Skipped
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import select_rules
@@ -24,6 +25,7 @@ from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.report.board import COLUMNS, BoardInfo, document
 from hadoctor.report.cluster_state import describe_state, unused_layers
 from hadoctor.report.json import document as machine
@@ -31,6 +33,7 @@ from hadoctor.report.terminal import write_terminal
 from hadoctor.report.text import shortened, width
 from hadoctor.report.wrap import wrapped
 from hadoctor.rule import LAYERS
+from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.test_cluster_worlds import FOUND
 from tests.collect.probe.test_cluster_worlds import report as recorded
@@ -78,6 +81,30 @@ def lines(report: Report, shown: BoardInfo = N1, *, verbose: bool = False) -> li
     stream = io.StringIO()
     write_terminal(document(diagnosed(report), shown, verbose), stream, color=False)
     return stream.getvalue().splitlines()
+
+
+@pytest.mark.parametrize(
+    ("current", "counted"),
+    [
+        (Severity.WARNING, "1 more warning: SEC003"),
+        (Severity.ERROR, "3 more warnings: "),
+    ],
+)
+def test_only_an_error_hides_that_a_standby_may_not_take_over(current, counted) -> None:
+    def reported(code, severity=Severity.WARNING, data=None):
+        at = Source(code, b"x").span(0, 1)
+        return Reported(code, "", severity, Finding(f"what {code} found", at, data=data))
+
+    findings = (
+        reported("RUN443", current),
+        reported("RUN433"),
+        reported("CLU011", data=DifferingSettings(("web",), ())),
+        reported("SEC003"),
+    )
+    text = "\n".join(lines(judged(node())._replace(findings=findings)))
+    assert f"-v shows {counted}" in text
+    for code in ("RUN433", "CLU011"):
+        assert (f"what {code} found" in text) is (current is Severity.WARNING)
 
 
 def test_a_node_is_healthy_where_all_that_matters_was_seen() -> None:
