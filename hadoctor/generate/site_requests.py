@@ -23,7 +23,7 @@ _REDIS = (
     "The file has only the password.",
     (
         *("sh", "-c"),
-        "REDISCLI_AUTH=$(cat /root/redis.pass) redis-cli -e -h $0 --user app DEL hadoctor",
+        "REDISCLI_AUTH=$(cat /root/redis.pass) redis-cli -e -h $0 --user app SET hadoctor 1 XX",
         "{address}",
     ),
 )
