@@ -11,7 +11,6 @@ from hadoctor.collect.probe.world import REQUEST_TIMEOUT
 from hadoctor.command import Command, joined, sh
 from hadoctor.diagnosis.stop import ExaminedCluster, StopAnswer, StopCommand, StopPlan
 from hadoctor.diagnosis.stop.judge import judge_stop
-from hadoctor.diagnosis.stop.requests import has_served
 from hadoctor.diagnosis.stop.standby import services_down
 from hadoctor.facts.node.readiness import Readiness
 from hadoctor.facts.node.request_targets import request_targets
@@ -113,7 +112,7 @@ def _requests(plan: StopPlan, cluster: ExaminedCluster) -> list[Command]:
     commands += (
         _curl(result)
         for result in plan.requests.of_clients
-        if result.url and has_served(result) and result.address in floating
+        if result.url and result.has_served and result.address in floating
     )
     if plan.requests.results or any(target.site_entry for target in targets):
         commands.append(sh("{}    # makes all requests", _ask_again(plan.nodes, cluster)))

@@ -46,7 +46,7 @@ class RequestJudge:
     def is_tried(self, id_: str) -> bool:
         """Returns whether the instances that would serve the clients have answered, and go on running."""
         results = self._results(id_)
-        has_passed = bool(results) and all(result and has_served(result) for result in results)
+        has_passed = bool(results) and all(result and result.has_served for result in results)
         place = self._handover.before.get(id_, ActiveNodes())
         # Pacemaker counts the change of a role among the interruptions.
         restarts = id_ in self._handover.restarted and not place.promoted
@@ -72,7 +72,7 @@ class RequestJudge:
             for result in self._results(id_):
                 if result and result.outcome is Outcome.NOT_TRIED:
                     yield f"the request for '{id_}' on {result.node}: {result.text}"
-                elif result and result.outcome is Outcome.ANSWERED and not has_served(result):
+                elif result and result.outcome is Outcome.ANSWERED and not result.has_served:
                     yield f"whether this is normal: {result.description}"
 
     def services(self, interrupted: Collection[str]) -> Iterator[str]:
@@ -83,11 +83,6 @@ class RequestJudge:
             matters = id_ in interrupted or self._addresses.get(resource.outermost.id)
             if place.nodes and (id_ in self._by_resource or (matters and _faces_clients(resource))):
                 yield id_
-
-
-def has_served(result: RequestResult) -> bool:
-    """Returns whether an answer shows a working service. A status such as 404 may be normal, or may not."""
-    return result.outcome is Outcome.ANSWERED and result.status < 400
 
 
 def _faces_clients(resource: Resource) -> bool:

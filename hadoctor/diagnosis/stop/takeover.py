@@ -23,7 +23,7 @@ from hadoctor.facts.node.readiness import Need, NeedKind, Readiness
 from hadoctor.facts.node.replication import POSTGRESQL_KINDS, ReplicaReports, Replications
 from hadoctor.facts.node.requests import RequestResult
 from hadoctor.facts.node.running_services import RunningServices
-from hadoctor.facts.node.start_obstacles import serving_obstacles, start_obstacles
+from hadoctor.facts.node.start_obstacles import serving_obstacles, start_obstacles, untried_servers
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses
@@ -111,15 +111,18 @@ class TakeoverJudge:
     ) -> ResourceChange:
         """Returns a change with what keeps running instances from serving the clients of `source`."""
         id_, active = change.resource, self.node(source).fact(Readiness)
-        obstacles = [*change.obstacles]
+        obstacles, unchecked = [*change.obstacles], [*change.unchecked]
         for name in targets:
+            unchecked += untried_servers(id_, name, active)
             unmet = serving_obstacles(
                 id_, self.node(name).fact(Readiness), active, promotes=change.action == "promote"
             )
             if obstacle := next(unmet, None):
                 why = f"{name} cannot take over '{id_}': {obstacle.need.description}"
                 obstacles.append(Objection(Risk.TAKEOVER, id_, why))
-        return change._replace(obstacles=tuple(dict.fromkeys(obstacles)))
+        return change._replace(
+            obstacles=tuple(dict.fromkeys(obstacles)), unchecked=tuple(dict.fromkeys(unchecked))
+        )
 
     def _gains_resources(self, name: str) -> bool:
         return any(
@@ -156,7 +159,7 @@ class TakeoverJudge:
                         and _is_rejected(need, id_, active or readiness)
                     ):
                         doubts.append(f"'{id_}' may not start on {name}: {need.description}")
-                    elif need.why_unchecked and (is_started or need.kind is NeedKind.SERVER):
+                    elif need.why_unchecked and is_started:
                         unchecked.append(f"the test of '{id_}' on {name}: {need.why_unchecked}")
                     elif need.problem and (is_started or need.kind is NeedKind.AGENT):
                         why = f"{name} cannot take over '{id_}': {need.description}"

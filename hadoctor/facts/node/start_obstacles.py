@@ -110,7 +110,7 @@ def serving_obstacles(
 def untried_servers(resource: str, node: str, active: Readiness | None) -> Iterator[str]:
     """Yields why it is not known whether a running instance on a node reaches the servers of the `active`
     one."""
-    for need in active.needs.get(resource, ()) if active else ():
+    for need in (active or Readiness()).needs.get(resource, ()):
         if need.kind is NeedKind.SERVER and need.why_unchecked:
             yield f"the test of '{resource}' on {node}: {need.why_unchecked}"
 
