@@ -33,9 +33,11 @@ def stranded_services(
 ) -> Iterator[Objection]:
     """Yields an objection if services are down that the nodes on standby may be able to run."""
     nodes = on_standby(cluster.state, leaving)
+    if not nodes:
+        return
     stranded = [
         service.name
-        for service in (services_down(cluster) if nodes else ())
+        for service in services_down(cluster)
         if _would_return(service, nodes, handover)
         or any(_has_only_failed_elsewhere(service, node, cluster) for node in nodes)
     ]
