@@ -145,7 +145,7 @@ def _verdict(outcome: DrillOutcome) -> Piece:
     if outcome.aborted:
         return "error", f"aborted, {node} is online again: {printable(outcome.aborted)}"
     if outcome.problems:
-        return "error", "drill failed"
+        return "error", f"drill failed: {printable(outcome.problems[0])}"
     return "good", "drill passed: the node is online again and the configuration is unchanged"
 
 

@@ -76,6 +76,8 @@ class Need(NamedTuple):
         """Returns what messages call the need, such as "the user www-data"."""
         if self.kind in (NeedKind.FILE, NeedKind.ACCESS):
             return self.name
+        if self.kind is NeedKind.AGENT and not self.name.startswith("/"):
+            return f"the unit {self.name}"
         if self.kind is NeedKind.MEMBERSHIP:
             return f"the group {self.name}"
         return f"the {self.kind.value} {self.name.removeprefix('/sys/class/net/')}"
