@@ -23,7 +23,7 @@ WITHOUT_SCHEDULER = {
     "hadoctor why nginx facts/": """
         services: nginx is down; nginx-ip runs on n2
         'nginx' is stopped…
-        the start of 'nginx' failed on n2 (not installed)
+        the start of 'nginx' failed on n2 (it logged "unknown directive "worker_conections" in …")
         the scheduler was not asked, so reasons may be missing: crm_simulate … is not installed
         …unknown directive "worker_conections" in /etc/nginx/nginx.conf:8…
         next: hadoctor diagnose facts/
