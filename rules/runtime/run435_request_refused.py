@@ -49,7 +49,7 @@ from hadoctor.thing import node, resources
 @rule(
     "RUN435",
     severity=Severity.ERROR,
-    since="0.3",
+    since="0.4",
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,

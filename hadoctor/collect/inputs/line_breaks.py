@@ -112,7 +112,7 @@ class _WrappedText:
 
     def _breaks_between_words(self, continued: Sequence[int]) -> bool:
         """Returns whether the next word would not have fitted after 80% of the continued entries, as in a
-        mail. One such break is no evidence, unless no line is longer than those of a mail."""
+        mail. One such break only counts if no line is longer than those of a mail."""
         # A list of items ends with a line of another kind, so a short item tells nothing.
         telling = [at for at in continued if self.entries[at] is LOG_LINE or self._overflows(at)]
         breaks = list(filter(self._overflows, telling))
