@@ -36,9 +36,10 @@ class PastedConfig(NamedTuple):
         subject = read_pasted(source, kind, targets, self.file)
         if isinstance(subject, Input):
             return subject
-        subject = subject._replace(
-            allows_edit=allow_no_edit, dropped=(*subject.dropped, *self.dropped)
-        )
+        subject = subject._replace(dropped=(*subject.dropped, *self.dropped))
+        # The check before an upgrade tries the edits of a whole corosync.conf on the present release.
+        if kind != CONF or self.file is None or self.file.alterations:
+            subject = subject._replace(allows_edit=allow_no_edit)
         if self.is_complete:
             return subject
         if kind == CONF:
