@@ -47,6 +47,8 @@ ONLY_COMMANDS = (
 )
 UNKNOWN_FILE = "the file was not recognised"
 MAX_FILES = 200
+MAX_MESSAGE_LINES = 100
+"""A longer text of which no reader knows any part is not taken for error messages. It may be a program."""
 _MODIFYING_COMMAND = re.compile(
     r"(?:pcs(?: -f \S+)?|crm) (?:resource|stonith|constraint|property|node|configure)"
     r" (?!status|show|config|list)\w"
@@ -166,7 +168,7 @@ def _read_file(
     parsed = with_stray_lines(paste.parts, paste.text.lines)
     if not parsed and _has_only_commands(data):
         return [Input(path, "unknown", ONLY_COMMANDS)]
-    if not parsed and is_named:
+    if not parsed and is_named and len(paste.text.lines) <= MAX_MESSAGE_LINES:
         parsed = _error_messages(path, paste.text.lines)
     parts: Sequence[ParsedPart | Input] = [part._replace(is_truncated=cut) for part in parsed]
     return parts or [Input(path, "unknown", NOTHING_RECOGNISED)]
