@@ -122,10 +122,10 @@ class ComparedSetting(NamedTuple):
     """The same with placeholders for all IP addresses, and for the names of the nodes."""
     addresses: tuple[str, ...] = ()
     """The digests of those addresses."""
+    nodes: tuple[str, ...] = ()
+    """The names of the nodes that it gives as the host of a URL, or with a port; in lower case."""
     is_tuning: bool = False
     """Whether it only affects speed, capacity or logging, and leaves room for ordinary requests."""
-    nodes: tuple[str, ...] = ()
-    """Only in the facts of release 0.3: the nodes that it names as a server."""
 
 
 @ignored_when_comparing_snapshots

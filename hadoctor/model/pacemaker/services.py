@@ -82,7 +82,7 @@ class ServiceEntry(NamedTuple):
     per_node: tuple[str, ...] = ()
     repeatable: tuple[str, ...] = ()
     backends: tuple[str, ...] = ()
-    """Unused, but still accepted in a site's file. The servers of a service are now found without it."""
+    """The settings that name a server. Only site rules read them, as footprints show the servers."""
     replication: str = ""
     attributes: tuple[str, ...] = ()
     """Patterns for the node attributes and cluster properties that the agent writes."""

@@ -46,6 +46,7 @@ class SettingDigest(NamedTuple):
     exact_digest: str
     neutral_digest: str
     addresses: tuple[str, ...]
+    nodes: tuple[str, ...]
     is_tuning: bool
 
 
@@ -61,6 +62,8 @@ def digest_settings(
     not be read. `hosts` has the names of the cluster's nodes."""
     names = "|".join(map(re.escape, sorted(hosts, key=len, reverse=True))) or "(?!)"
     host = re.compile(rf"(?i)(?<![a-z\d])(?:{names})(?![a-z\d])")
+    # A name without a scheme or a port may only be a label, as in HAProxy's `server n1 10.0.0.1`.
+    endpoint = re.compile(rf"(?i)://({names})(?![\w-])|(?<!\S)({names})(?:\.[\w.-]+)?:\d")
     results = []
     for service in services:
         files: dict[str, bool] = {}
@@ -74,9 +77,10 @@ def digest_settings(
             addresses = tuple(
                 short_digest(address.lower()) for address in IP_ADDRESS.findall(plain)
             )
+            nodes = tuple("".join(groups).lower() for groups in endpoint.findall(plain))
             exact, neutral = short_digest(plain), short_digest(general)
             digests.append(
-                SettingDigest(name, place, exact, neutral, addresses, is_tuning(name, value))
+                SettingDigest(name, place, exact, neutral, addresses, nodes, is_tuning(name, value))
             )
         unread = {path for path, is_read in files.items() if not is_read}
         unread.update(place.rpartition(":")[0] for _, _, place in lines[COMPARED_MAX:])
