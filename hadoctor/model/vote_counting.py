@@ -186,11 +186,11 @@ def _with_unknown_options(cluster: ClusterVotes, quorum: Quorum) -> Quorum:
         return quorum.unknown(
             f"the cluster has quorum without a majority of its nodes; {_ADD_CONF}"
         )
-    if 2 * quorum.votes != cluster.expected:
+    # Most clusters of two nodes have two_node, whereas few larger ones have a tie breaker.
+    if 2 * quorum.votes != cluster.expected or cluster.two_node is not None:
         return quorum
-    option = "two_node" if cluster.two_node is None else "auto_tie_breaker"
     return quorum.unknown(
-        f"{quorum.share} are enough only with {option} or a quorum device; {_ADD_CONF}"
+        f"{quorum.share} are enough only with two_node or a quorum device; {_ADD_CONF}"
     )
 
 

@@ -147,7 +147,8 @@ class TestConfiguration:
         """n4 is offline. Only corosync.conf shows whether a tie breaker would keep quorum."""
         cib = shlex.quote(str(THREE_NODES / "n4-is-offline.xml"))
         done = plan("--stop n3", cib)
-        assert (done.code, done.document["stop"]["quorum"]) == (3, None)
+        assert (done.code, done.document["stop"]["quorum"]) == (1, False)
+        assert "no quorum device or tie breaker" in done.out
         Path("four.conf").write_bytes(fake_conf(4))
         done = plan("--stop n3", f"{cib} four.conf")
         assert (done.code, done.document["stop"]["quorum"]) == (1, False)

@@ -380,4 +380,7 @@ class _StopJudge:
         yield from self.cluster.situation.assumed
         is_counted = self.votes is None and not isinstance(self.quorum, Unknown)
         if is_counted and not isinstance(self.cluster.facts.get(Corosync), Corosync):
-            yield "every node has one vote, and there is no quorum device (no corosync.conf given)"
+            yield (
+                "every node has one vote, and there is no quorum device or tie breaker"
+                " (no corosync.conf given)"
+            )
