@@ -10,6 +10,8 @@ which has the steps of `hadoctor check`.
 * `graph` says which condition leads to which, `urgency` ranks findings, and `harm` puts outages first.
 * `services` gives the first part of a report, and `next_command` the last.
 * `root_causes/` arranges the findings as root causes with their consequences.
+* `rejected_files` joins a message about a rejected file with the finding in that file.
+* `answer_from_findings` answers `hadoctor why` if there is no CIB.
 * `advice` rewrites the next step of a finding with what is known about the whole cluster, and
   `ssh_failures` names the cause that also keeps ssh from a node.
 * `history/` reconstructs past incidents from the logs. `recent_incidents` finds those of a diagnosis, and
