@@ -75,7 +75,10 @@ def test_the_answers_of_a_release_give_the_same_cluster(tmp_path: Path, home: Pa
             terminal.answer(question)
         terminal.accept()
         assert terminal.code() == 0
-    assert cluster_files(tmp_path / "shop") == cluster_files(released / "shop")
+    files = cluster_files(tmp_path / "shop")
+    # This file is new, and does nothing until it is copied to a folder of site rules.
+    assert "request = " in files.pop("services.toml")
+    assert files == cluster_files(released / "shop")
 
 
 @pytest.mark.parametrize("key", [CTRL_C, CTRL_D])
