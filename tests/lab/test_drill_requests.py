@@ -13,7 +13,6 @@ from .cluster import Cluster
 from .fixtures import lab
 from .inside import Result
 from .lab import Lab
-from .mishaps import NO_WEB_ROOT
 from .node import Node
 from .polling import until
 from .service_faults import FAULTS, Fault, Kind
@@ -36,9 +35,12 @@ REQUESTS = {
     "pgsql": _PSQL,
     "paf": _PSQL,
 }
-_RESTORE_WEB_ROOT = "mv /var/www/html.old /var/www/html"
+_SET_WEB_ROOT = "sed -i 's|root /var/www/.*;|root /var/www/{};|' /etc/nginx/sites-available/default"
+"""The folder itself must stay, as the backend of HAProxy serves it too."""
 FURTHER_FAULTS = (
-    Fault("nginx-no-web-root", Kind.LATENT, NGINX, "", NO_WEB_ROOT, _RESTORE_WEB_ROOT),
+    Fault(
+        "nginx-no-web-root", Kind.LATENT, NGINX, "", *map(_SET_WEB_ROOT.format, ("gone", "html"))
+    ),
     *(
         service_faults.BY_NAME[f"{service.name}-port-closed"]._replace(
             name=f"{service.name}-port-closed-on-standby", kind=Kind.LATENT
