@@ -63,7 +63,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import service_files
 from hadoctor.phrase import listed, quoted
 from hadoctor.rule import Findings, rule
-from hadoctor.thing import node, resources
+from hadoctor.thing import resources
 
 from ._sides import ValueGroup, cib_names, group_by_value, group_locations, minority_nodes
 
@@ -256,14 +256,14 @@ def _difference(
     return DifferingSettings(tuple(readers), names, cib_names(with_own_lines), is_tuning)
 
 
-def _severity(difference: DifferingSettings, requests: Requests) -> Severity:
+def _severity(difference: DifferingSettings, requests: Requests) -> Severity | None:
     """Returns INFO if something shows that the services work with each version of their settings."""
     has_served = bool(difference.resources) and all(
         any(_has_served(requests, resource, name) for name in group)
         for resource in difference.resources
         for group in difference.groups
     )
-    return Severity.INFO if difference.is_tuning or has_served else Severity.WARNING
+    return Severity.INFO if difference.is_tuning or has_served else None
 
 
 def _has_served(requests: Requests, resource: str, lower_name: str) -> bool:
@@ -315,6 +315,6 @@ def _settings_finding(
         fix=guided(
             f"give all nodes the correct settings; to see the line, {_show_commands(lines)}"
         ),
-        about=(*(node(peer.name) for peer in peers), *resources(resource)),
+        about=tuple(resources(resource)),
         data=difference,
     )

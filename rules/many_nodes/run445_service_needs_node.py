@@ -65,7 +65,7 @@ from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
-from hadoctor.thing import node, resources
+from hadoctor.thing import resources
 
 from ._sides import cib_names
 
@@ -119,7 +119,7 @@ def service_needs_node(peers: Peers) -> Findings:
                         "run that server on several nodes and name them all, or let the cluster move it"
                         " with a floating address"
                     ),
-                    about=(*(node(peer.name) for peer in (*uses, server)), *resources(resource.id)),
+                    about=resources(resource.id),
                     data=NeedsNode(resource.id, server.names, cib_names(uses)),
                 )
 
