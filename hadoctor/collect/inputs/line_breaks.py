@@ -118,12 +118,12 @@ class _WrappedText:
         breaks = list(filter(self._overflows, telling))
         if len(breaks) == len(telling) == 1:
             return max(self.widths) in _MAIL_WIDTHS and self._is_lone(breaks)
-        # Lines that stand for themselves may follow long entries by chance.
+        # Independent lines may follow long entries by chance.
         rests = [at for at in breaks if not _SENTENCE.match(self.lines[at + 1])]
         return bool(rests) and len(breaks) >= max(2, 0.8 * len(telling))
 
     def _is_lone(self, breaks: Sequence[int]) -> bool:
-        """Returns whether there is one break, and the line after it cannot stand for itself."""
+        """Returns whether there is one break, and the line after it is not complete on its own."""
         if len(breaks) != 1 or self.width < _MAIL_WIDTHS.start:
             return False
         rest = self.lines[breaks[0] + 1].lstrip()

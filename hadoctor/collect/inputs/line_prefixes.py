@@ -137,8 +137,8 @@ def _candidates(line: str) -> Iterator[re.Pattern[str]]:
 
 @lru_cache(maxsize=1024)
 def _patterns(shape: str) -> tuple[re.Pattern[str], ...]:
-    """Returns the patterns for the beginnings of a line whose digits are all 0. Plain words are no prefix, as
-    commands and statements begin with the same ones."""
+    """Returns the patterns for the beginnings of a line whose digits are all 0. Plain words are not a
+    prefix, as commands and statements begin with the same ones."""
     patterns = []
     for end in list(_POSSIBLE_END.finditer(shape))[:_MAX_CANDIDATES]:
         prefix = shape[: end.end()]

@@ -164,7 +164,7 @@ def _why_no_code(name: str, data: bytes) -> str:
         return unsupported.NO_CODE
     from hadoctor.syntax.yaml import YamlError, parse_documents
 
-    # YAML takes a no-break space for a letter, and fails on a later line or not at all.
+    # YAML treats a no-break space as a letter, and fails on a later line or not at all.
     if space := re.search(rb"(?m)^[ -]*(?:[\w.]+:)?\xc2\xa0", data):
         return f"line {source.line_number(space.start())}: a no-break space instead of a space"
     try:

@@ -49,7 +49,7 @@ class ResourceChange(NamedTuple):
     doubts: tuple[str, ...] = ()
     """Signs that the move may fail."""
     notes: tuple[str, ...] = ()
-    """The differences between the nodes that are no reason for a doubt."""
+    """The differences between the nodes that give no reason for doubt."""
     is_tried: bool = False
     """Whether it has answered a request there."""
 

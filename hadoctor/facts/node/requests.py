@@ -109,7 +109,7 @@ class Requests(NamedTuple):
         return frozenset(answered - refusing)
 
     def on_node(self, resource: str, node: str) -> RequestResult | None:
-        """Returns the result that stands for the instance on a node; None if it has no request. A refusal at
+        """Returns the decisive result for the instance on a node; None if it has no request. A refusal at
         one port outweighs an answer at another."""
         own = (item for item in self.results if (item.resource, item.node) == (resource, node))
         return max(own, key=lambda result: _WEIGHT[result.outcome], default=None)

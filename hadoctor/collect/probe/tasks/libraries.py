@@ -51,7 +51,7 @@ class Linker:
         return sorted({*map(os.path.dirname, libraries)} - known)
 
     def link(self, programs: Iterable[str], folders: Sequence[str]) -> Linking:
-        """Follows the needs of programs or libraries. `folders` stand for LD_LIBRARY_PATH."""
+        """Follows the needs of programs or libraries. `folders` act as LD_LIBRARY_PATH."""
         linking = Linking(set(), {})
         todo = [(path, [*folders]) for path in programs]
         resolved = set()

@@ -1,7 +1,7 @@
 """Finds the commands that a shell script calls, and the modules that a Python script imports. This module
 also runs under Python 3.6.
 
-The patterns may take another word for a command. That does no harm: a command only counts if the node that
+The patterns may mistake a word for a command. That does no harm: a command only counts if the node that
 runs the service has a program of that name."""
 
 from __future__ import annotations
