@@ -27,6 +27,26 @@ class Severity(IntEnum):
         return self.name.lower()
 
 
+class FindingKind(Enum):
+    """Whether a finding has to be corrected. Its severity says how much is at stake.
+
+    MISTAKE: the configuration cannot work as written. This fails the hook in any file.
+    ADVICE: it works as written, and may be meant."""
+
+    MISTAKE = "mistake"
+    ADVICE = "advice"
+
+    @staticmethod
+    def usual_for(severity: Severity) -> FindingKind:
+        return FindingKind.MISTAKE if severity is Severity.ERROR else FindingKind.ADVICE
+
+    def after_change(self, old: Severity, new: Severity) -> FindingKind:
+        """Returns the kind of a finding whose severity changes from `old` to `new`."""
+        if new < old:
+            return FindingKind.ADVICE
+        return FindingKind.MISTAKE if new > old and new is Severity.ERROR else self
+
+
 class Blocks(Enum):
     """The stage at which the real program fails. Each use is tested against that program.
 
@@ -164,6 +184,8 @@ class Finding(NamedTuple):
     by_exclusion: bool = False
     """Whether its cause is only what remains after others were ruled out. Such a finding never ranks above
     a measured defect of the same nodes."""
+    kind: FindingKind | None = None
+    """Overrides the kind that the rule reports. The engine fills it in: see `Rule.kind_of`."""
 
     def quoting(self, program: str, log_text: str) -> Finding:
         """Returns this finding with a program's log text appended to its message. It still counts as the
@@ -211,6 +233,16 @@ class Reported(NamedTuple):
 
     def __str__(self) -> str:
         return f"{self.code} {self.finding.message}"
+
+    @property
+    def kind(self) -> FindingKind:
+        return self.finding.kind or FindingKind.usual_for(self.severity)
+
+    def with_severity(self, severity: Severity) -> Reported:
+        """Returns the finding with another severity. If that is lower, it becomes advice; if it rises to an
+        error, it becomes a mistake."""
+        kind = self.kind.after_change(self.severity, severity)
+        return self._replace(severity=severity, finding=self.finding._replace(kind=kind))
 
     @property
     def identity(self) -> tuple[object, ...]:

@@ -15,7 +15,7 @@ from enum import Enum
 from typing import Any, NamedTuple
 
 from hadoctor.condition import Condition as Condition
-from hadoctor.finding import Finding, Severity, Unchecked
+from hadoctor.finding import Finding, FindingKind, Severity, Unchecked
 from hadoctor.finding import Reach as Reach
 
 Findings = Iterator[Finding | Unchecked]
@@ -172,6 +172,16 @@ class Rule(NamedTuple):
     excerpt or a text that may be incomplete."""
     finds: Condition = Condition.NONE
     """The defect that the rule reports, for the `explains`, `covers` and `clues` of other rules."""
+    reports: FindingKind = FindingKind.ADVICE
+    """Whether its findings are mistakes or advice. By default, errors are mistakes, and all else is advice."""
+
+    def kind_of(self, finding: Finding) -> FindingKind:
+        """Returns the kind of one of its findings. What the real program rejects is always a mistake, and a
+        finding that lowers its own severity is advice, unless it names its kind."""
+        if finding.blocks:
+            return FindingKind.MISTAKE
+        severity = finding.severity or self.severity
+        return finding.kind or self.reports.after_change(self.severity, severity)
 
     @property
     def page(self) -> str:
@@ -205,6 +215,7 @@ def rule(
     code: str,
     *,
     severity: Severity,
+    reports: FindingKind | None = None,
     since: str = "",
     explains: Selector = (),
     layer: str = "",
@@ -251,6 +262,7 @@ def rule(
             clues,
             depends_only_on if reach is None else reach,
             finds | Condition.CONF_FAULTY if code.startswith(_CONF_FAMILIES) else finds,
+            reports or FindingKind.usual_for(severity),
         )
 
     return make

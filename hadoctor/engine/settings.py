@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from hadoctor.finding import Reported, Severity, guided
+from hadoctor.finding import FindingKind, Reported, Severity, guided
 from hadoctor.thing import ThingKind
 
 USUAL_IN_A_LAB = (
@@ -80,21 +80,26 @@ class Settings(NamedTuple):
     def severity_of(self, reported: Reported) -> Severity:
         """Returns the severity that the user has set for the rule or for its group of related rules,
         otherwise that of the profile."""
-        chosen = self.severity.get(reported.code) or self.severity.get(reported.group)
+        chosen = self._chosen_severity(reported)
         if chosen or self.profile == "default":
             return chosen or reported.severity
 
         return profile_severity(self.profile, reported)
 
+    def _chosen_severity(self, reported: Reported) -> Severity | None:
+        return self.severity.get(reported.code) or self.severity.get(reported.group)
+
     def apply_to(self, reported: Reported) -> Reported:
-        """Returns the finding with its configured severity. A fix that must not be applied remains as
-        advice."""
+        """Returns the finding with its configured severity. What the user calls an error is a mistake. A fix
+        that must not be applied is still shown."""
         finding = reported.finding
         # Every code starts with the empty prefix.
         allowed = reported.within(self.fixable or ("",)) and not reported.within(self.unfixable)
         if finding.fix and not allowed:
             finding = finding._replace(fix=guided(finding.fix.title))
-        return reported._replace(severity=self.severity_of(reported), finding=finding)
+        if self._chosen_severity(reported) is Severity.ERROR:
+            finding = finding._replace(kind=FindingKind.MISTAKE)
+        return reported._replace(finding=finding).with_severity(self.severity_of(reported))
 
 
 def profile_severity(profile: str, reported: Reported) -> Severity:
