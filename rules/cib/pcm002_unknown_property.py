@@ -37,7 +37,7 @@ The options of Pacemaker 2.1.5, 2.1.10 and 3.0.2, as their daemons list them; cr
 """
 
 from hadoctor.facts.pacemaker_file import PacemakerFile
-from hadoctor.finding import Edit, Finding, Fix, Reach, Severity
+from hadoctor.finding import Edit, Finding, FindingKind, Fix, Reach, Severity
 from hadoctor.model.crm.session import KEYWORDS
 from hadoctor.model.pacemaker.edits import fix, rename
 from hadoctor.model.pacemaker.option import Place
@@ -65,7 +65,7 @@ DEFAULTS_SECTIONS = {
 command that sets it."""
 
 
-@rule("PCM002", severity=Severity.WARNING, depends_only_on=Reach.WORD)
+@rule("PCM002", severity=Severity.WARNING, reports=FindingKind.MISTAKE, depends_only_on=Reach.WORD)
 def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     target, is_rejected, unknown_count = (
         effective_target(pacemaker),

@@ -34,7 +34,7 @@ property no-quorum-policy=ignore \\
 The options of Pacemaker 2.1.5, 2.1.10 and 3.0.2, and how they read values; crm_verify.
 """
 
-from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Reach, Severity
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.option import OptionType, PacemakerOption, Place
 from hadoctor.model.pacemaker.options import definitions_in_all_releases, option
@@ -74,6 +74,7 @@ def invalid_property_value(pacemaker: Pacemaker) -> Findings:
             setting.at,
             why=f"Pacemaker uses the default{default} and only logs the error",
             severity=None if definition.type in ERROR_TYPES else Severity.WARNING,
+            kind=FindingKind.MISTAKE,
             fix=fix(f"set {setting.name}={meant}", set_value(setting.pair, "value", meant))
             if meant
             else None,

@@ -38,7 +38,7 @@ Pacemaker Explained, "Cluster Nodes"; crm_simulate.
 
 from hadoctor import thing
 from hadoctor.defect import Intent
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, FindingKind, Severity
 from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -73,6 +73,7 @@ def standby_left_on(pacemaker: Pacemaker) -> Findings:
         notes=repetition_notes([setting.at for _, setting in in_standby], "and here"),
         why="standby survives reboots: it lasts until someone ends it",
         severity=Severity.ERROR if no_node_left else None,
+        kind=FindingKind.ADVICE,
         fix=fix("end the standby", *(remove_pair(setting) for _, setting in in_standby)),
         about=tuple(thing.node(node.name) for node, _ in in_standby),
         intents=tuple(

@@ -29,7 +29,7 @@ crm_verify of Pacemaker 2.1.5, 2.1.10, 3.0.0 and 3.0.2 on CIBs with these names;
 """
 
 from hadoctor.facts.pacemaker_file import PacemakerFile
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, FindingKind, Severity
 from hadoctor.model.cib.releases import (
     SCHEMA_NAMES,
     first_release_with_schema,
@@ -56,7 +56,12 @@ def schema_version(file: PacemakerFile) -> Findings:
         )
     elif schema == "none":
         why = "Pacemaker stores invalid configuration, too, and cannot upgrade this CIB"
-        yield Finding("validation of the CIB is off: validate-with is 'none'", at, why=why)
+        yield Finding(
+            "validation of the CIB is off: validate-with is 'none'",
+            at,
+            why=why,
+            kind=FindingKind.ADVICE,
+        )
     elif schema not in SCHEMA_NAMES:
         if target.beyond:
             return  # A release newer than all known ones may have new schemas.

@@ -41,7 +41,7 @@ Pacemaker Explained, "Cluster Options"; votequorum(5): two_node, wait_for_all
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, FindingKind, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -77,6 +77,7 @@ def no_quorum_policy_ignore(pacemaker: Pacemaker, corosync: Corosync | Unknown) 
         notes=(Note(entry.span, "here"),) if entry else (),
         why="after a network split, both halves keep running and take over each other's resources",
         severity=severity,
+        kind=FindingKind.ADVICE,
         fix=fix(
             "remove no-quorum-policy while the cluster has quorum (default: stop)"
             if circumstance

@@ -28,7 +28,7 @@ property stonith-enabled=true
 Pacemaker Explained, "Cluster Options"; crm_verify -VV names the risk and exits with 0
 """
 
-from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Reach, Severity
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import boolean
@@ -36,7 +36,12 @@ from hadoctor.phrase import use_default
 from hadoctor.rule import Findings, rule
 
 
-@rule("PCM016", severity=Severity.ERROR, depends_only_on=Reach.REPORTED_STATEMENTS)
+@rule(
+    "PCM016",
+    severity=Severity.ERROR,
+    reports=FindingKind.ADVICE,
+    depends_only_on=Reach.REPORTED_STATEMENTS,
+)
 def startup_fencing_off(pacemaker: Pacemaker) -> Findings:
     setting = pacemaker.property("startup-fencing")
     if setting is None or boolean(setting.value or "") is not False:

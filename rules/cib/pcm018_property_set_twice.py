@@ -29,7 +29,7 @@ The scheduler of Pacemaker 2.1.5 and 3.0.2, asked with crm_simulate; crmsh 4.4.1
 """
 
 from hadoctor.facts.pacemaker_file import PacemakerFile
-from hadoctor.finding import Applicability, Finding, Severity
+from hadoctor.finding import Applicability, Finding, FindingKind, Severity
 from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.pacemaker.edits import fix, is_repeated_name, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -37,7 +37,7 @@ from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.rule import Findings, rule
 
 
-@rule("PCM018", severity=Severity.WARNING)
+@rule("PCM018", severity=Severity.WARNING, reports=FindingKind.MISTAKE)
 def property_set_twice(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     by_name: dict[str, list[Setting]] = {}
     for setting in pacemaker.properties.all:

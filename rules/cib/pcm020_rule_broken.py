@@ -40,11 +40,11 @@ crm_simulate of Pacemaker 2.1.5 at given times; crm_verify of 2.1.10 and 3.0.2; 
 import re
 from collections.abc import Iterator
 
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, FindingKind, Severity
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import did_you_mean, must_be
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Reach, rule
 from hadoctor.spelling import suggest
 from hadoctor.syntax.element import Element
 
@@ -81,7 +81,12 @@ NOT_A_RANGE = re.compile(r"[^0-9\s-]")
 DATE = re.compile(r"\d{4}-\d\d-\d\d(?:[ T]\d\d:\d\d(?::\d\d)?)?", re.ASCII)
 
 
-@rule("PCM020", severity=Severity.WARNING)
+@rule(
+    "PCM020",
+    severity=Severity.WARNING,
+    reports=FindingKind.MISTAKE,
+    depends_only_on=Reach.STATEMENT,
+)
 def rule_broken(pacemaker: Pacemaker) -> Findings:
     """Checks the rules of the CIB. Tested with crm_simulate of Pacemaker 2.1.5 at given times, and with
     crm_verify of 3.0.2."""

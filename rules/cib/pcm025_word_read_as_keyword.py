@@ -29,7 +29,7 @@ crmsh 4.4.1, which takes the text and stores it without the word.
 """
 
 from hadoctor.facts.pacemaker_file import PacemakerFile
-from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Reach, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
@@ -41,7 +41,12 @@ KEYWORDS = {
 """The keywords of the crm shell that begin a list of attributes, by the tag of that list in the CIB."""
 
 
-@rule("PCM025", severity=Severity.WARNING, depends_only_on=Reach.STATEMENT)
+@rule(
+    "PCM025",
+    severity=Severity.WARNING,
+    reports=FindingKind.MISTAKE,
+    depends_only_on=Reach.STATEMENT,
+)
 def word_read_as_keyword(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     if file.notation != "crm":
         return

@@ -37,11 +37,16 @@ pcs(8); pcs 0.11.5 and 0.12.0, which the tests ask.
 """
 
 from hadoctor.facts.pacemaker_file import PacemakerFile
-from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.rule import Findings, rule
+from hadoctor.finding import Finding, FindingKind, Note, Severity, guided
+from hadoctor.rule import Findings, Reach, rule
 
 
-@rule("PCM272", severity=Severity.WARNING)
+@rule(
+    "PCM272",
+    severity=Severity.WARNING,
+    reports=FindingKind.MISTAKE,
+    depends_only_on=Reach.REPORTED_STATEMENTS,
+)
 def change_undone_by_push(file: PacemakerFile) -> Findings:
     for at, push in file.undone_commands:
         yield Finding(

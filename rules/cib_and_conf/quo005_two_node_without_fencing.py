@@ -45,7 +45,7 @@ quorum {
 * Pacemaker Explained, "Fencing"
 """
 
-from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.finding import Finding, FindingKind, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, rule
@@ -54,6 +54,7 @@ from hadoctor.rule import Condition, Findings, rule
 @rule(
     "QUO005",
     severity=Severity.ERROR,
+    reports=FindingKind.ADVICE,
     finds=Condition.FENCING_OFF,
     covers=Condition.FENCING_OFF,
     # Clusters are often set up like this on purpose, so `diagnose` lists it after likely oversights.

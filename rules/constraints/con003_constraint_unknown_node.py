@@ -40,7 +40,7 @@ property stonith-enabled=true
 from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
-from hadoctor.finding import Edit, Finding, Fix, Occurrence, Severity
+from hadoctor.finding import Edit, Finding, FindingKind, Fix, Occurrence, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.edits import fix, set_value
@@ -75,6 +75,7 @@ def constraint_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) 
             ),
             why="the constraint has no effect",
             severity=Severity.INFO if only_bans and not meant else None,
+            kind=FindingKind.MISTAKE if meant else FindingKind.ADVICE,
             fix=_rename_fix(
                 meant, [set_value(referrer, key, meant) for referrer, key, _ in references]
             )

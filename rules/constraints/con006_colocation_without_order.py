@@ -43,7 +43,7 @@ property stonith-enabled=true
 * DRBD user's guide, "Integrating DRBD with Pacemaker clusters"
 """
 
-from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Reach, Severity
 from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.completeness import has_all_constraints
 from hadoctor.model.pacemaker.constraint_graphs import is_ordered_before
@@ -118,4 +118,5 @@ def colocation_without_order(pacemaker: Pacemaker) -> Findings:
             if is_apart
             else f"'{user.id}' can start before its disk is available, and fail",
             fix=fix(f"add {', and '.join(remedies)}"),
+            kind=FindingKind.MISTAKE if pacemaker.is_complete else FindingKind.ADVICE,
         )

@@ -37,7 +37,7 @@ colocation vip-with-web inf: vip webs
 * for groups: the check of the crm shell
 """
 
-from hadoctor.finding import Finding, Note, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Note, Reach, Severity
 from hadoctor.model.pacemaker.constraints import Colocation, Constraint, ConstraintMember
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -45,7 +45,12 @@ from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.rule import Findings, rule
 
 
-@rule("CON008", severity=Severity.WARNING, depends_only_on=Reach.REPORTED_STATEMENTS)
+@rule(
+    "CON008",
+    severity=Severity.WARNING,
+    reports=FindingKind.MISTAKE,
+    depends_only_on=Reach.REPORTED_STATEMENTS,
+)
 def constraint_on_member(pacemaker: Pacemaker) -> Findings:
     for constraint in pacemaker.constraints:
         for member in constraint.members():
@@ -63,6 +68,7 @@ def constraint_on_member(pacemaker: Pacemaker) -> Findings:
                     fix=fix(
                         f"use '{clone.id}'", set_value(member.element, member.attribute, clone.id)
                     ),
+                    kind=FindingKind.ADVICE if is_later else None,
                 )
             elif isinstance(constraint, Colocation) and _is_member_of_outside_group(
                 constraint, resource, pacemaker

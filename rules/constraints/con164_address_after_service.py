@@ -37,7 +37,7 @@ group service vip db
 import re
 from collections.abc import Iterator
 
-from hadoctor.finding import Finding, Note, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Note, Reach, Severity
 from hadoctor.model.pacemaker.agent_info import is_address, is_agent
 from hadoctor.model.pacemaker.constraint_graphs import is_ordered_before
 from hadoctor.model.pacemaker.edits import fix
@@ -59,7 +59,12 @@ SERVER_AGENTS = frozenset(
 )
 
 
-@rule("CON164", severity=Severity.WARNING, depends_only_on=Reach.REPORTED_STATEMENTS)
+@rule(
+    "CON164",
+    severity=Severity.WARNING,
+    reports=FindingKind.MISTAKE,
+    depends_only_on=Reach.REPORTED_STATEMENTS,
+)
 def address_after_service(pacemaker: Pacemaker) -> Findings:
     by_ip = {
         address.text: address.resource

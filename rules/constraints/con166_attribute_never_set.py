@@ -46,7 +46,7 @@ from fnmatch import fnmatchcase
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.pacemaker_file import PacemakerFile
-from hadoctor.finding import Finding, Severity, Unchecked
+from hadoctor.finding import Finding, FindingKind, Severity, Unchecked
 from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import setting_text
@@ -109,6 +109,7 @@ def attribute_never_set(pacemaker: Pacemaker, file: PacemakerFile | Unknown) -> 
             at,
             why="the condition gives the same result on every node",
             severity=Severity.INFO if is_manual_switch and not meant else None,
+            kind=FindingKind.MISTAKE if meant else FindingKind.ADVICE,
         )
 
 

@@ -36,7 +36,7 @@ group service vg fs db
 * crm_simulate of Pacemaker 2.1.5 and 3.0.0
 """
 
-from hadoctor.finding import Finding, Note, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Note, Reach, Severity
 from hadoctor.model.pacemaker.constraint_graphs import is_ordered_before
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -45,7 +45,13 @@ from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
 
-@rule("CON180", severity=Severity.WARNING, since="0.3", depends_only_on=Reach.REPORTED_STATEMENTS)
+@rule(
+    "CON180",
+    severity=Severity.WARNING,
+    reports=FindingKind.MISTAKE,
+    since="0.3",
+    depends_only_on=Reach.REPORTED_STATEMENTS,
+)
 def starts_before_its_storage(pacemaker: Pacemaker) -> Findings:
     for user, storage, path, _ in pacemaker.cached(storage_needs):
         # CON005 reports orders in both directions.

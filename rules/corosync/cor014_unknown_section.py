@@ -55,7 +55,16 @@ quorum {
 * the daemon, started, and `corosync-cmapctl`
 """
 
-from hadoctor.finding import Applicability, Edit, Finding, Fix, Occurrence, Reach, Severity
+from hadoctor.finding import (
+    Applicability,
+    Edit,
+    Finding,
+    FindingKind,
+    Fix,
+    Occurrence,
+    Reach,
+    Severity,
+)
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.options.suggestions import describe_supporting_releases, suggest_section
 from hadoctor.model.outline import TreePosition, broken_head_lines, is_known_section, outline
@@ -147,5 +156,8 @@ def _unknown_section_finding(corosync: Corosync, place: TreePosition, section: S
         at=section.head_span,
         why="corosync ignores everything in it",
         severity=Severity.ERROR if essential else None,
+        kind=FindingKind.MISTAKE
+        if essential or (not release_remark and (meant or homes))
+        else FindingKind.ADVICE,
         fix=fix,
     )

@@ -40,7 +40,7 @@ totem {
 """
 
 from hadoctor.edit import delete
-from hadoctor.finding import Applicability, Finding, Fix, Occurrence, Reach, Severity
+from hadoctor.finding import Applicability, Finding, FindingKind, Fix, Occurrence, Reach, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.invalid_values import is_secret_key
 from hadoctor.model.outline import TreePosition, is_known_section, outline
@@ -53,7 +53,12 @@ _FIRST_WINS_SECTIONS = ("logging.logger_subsys", "logging.logging_daemon")
 _REPEATABLE_KEYS = ("totem.interface.member.memberaddr", "uidgid.uid", "uidgid.gid")
 
 
-@rule("COR015", severity=Severity.WARNING, depends_only_on=Reach.REPORTED_STATEMENTS)
+@rule(
+    "COR015",
+    severity=Severity.WARNING,
+    reports=FindingKind.MISTAKE,
+    depends_only_on=Reach.REPORTED_STATEMENTS,
+)
 def duplicate_key(corosync: Corosync) -> Findings:
     # Before 3.1.10, a section inside a node ends the node.
     nesting_ends_node = corosync.target.before("3.1.10")

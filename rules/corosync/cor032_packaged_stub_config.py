@@ -50,7 +50,7 @@ totem {
 * Launchpad bug 1874719: the node `node1` in the CIB
 """
 
-from hadoctor.finding import Finding, Severity, guided
+from hadoctor.finding import Finding, FindingKind, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
 
@@ -58,6 +58,7 @@ from hadoctor.rule import Condition, Findings, rule
 @rule(
     "COR032",
     severity=Severity.ERROR,
+    reports=FindingKind.ADVICE,
     causes=Condition.NODE_ABSENT,
     explains=Condition.NODE_UNKNOWN | Condition.NODE_UNFENCEABLE,
 )

@@ -40,10 +40,10 @@ from hadoctor.model.cmap import PATH_MAX, FaultKind
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.model.line_faults import repetition_notes
 from hadoctor.phrase import REJECTED, too_long
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Reach, rule
 
 
-@rule("COR037", severity=Severity.ERROR)
+@rule("COR037", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
 def path_too_long(corosync: CorosyncFile) -> Findings:
     faults = [fault for fault in corosync.cmap.faults if fault.kind is FaultKind.PATH_TOO_LONG]
     if faults:

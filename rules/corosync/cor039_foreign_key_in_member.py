@@ -46,10 +46,10 @@ from hadoctor.model.cmap import FaultKind
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.model.line_faults import repetition_notes
 from hadoctor.phrase import REJECTED
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Reach, rule
 
 
-@rule("COR039", severity=Severity.ERROR)
+@rule("COR039", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
 def foreign_key_in_member(corosync: CorosyncFile) -> Findings:
     faults = [
         fault

@@ -38,10 +38,10 @@ from hadoctor.edit import delete
 from hadoctor.finding import Blocks, Finding, Fix, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.log_settings import logfiles
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Reach, rule
 
 
-@rule("COR041", severity=Severity.ERROR)
+@rule("COR041", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
 def empty_logfile(corosync: Corosync) -> Findings:
     for entry in logfiles(corosync):
         if not entry.text:

@@ -39,7 +39,7 @@ property stonith-enabled=true
 * Pacemaker Explained, "Fencing"; dlm_controld(8)
 """
 
-from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.finding import Finding, FindingKind, Note, Severity, guided
 from hadoctor.model.pacemaker.agent_info import is_agent, loses_data_if_run_twice
 from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -54,7 +54,13 @@ SHARED_STORAGE_AGENTS = (
 )
 
 
-@rule("FEN001", severity=Severity.ERROR, finds=Condition.FENCING_OFF, is_often_intentional=True)
+@rule(
+    "FEN001",
+    severity=Severity.ERROR,
+    reports=FindingKind.ADVICE,
+    finds=Condition.FENCING_OFF,
+    is_often_intentional=True,
+)
 def fencing_disabled(pacemaker: Pacemaker) -> Findings:
     fencing_setting = pacemaker.fencing_enabled_setting
     if fencing_setting is None or pacemaker.is_fencing_enabled is not False:

@@ -34,7 +34,7 @@ primitive fence2 stonith:fence_virsh params pcmk_host_map="node1:vm\\ 1 node2=vm
 * the fencer and cibadmin of Pacemaker 2.1.5, cibadmin of 3.0.0
 """
 
-from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Reach, Severity
 from hadoctor.model.pacemaker.edits import fix, rename, set_value
 from hadoctor.model.pacemaker.fence_parameters import (
     LINE_BREAK,
@@ -78,6 +78,7 @@ def host_map_syntax(pacemaker: Pacemaker) -> Findings:
                 delay_base.at,
                 why="the fencer does not wait",
                 severity=Severity.WARNING,
+                kind=FindingKind.MISTAKE,
             )
 
 
@@ -128,6 +129,7 @@ def _check_host_map(device: FenceDevice) -> Findings:
                 setting.at,
                 why="the fencer uses the last one; for several ports, write node:1,2",
                 severity=Severity.WARNING,
+                kind=FindingKind.MISTAKE,
             )
             ports[node.lower()] = port
 

@@ -44,7 +44,7 @@ daemons/fenced/pacemaker-fenced.c and fenced_commands.c of Pacemaker 2.1.5
 
 from hadoctor.defect import Intent, KeptFromRunning
 from hadoctor.facts import Unknown
-from hadoctor.finding import Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, FindingKind, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.fencing_coverage import unusable_devices
@@ -84,6 +84,7 @@ def fence_devices_unusable(pacemaker: Pacemaker, corosync: Corosync | Unknown) -
             # This data tells repairs that the resource is not broken, but only prevented from running.
             data=KeptFromRunning(),
             intents=(Intent(role.pair.id, f"'{device.id}' stopped"),) if role else (),
+            kind=FindingKind.ADVICE if role else None,
         )
 
 

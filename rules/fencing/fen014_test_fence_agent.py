@@ -30,7 +30,7 @@ fencing_topology a: dump fence b: dump fence
 * the descriptions of the agents, cluster-glue and fence-agents
 """
 
-from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Reach, Severity
 from hadoctor.model.pacemaker.fencing import KDUMP_AGENT, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.watchdog_fencing import watchdog_timeout
@@ -49,7 +49,12 @@ UNRELIABLE_AGENTS = {
 }
 
 
-@rule("FEN014", severity=Severity.ERROR, depends_only_on=Reach.REPORTED_STATEMENTS)
+@rule(
+    "FEN014",
+    severity=Severity.ERROR,
+    reports=FindingKind.ADVICE,
+    depends_only_on=Reach.REPORTED_STATEMENTS,
+)
 def test_fence_agent(pacemaker: Pacemaker) -> Findings:
     devices = fence_devices(pacemaker)
     for device in devices:

@@ -40,7 +40,7 @@ property stonith-enabled=true
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.finding import Finding, Severity, guided
+from hadoctor.finding import Finding, FindingKind, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.fencing import KDUMP_AGENT, fence_devices
 from hadoctor.model.pacemaker.node_names import NodeNames
@@ -77,6 +77,7 @@ def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findi
                 why="the level is never used",
                 fix=guided("name the node as the cluster does, or delete the level"),
                 severity=Severity.WARNING if meant else Severity.INFO,
+                kind=FindingKind.MISTAKE if meant else FindingKind.ADVICE,
             )
         index = level.get("index") or ""
         # Only nine digits are converted, as `int` rejects a huge text. Nine are far above the maximum.

@@ -31,12 +31,17 @@ property stonith-enabled=true no-quorum-policy=stop
 Pacemaker Explained, "Fencing" and "Cluster Options"; votequorum(5): two_node
 """
 
-from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.finding import Finding, FindingKind, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("FEN027", severity=Severity.ERROR, covers=Condition.FENCING_OFF | Condition.QUORUM_IGNORED)
+@rule(
+    "FEN027",
+    severity=Severity.ERROR,
+    reports=FindingKind.ADVICE,
+    covers=Condition.FENCING_OFF | Condition.QUORUM_IGNORED,
+)
 def no_fencing_and_no_quorum(pacemaker: Pacemaker) -> Findings:
     fencing_setting, policy = (
         pacemaker.fencing_enabled_setting,

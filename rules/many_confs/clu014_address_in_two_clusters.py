@@ -77,7 +77,7 @@ nodelist {
 """
 
 from hadoctor.facts.conf_fleet import Fleet
-from hadoctor.finding import Finding, Occurrence, Severity
+from hadoctor.finding import Finding, FindingKind, Occurrence, Severity
 from hadoctor.model.address_claims import node_addresses
 from hadoctor.model.address_clashes import AddressClash, find_clashes, is_globally_unique
 from hadoctor.model.clusters import Cluster
@@ -130,4 +130,5 @@ def address_in_two_clusters(fleet: Fleet) -> Findings:
             ),
             why="a host belongs to only one cluster",
             severity=Severity.ERROR if same_port and certain else Severity.WARNING,
+            kind=FindingKind.ADVICE,
         )

@@ -52,7 +52,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.hosts_file import Hosts
 from hadoctor.facts.node.name_resolution import Answer, Names
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Fix, Note, Severity, Unchecked, guided
+from hadoctor.finding import Finding, FindingKind, Fix, Note, Severity, Unchecked, guided
 from hadoctor.model.address import HostName, IpLiteral, parse
 from hadoctor.model.address_uses import address_uses
 from hadoctor.model.corosync import Corosync
@@ -105,6 +105,7 @@ def unresolvable_address(
                 why="corosync can start only if the name resolves",
                 fix=_hosts_advice(text),
                 data=WrongHosts((text,)),
+                kind=FindingKind.ADVICE,
             )
         # Text with `%` is an IPv6 address with a zone, such as `fe80::1%eth0`, not a host name.
         if "%" in text:

@@ -36,7 +36,7 @@ from collections.abc import Iterator
 
 from hadoctor.defect import ShortStopTimeout
 from hadoctor.facts.understood import Understood
-from hadoctor.finding import Finding, Occurrence, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Occurrence, Reach, Severity
 from hadoctor.model.pacemaker.completeness import is_complete_configuration
 from hadoctor.model.pacemaker.edits import fix, set_timeouts
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -63,6 +63,7 @@ WHY = "a slow stop counts as failed: the node is fenced, or without fencing the 
 @rule(
     "OPS002",
     severity=Severity.ERROR,
+    reports=FindingKind.ADVICE,
     finds=Condition.OPTION_MISSING,
     depends_only_on=Reach.STATEMENT,
 )

@@ -29,7 +29,7 @@ primitive app Dummy op monitor interval=20 timeout=40 on-fail=fence
 * crm_simulate of Pacemaker 2.1.5 and 3.0.0
 """
 
-from hadoctor.finding import Finding, Occurrence, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Occurrence, Reach, Severity
 from hadoctor.model.pacemaker import options
 from hadoctor.model.pacemaker.agent_history import accepts_parameter
 from hadoctor.model.pacemaker.edits import fix, rename
@@ -45,7 +45,11 @@ from hadoctor.thing import resources
 
 
 @rule(
-    "OPS160", severity=Severity.WARNING, covers=Condition.OPTION_MISSING, depends_only_on=Reach.WORD
+    "OPS160",
+    severity=Severity.WARNING,
+    reports=FindingKind.MISTAKE,
+    covers=Condition.OPTION_MISSING,
+    depends_only_on=Reach.WORD,
 )
 def misspelt_operation_attribute(pacemaker: PacemakerResources) -> Findings:
     # For each pair of a misspelt and a correct name, the settings that have it, with their resources.

@@ -54,10 +54,10 @@ quorum {
 from hadoctor.edit import delete
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Reach, rule
 
 
-@rule("QUO003", severity=Severity.ERROR)
+@rule("QUO003", severity=Severity.ERROR, depends_only_on=Reach.REPORTED_STATEMENTS)
 def two_node_with_qdevice(corosync: Corosync) -> Findings:
     votes = corosync.votes
     two_node, model = corosync.entry("quorum.two_node"), corosync.entry("quorum.device.model")

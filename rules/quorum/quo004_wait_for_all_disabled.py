@@ -38,13 +38,13 @@ quorum {
 * the daemon: with both lines the first of two nodes is quorate alone
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Applicability, Finding, FindingKind, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.key_edits import remove_keys
 from hadoctor.rule import Findings, rule
 
 
-@rule("QUO004", severity=Severity.ERROR)
+@rule("QUO004", severity=Severity.ERROR, reports=FindingKind.ADVICE)
 def wait_for_all_disabled(corosync: Corosync) -> Findings:
     votes = corosync.votes
     two_node, wait_for_all = (

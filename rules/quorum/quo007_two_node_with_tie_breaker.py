@@ -41,10 +41,10 @@ quorum {
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.key_edits import remove_keys
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Reach, rule
 
 
-@rule("QUO007", severity=Severity.ERROR)
+@rule("QUO007", severity=Severity.ERROR, depends_only_on=Reach.REPORTED_STATEMENTS)
 def two_node_with_tie_breaker(corosync: Corosync) -> Findings:
     votes = corosync.votes
     two_node, breaker = corosync.entry("quorum.two_node"), corosync.entry("quorum.auto_tie_breaker")

@@ -42,7 +42,7 @@ quorum {
 * the daemon, started
 """
 
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
+from hadoctor.finding import Applicability, Blocks, Finding, FindingKind, Fix, Note, Severity
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.key_edits import set_key
@@ -51,7 +51,7 @@ from hadoctor.phrase import must_be
 from hadoctor.rule import Findings, rule
 
 
-@rule("QUO011", severity=Severity.WARNING)
+@rule("QUO011", severity=Severity.WARNING, reports=FindingKind.MISTAKE)
 def tie_breaker_misuse(corosync: Corosync) -> Findings:
     votes = corosync.votes
     breaker = corosync.entry("quorum.auto_tie_breaker")
@@ -81,6 +81,7 @@ def tie_breaker_misuse(corosync: Corosync) -> Findings:
             "auto_tie_breaker_node is set, but auto_tie_breaker is off",
             at=breaker_node.span,
             why="corosync ignores auto_tie_breaker_node",
+            kind=FindingKind.ADVICE,
         )
 
 

@@ -39,7 +39,7 @@ quorum {
 * the daemon: `Last Man Standing feature is supported only when all cluster nodes votes are set to 1`
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Occurrence, Severity
+from hadoctor.finding import Applicability, Finding, FindingKind, Fix, Occurrence, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.key_edits import remove_keys, set_key
 from hadoctor.rule import Findings, rule
@@ -73,6 +73,7 @@ def last_man_standing_misuse(corosync: Corosync) -> Findings:
                 Occurrence(entry.span, f"{entry.text} votes") for entry in multiple_votes[:3]
             ),
             why="corosync turns it off when it sees a node with more than one vote",
+            kind=FindingKind.MISTAKE,
         )
     # With a tie breaker and an odd number of votes, this is worse. QUO011 reports it.
     if not votes.wait_for_all and not votes.tie_breaker_dropped and not multiple_votes:

@@ -53,7 +53,7 @@ quorum {
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.key_edits import remove_keys
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Reach, rule
 
 INCOMPATIBLE_OPTIONS = {
     "last_man_standing": "last_man_standing_window",
@@ -63,7 +63,7 @@ INCOMPATIBLE_OPTIONS = {
 """The options that exclude a quorum device, each with a related key that the fix removes too."""
 
 
-@rule("QUO013", severity=Severity.ERROR)
+@rule("QUO013", severity=Severity.ERROR, depends_only_on=Reach.REPORTED_STATEMENTS)
 def qdevice_incompatible_option(corosync: Corosync) -> Findings:
     votes, model = corosync.votes, corosync.entry("quorum.device.model")
     if not votes.uses_votequorum or not votes.device or model is None:

@@ -30,7 +30,7 @@ primitive own ocf:site:proxy params prefix=24
 * of fence agents and others only one release is known: there only what is nearly another name is reported
 """
 
-from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Reach, Severity
 from hadoctor.model.pacemaker import agent_history
 from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.edits import fix, rename
@@ -45,7 +45,7 @@ INTERNAL_PREFIXES = ("CRM_meta_", "OCF_", "trace_", "$")
 """Parameters with these prefixes are not expected in the meta-data of an agent."""
 
 
-@rule("RES003", severity=Severity.WARNING, depends_only_on=Reach.WORD)
+@rule("RES003", severity=Severity.WARNING, reports=FindingKind.MISTAKE, depends_only_on=Reach.WORD)
 def unknown_parameter(pacemaker: PacemakerResources) -> Findings:
     for resource, setting in configured_parameters(pacemaker.primitives):
         agent = agent_metadata(resource)

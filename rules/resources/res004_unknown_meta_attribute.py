@@ -33,7 +33,7 @@ clone c web meta clone-max=2 allow-unhealthy-nodes=true priority=5
 
 from collections.abc import Iterator
 
-from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Reach, Severity
 from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.pacemaker import options, values
 from hadoctor.model.pacemaker.agent_history import accepts_parameter
@@ -64,7 +64,7 @@ OwnedSetting = tuple[Resource | None, Setting]
 """A resource, or None for rsc_defaults, and its setting."""
 
 
-@rule("RES004", severity=Severity.WARNING, depends_only_on=Reach.WORD)
+@rule("RES004", severity=Severity.WARNING, reports=FindingKind.MISTAKE, depends_only_on=Reach.WORD)
 def unknown_meta_attribute(pacemaker: PacemakerResources) -> Findings:
     seen: set[int] = set()
     # The unknown attributes, by the kind of resource, their name, and the name that was probably meant.

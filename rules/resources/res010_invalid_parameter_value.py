@@ -30,7 +30,7 @@ primitive f stonith:fence_ipmilan params ip=10.0.0.1 privlvl=operator lanplus=1
 * the agents of resource-agents 4.12 (what they refuse) and the choices in the meta-data of fence-agents 4.12
 """
 
-from hadoctor.finding import Finding, Fix, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Fix, Reach, Severity
 from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.agents import Agent
 from hadoctor.model.pacemaker.edits import fix, set_value
@@ -126,6 +126,7 @@ def _check_value(agent: Agent, resource: Resource, setting: Setting, value: str)
             setting.at,
             why="for the agent, everything except yes, true, on and 1 means no",
             severity=Severity.WARNING,
+            kind=FindingKind.MISTAKE,
             fix=_set_value_fix(setting, "true"),
         )
     return None

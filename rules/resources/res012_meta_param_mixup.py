@@ -34,7 +34,7 @@ clone c web meta clone-max=2
 
 from collections.abc import Iterator
 
-from hadoctor.finding import Edit, Finding, Reach, Severity
+from hadoctor.finding import Edit, Finding, FindingKind, Reach, Severity
 from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.pacemaker import options
 from hadoctor.model.pacemaker.agent_history import accepts_parameter, has_complete_history
@@ -58,7 +58,7 @@ Misplaced = tuple[Setting, str, str, str]
 """A setting, its correct name, the list that it is in, and the list where it belongs."""
 
 
-@rule("RES012", severity=Severity.WARNING, depends_only_on=Reach.WORD)
+@rule("RES012", severity=Severity.WARNING, reports=FindingKind.MISTAKE, depends_only_on=Reach.WORD)
 def meta_param_mixup(pacemaker: PacemakerResources) -> Findings:
     seen: set[int] = set()
     for resource in pacemaker.resources.values():

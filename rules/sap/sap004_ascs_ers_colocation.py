@@ -37,7 +37,7 @@ order ascs-first Optional: ascs:start ers:stop symmetrical=false
 * crm_simulate of Pacemaker 2.1.5 and 3.0.0
 """
 
-from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Reach, Severity
 from hadoctor.model.pacemaker.completeness import has_all_constraints
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.edits import fix, set_value
@@ -70,10 +70,13 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
                 ers.outermost.id_at,
                 why=WHY_TOGETHER,
                 fix=fix("give each its own group"),
+                kind=FindingKind.MISTAKE,
             )
         elif not pairs and pacemaker.cached(ColocatedResources).roles(ascs, ers):
             message = f"{pair_text} never separate: a chain of colocations keeps them together"
-            yield Finding(message, ers.id_at, why=WHY_TOGETHER, fix=colocation_fix)
+            yield Finding(
+                message, ers.id_at, why=WHY_TOGETHER, fix=colocation_fix, kind=FindingKind.MISTAKE
+            )
         elif (
             not pairs
             and has_all_constraints(pacemaker)
@@ -98,6 +101,7 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
                     at,
                     why=why,
                     fix=score_fix,
+                    kind=FindingKind.MISTAKE if len(pacemaker.members) < 3 else FindingKind.ADVICE,
                 )
             elif pair.score >= 0:
                 yield Finding(
@@ -105,6 +109,7 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
                     at,
                     why=WHY_TOGETHER,
                     fix=score_fix,
+                    kind=FindingKind.MISTAKE,
                 )
             elif (
                 pair.follower.outermost is ascs.outermost

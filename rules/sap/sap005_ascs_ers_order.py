@@ -37,7 +37,7 @@ order ascs-first Optional: ascs:start ers:stop symmetrical=false
 """
 
 from hadoctor.facts.understood import Understood
-from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Reach, Severity
 from hadoctor.model.pacemaker.completeness import has_all_constraints
 from hadoctor.model.pacemaker.constraints import Order
 from hadoctor.model.pacemaker.edits import add_attribute, fix, set_value
@@ -70,6 +70,7 @@ def ascs_ers_order(pacemaker: Pacemaker, understood: Understood) -> Findings:
                     order.id_at,
                     why="when both have to swap nodes, each waits for the other",
                     fix=fix("set symmetrical=false", edit),
+                    kind=FindingKind.MISTAKE,
                 )
         if (
             not correct_orders

@@ -44,7 +44,7 @@ quorum {
 """
 
 from hadoctor.edit import set_value
-from hadoctor.finding import Applicability, Finding, Fix, Reach, Severity
+from hadoctor.finding import Applicability, Finding, FindingKind, Fix, Reach, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import must_be
 from hadoctor.rule import Findings, rule
@@ -83,4 +83,5 @@ def secauth_dialect(corosync: Corosync) -> Findings:
         fix=fix
         if as_intended or (corosync.transport == "knet" and not any(crypto_entries))
         else None,
+        kind=FindingKind.ADVICE if as_intended else None,
     )

@@ -41,14 +41,14 @@ totem {
 * the daemon, started; corosync-cmapctl
 """
 
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
+from hadoctor.finding import Applicability, Blocks, Finding, FindingKind, Fix, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.key_edits import remove_keys
 from hadoctor.phrase import use_default
 from hadoctor.rule import Findings, rule
 
 
-@rule("TOT025", severity=Severity.WARNING)
+@rule("TOT025", severity=Severity.WARNING, reports=FindingKind.MISTAKE)
 def pong_count_overflow(corosync: Corosync) -> Findings:
     if corosync.transport != "knet":
         return

@@ -40,7 +40,7 @@ property stonith-enabled=true
 * crm_simulate of 2.1.5: a comparison with an attribute that is not set is false
 """
 
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, FindingKind, Note, Severity
 from hadoctor.model.pacemaker.node_attributes import (
     attribute_readers,
     members_placed_by,
@@ -88,4 +88,5 @@ def connectivity_never_measured(pacemaker: Pacemaker) -> Findings:
             else "the attribute is never defined, so the rule is never true",
             about=resources(*(member.name for member in members)),
             causes=Condition.RESOURCE_STOPPED if stops_resources else Condition.NONE,
+            kind=FindingKind.MISTAKE if other_name else FindingKind.ADVICE,
         )

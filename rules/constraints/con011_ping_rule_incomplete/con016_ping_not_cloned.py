@@ -38,7 +38,7 @@ property stonith-enabled=true
 * Pacemaker Explained, "Moving Resources Due to Connectivity Changes"
 """
 
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, FindingKind, Note, Severity
 from hadoctor.model.pacemaker.node_attributes import (
     attribute_readers,
     members_placed_by,
@@ -49,7 +49,12 @@ from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 
-@rule("CON016", severity=Severity.WARNING, may_cause=Condition.RESOURCE_DOWN)
+@rule(
+    "CON016",
+    severity=Severity.WARNING,
+    reports=FindingKind.MISTAKE,
+    may_cause=Condition.RESOURCE_DOWN,
+)
 def ping_not_cloned(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.is_complete:
         return

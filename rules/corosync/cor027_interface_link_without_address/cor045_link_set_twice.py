@@ -50,11 +50,11 @@ totem {
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Reach, rule
 from hadoctor.syntax.corosync_tree import Section
 
 
-@rule("COR045", severity=Severity.ERROR)
+@rule("COR045", severity=Severity.ERROR, depends_only_on=Reach.REPORTED_STATEMENTS)
 def link_set_twice(corosync: Corosync) -> Findings:
     key = "ringnumber" if corosync.target.before("3.0") else "linknumber"
     first_entries: dict[str, Entry] = {}

@@ -43,7 +43,7 @@ SBD_PACEMAKER=yes
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.input_facts import SbdFile
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, FindingKind, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -54,7 +54,12 @@ from . import sbd_devices
 
 # `corosync` is not used. The rule requests corosync.conf only because the SBD settings are often read from
 # the same folder.
-@rule("FEN038", severity=Severity.ERROR, advice="set SBD_PACEMAKER=yes on all nodes")
+@rule(
+    "FEN038",
+    severity=Severity.ERROR,
+    reports=FindingKind.ADVICE,
+    advice="set SBD_PACEMAKER=yes on all nodes",
+)
 def sbd_ignores_pacemaker(
     pacemaker: Pacemaker, corosync: Corosync | Unknown, settings: SbdFile
 ) -> Findings:

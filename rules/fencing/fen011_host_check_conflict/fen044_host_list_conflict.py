@@ -29,14 +29,14 @@ primitive fence stonith:fence_virsh params pcmk_host_list="a b" op monitor inter
 * the meta-data of the agents, fence-agents 4.12
 """
 
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, FindingKind, Severity
 from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.fencing import FenceDevice, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Reach, rule
 
 
-@rule("FEN044", severity=Severity.WARNING)
+@rule("FEN044", severity=Severity.WARNING, depends_only_on=Reach.STATEMENT)
 def host_list_conflict(pacemaker: Pacemaker) -> Findings:
     for device in fence_devices(pacemaker):
         yield from _check_device(device)
@@ -67,4 +67,5 @@ def _check_device(device: FenceDevice) -> Findings:
                 f" {device.type} does not have",
                 check.at,
                 why="the fencer cannot find out which nodes the device can fence",
+                kind=FindingKind.MISTAKE,
             )

@@ -28,13 +28,18 @@ primitive fence stonith:fence_apc params ip=10.0.1.1 pcmk_host_map="a:3;b:4"
 * the meta-data of the agents, fence-agents 4.12
 """
 
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, FindingKind, Severity
 from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Reach, rule
 
 
-@rule("FEN045", severity=Severity.WARNING)
+@rule(
+    "FEN045",
+    severity=Severity.WARNING,
+    reports=FindingKind.MISTAKE,
+    depends_only_on=Reach.STATEMENT,
+)
 def host_map_incomplete(pacemaker: Pacemaker) -> Findings:
     for device in fence_devices(pacemaker):
         ports, setting = device.host_map.ports, device.param("pcmk_host_map")

@@ -28,7 +28,7 @@ property stonith-enabled=true
 * lib/pengine of Pacemaker 2.1.5; 3.0.2 has the same
 """
 
-from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Reach, Severity
 from hadoctor.model.pacemaker.agent_info import loses_data_if_run_twice
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.sampling import PacemakerResources
@@ -53,7 +53,11 @@ WHY_HIDDEN_STOP = (
 # The rule `covers` itself: the report lists related findings of this rule under one of them, instead of
 # separately.
 @rule(
-    "OPS013", severity=Severity.ERROR, covers=("OPS013",), depends_only_on=Reach.REPORTED_STATEMENTS
+    "OPS013",
+    severity=Severity.ERROR,
+    reports=FindingKind.ADVICE,
+    covers=("OPS013",),
+    depends_only_on=Reach.REPORTED_STATEMENTS,
 )
 def failure_ignored(pacemaker: PacemakerResources) -> Findings:
     default = pacemaker.op_defaults.get("on-fail")

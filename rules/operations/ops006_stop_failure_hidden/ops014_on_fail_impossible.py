@@ -29,7 +29,7 @@ property stonith-enabled=true
 * lib/pengine of Pacemaker 2.1.5; 3.0.2 has the same
 """
 
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, FindingKind, Severity
 from hadoctor.model.pacemaker.configured_operations import ConfiguredOperation
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -43,7 +43,7 @@ from . import operations_with_on_fail, remove_on_fail
 INVALID_FOR_STOP = ("standby", "demote", "stop")
 
 
-@rule("OPS014", severity=Severity.WARNING)
+@rule("OPS014", severity=Severity.WARNING, reports=FindingKind.MISTAKE)
 def on_fail_impossible(pacemaker: PacemakerResources) -> Findings:
     for resource, operation, text in operations_with_on_fail(pacemaker):
         value, name = text.lower(), operation.name

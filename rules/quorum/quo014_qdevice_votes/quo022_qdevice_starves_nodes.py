@@ -51,12 +51,12 @@ quorum {
 
 from hadoctor.finding import Blocks, Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Reach, rule
 
 from . import read_qdevice
 
 
-@rule("QUO022", severity=Severity.ERROR)
+@rule("QUO022", severity=Severity.ERROR, depends_only_on=Reach.REPORTED_STATEMENTS)
 def qdevice_starves_nodes(corosync: Corosync) -> Findings:
     qdevice = read_qdevice(corosync)
     if qdevice is None or not qdevice.starves_nodes or qdevice.expected is None:

@@ -30,7 +30,7 @@ clone c web meta clone-node-max=1
 * crm_simulate of Pacemaker 2.1.5 and 3.0.2
 """
 
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, FindingKind, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.edits import fix, remove_pair
@@ -61,4 +61,5 @@ def several_instances_not_unique(pacemaker: Pacemaker) -> Findings:
             per_node.at,
             why=why,
             fix=None if unique is None else fix(f"remove {per_node.name}", remove_pair(per_node)),
+            kind=FindingKind.MISTAKE if unique is False else FindingKind.ADVICE,
         )

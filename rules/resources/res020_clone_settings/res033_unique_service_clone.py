@@ -29,15 +29,20 @@ clone c web
 * crm_verify of Pacemaker 2.1.5 and 3.0.2
 """
 
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, FindingKind, Severity
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Reach, rule
 
 from . import clones, is_unique
 
 
-@rule("RES033", severity=Severity.WARNING)
+@rule(
+    "RES033",
+    severity=Severity.WARNING,
+    reports=FindingKind.MISTAKE,
+    depends_only_on=Reach.REPORTED_STATEMENTS,
+)
 def unique_service_clone(pacemaker: Pacemaker) -> Findings:
     for clone in clones(pacemaker):
         setting = clone.meta("globally-unique")

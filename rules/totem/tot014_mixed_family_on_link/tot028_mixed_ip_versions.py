@@ -56,10 +56,10 @@ nodelist {
 from hadoctor.finding import Blocks, Finding, Note, Severity, guided
 from hadoctor.model.address import IpLiteral
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Reach, rule
 
 
-@rule("TOT028", severity=Severity.ERROR)
+@rule("TOT028", severity=Severity.ERROR, depends_only_on=Reach.REPORTED_STATEMENTS)
 def mixed_ip_versions(corosync: Corosync) -> Findings:
     if not corosync.target.since("3.0"):
         return
