@@ -178,7 +178,8 @@ class Finding(NamedTuple):
     """The part of the message that is the same on all nodes, if the message also has a node-specific part
     such as a duration or a log line."""
     reach: Reach = Reach.FILE
-    """A copy of `Rule.reach`, set by the engine."""
+    """Set if this finding depends on less than the others of its rule. The engine narrows it to
+    `Rule.reach`."""
     intents: tuple[Intent, ...] = ()
     """The states that a person may have set on purpose. A diagnosis adds who set them, and when."""
     by_exclusion: bool = False

@@ -140,7 +140,7 @@ class RuleRunner:
     def _reported(self, rule: Rule, finding: Finding) -> Reported:
         severity = finding.severity or rule.severity
         finding = self.at_original_place(
-            finding._replace(reach=rule.reach, kind=rule.kind_of(finding)),
+            finding._replace(reach=min(finding.reach, rule.reach), kind=rule.kind_of(finding)),
             derived=self._has_derived_texts,
         )
         return self.settings.apply_to(

@@ -5,7 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Occurrence, Severity
+from hadoctor.finding import (
+    Applicability,
+    Blocks,
+    Edit,
+    Finding,
+    FindingKind,
+    Fix,
+    Note,
+    Occurrence,
+    Severity,
+)
 from hadoctor.source import Span
 from hadoctor.thing import Thing
 
@@ -40,6 +50,7 @@ class LineFault(NamedTuple):
     why: str = ""
     about: tuple[Thing, ...] = ()
     """The nodes, links or other things that the fault concerns."""
+    finding_kind: FindingKind | None = None
 
     @property
     def edits(self) -> tuple[Edit, ...]:
@@ -71,6 +82,7 @@ def merge_faults(faults: Iterable[LineFault]) -> Iterator[Finding]:
             blocks=next((fault.blocks for fault in group if fault.blocks), None),
             severity=first_fault.severity,
             about=first_fault.about,
+            kind=first_fault.finding_kind,
             fix=Fix(
                 title,
                 edits,

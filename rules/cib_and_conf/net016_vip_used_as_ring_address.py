@@ -64,7 +64,7 @@ from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import LinkMember
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Reach, rule
 
 ADDRESS_PARAMETERS = {
     "ocf:heartbeat:IPaddr": "ip",
@@ -80,6 +80,7 @@ ADDRESS_PARAMETERS = {
     "NET016",
     severity=Severity.ERROR,
     explains=Condition.PEER_ADDRESS_HERE | Condition.LINK_ADDRESS_MISSING,
+    depends_only_on=Reach.REPORTED_STATEMENTS,
 )
 def vip_used_as_ring_address(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
     rings: dict[object, LinkMember] = {

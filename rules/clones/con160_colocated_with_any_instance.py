@@ -36,7 +36,8 @@ colocation with-primary inf: vip ags:Promoted
 """
 
 from hadoctor.facts.understood import Understood
-from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Reach, Severity
+from hadoctor.model.pacemaker.constraint_graphs import waits_for_promotion
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.node_attributes import placed_by_service_state
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -45,6 +46,7 @@ from hadoctor.model.pacemaker.resource_pairs import (
     colocation_pairs,
     has_one_primary,
 )
+from hadoctor.model.pacemaker.storage import needs_storage
 from hadoctor.rule import Findings, rule
 
 
@@ -64,9 +66,13 @@ def colocated_with_any_instance(pacemaker: Pacemaker, understood: Understood) ->
         roles = pacemaker.cached(ColocatedResources).roles(follower, clone)
         if any(roles) or follower.outermost.id in pacemaker.cached(placed_by_service_state):
             continue
+        needs_primary = needs_storage(pacemaker, follower, clone) or waits_for_promotion(
+            pacemaker, follower, clone
+        )
         yield Finding(
             f"'{follower.id}' is colocated with any instance of '{clone.id}', not with the promoted one",
             pair.leader_member.at,
             why="it can run on a secondary, and does not follow a takeover",
             fix=fix(f"use the role Promoted for '{pair.leader.id}'"),
+            kind=FindingKind.MISTAKE if needs_primary else FindingKind.ADVICE,
         )

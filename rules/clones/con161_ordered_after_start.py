@@ -41,7 +41,7 @@ order primary-first Mandatory: ags:promote vip:start
 from collections.abc import Iterator
 
 from hadoctor.facts.understood import Understood
-from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Reach, Severity
 from hadoctor.model.pacemaker.agent_info import is_address, is_agent
 from hadoctor.model.pacemaker.completeness import has_all_constraints
 from hadoctor.model.pacemaker.constraint_graphs import (
@@ -57,7 +57,7 @@ from hadoctor.model.pacemaker.resource_pairs import (
     order_pairs,
 )
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.storage import DRBD_AGENT, storage_needs
+from hadoctor.model.pacemaker.storage import DRBD_AGENT, needs_storage, storage_needs
 from hadoctor.model.pacemaker.values import INFINITY
 from hadoctor.rule import Findings, rule
 
@@ -99,6 +99,9 @@ def _check_orders_after_start(pacemaker: Pacemaker, understood: Understood) -> I
                 pair.leader_member.at,
                 why="it can start before there is a primary on its node",
                 fix=fix(f"promote '{clone.id}', then start '{follower.id}'", edit),
+                kind=FindingKind.MISTAKE
+                if needs_storage(pacemaker, follower, clone)
+                else FindingKind.ADVICE,
             )
 
 

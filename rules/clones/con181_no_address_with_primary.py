@@ -37,9 +37,10 @@ property stonith-enabled=true
 * crm_simulate of Pacemaker 2.1.5 and 3.0.0
 """
 
-from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Reach, Severity
 from hadoctor.model.pacemaker.agent_info import is_address, is_agent
 from hadoctor.model.pacemaker.completeness import has_all_constraints
+from hadoctor.model.pacemaker.constraints import Order
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.node_attributes import placed_by_service_state
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -72,12 +73,15 @@ def no_address_with_primary(pacemaker: Pacemaker) -> Findings:
             or pacemaker.cached(ColocatedResources).roles(address, clone) - {"unpromoted"}
             for address in addresses
         ):
+            # A colocation with a secondary is a choice; an order alone places nothing.
+            is_forgotten = pacemaker.is_complete and isinstance(pair.constraint, Order)
             yield Finding(
                 f"'{pair.follower.id}' does not run with the promoted instance of '{clone.id}',"
                 " nor does any other address",
                 pair.constraint.span,
                 why="clients can reach a secondary, which is not writable",
                 fix=fix(f"colocate '{pair.follower.id}' with the role Promoted of '{clone.id}'"),
+                kind=FindingKind.MISTAKE if is_forgotten else FindingKind.ADVICE,
             )
 
 

@@ -37,7 +37,7 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.clone_requirements import set_meta, unmet_requirements
 from hadoctor.model.pacemaker.sampling import PacemakerResources
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Reach, rule
 from hadoctor.thing import resources
 
 
@@ -58,4 +58,5 @@ def clone_refused_by_agent(pacemaker: PacemakerResources, understood: Understood
                 why="the agent refuses to run",
                 fix=set_meta(clone, name, required.allowed_values[0]),
                 about=resources(clone.id, service.id),
+                reach=Reach.REPORTED_STATEMENTS if setting else Reach.FILE,
             )

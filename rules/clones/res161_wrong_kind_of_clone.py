@@ -41,7 +41,7 @@ from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.sampling import PacemakerResources
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Reach, rule
 from hadoctor.thing import resources
 
 
@@ -63,6 +63,7 @@ def wrong_kind_of_clone(pacemaker: PacemakerResources, understood: Understood) -
                 why="the agent has no promote action",
                 fix=fix("make it an ordinary clone"),
                 about=resources(top.id),
+                reach=Reach.REPORTED_STATEMENTS,
             )
         for primitive in primitives:
             if _lacks_clone(pacemaker, primitive):

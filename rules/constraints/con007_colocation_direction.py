@@ -38,14 +38,13 @@ order disk-then-fs Mandatory: disks:promote fs:start
 * crm_simulate of 2.1.5
 """
 
-from hadoctor.finding import Finding, Fix, Reach, Severity
-from hadoctor.model.pacemaker.constraint_graphs import ConstraintGraphs, is_promoted
+from hadoctor.finding import Finding, FindingKind, Fix, Reach, Severity
+from hadoctor.model.pacemaker.constraint_graphs import is_promoted, waits_for_promotion
 from hadoctor.model.pacemaker.constraints import Constraint
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resource_pairs import reversed_colocations
-from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.storage import storage_needs
+from hadoctor.model.pacemaker.storage import needs_storage
 from hadoctor.rule import Findings, rule
 
 
@@ -56,23 +55,18 @@ def colocation_direction(pacemaker: Pacemaker) -> Findings:
             continue  # CON012 reports sets.
         # Other resources may follow what starts after them on purpose, as an address follows its proxy.
         if (
-            is_promoted(follower_member.role) and _waits_for_promotion(pacemaker, leader, follower)
-        ) or any(
-            leader in need.user.self_and_ancestors and follower in need.storage.self_and_ancestors
-            for need in pacemaker.cached(storage_needs)
-        ):
+            is_promoted(follower_member.role) and waits_for_promotion(pacemaker, leader, follower)
+        ) or needs_storage(pacemaker, leader, follower):
             yield Finding(
                 f"reversed colocation: '{follower.id}' follows '{leader.id}', which needs it",
                 constraint.span,
                 why=f"'{follower.id}' stops where '{leader.id}' cannot run: the first resource"
                 " follows the second",
                 fix=_swap_fix(constraint),
+                kind=FindingKind.MISTAKE
+                if is_promoted(follower_member.role)
+                else FindingKind.ADVICE,
             )
-
-
-def _waits_for_promotion(pacemaker: Pacemaker, resource: Resource, clone: Resource) -> bool:
-    graph = pacemaker.cached(ConstraintGraphs).mandatory_orders
-    return bool(graph.reaches([(clone.id, "promote.")], [(resource.id, "start>")]))
 
 
 def _swap_fix(colocation: Constraint) -> Fix:

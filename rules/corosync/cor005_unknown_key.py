@@ -56,9 +56,10 @@ nodelist {
 """
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from hadoctor.edit import rename
-from hadoctor.finding import Applicability, Reach, Severity
+from hadoctor.finding import Applicability, FindingKind, Reach, Severity
 from hadoctor.model.cmap import PATH_MAX
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.invalid_names import option_of_dotted_key
@@ -86,15 +87,29 @@ _COMMON_MISTAKES = {
 }
 
 
+class Diagnosis(NamedTuple):
+    """What is wrong with a key."""
+
+    message: str
+    meant: str | None = None
+    """The key that was probably meant."""
+    kind: FindingKind | None = None
+    """Advice if another release or another program may read the key."""
+
+
 @rule(
-    "COR005", severity=Severity.WARNING, covers=Condition.OPTION_MISSING, depends_only_on=Reach.WORD
+    "COR005",
+    severity=Severity.WARNING,
+    reports=FindingKind.MISTAKE,
+    covers=Condition.OPTION_MISSING,
+    depends_only_on=Reach.WORD,
 )
 def unknown_key(corosync: Corosync) -> Findings:
     yield from merge_faults(_find_faults(corosync))
 
 
 def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
-    diagnoses: dict[tuple[str, str], tuple[str, str | None] | None] = {}
+    diagnoses: dict[tuple[str, str], Diagnosis | None] = {}
     siblings: dict[int, set[str]] = {}
     for place, pair in pairs(corosync.document):
         section, key = place.path, pair.key
@@ -115,9 +130,9 @@ def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
                 siblings[id(place.parent_section)] = {
                     child.key for child in children if isinstance(child, Pair)
                 }
-            message, meant = diagnosis
+            meant = diagnosis.meant
             meant_is_set = meant in siblings[id(place.parent_section)]
-            fault = _make_fault(place, pair, message, meant, meant_is_set)
+            fault = _make_fault(place, pair, diagnosis, meant_is_set)
             if fault and meant == "bindnetaddr" and corosync.nodes:
                 # The correct key would have no effect either; see NET002.
                 fault = fault._replace(severity=Severity.INFO)
@@ -125,9 +140,8 @@ def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
                 yield fault
 
 
-def _diagnose_key(corosync: Corosync, section: str, key: str) -> tuple[str, str | None] | None:
-    """Returns a message about the key and the key that was probably meant, or None if nothing is known to
-    be wrong."""
+def _diagnose_key(corosync: Corosync, section: str, key: str) -> Diagnosis | None:
+    """Returns None if nothing is known to be wrong with the key."""
     dotted_option = (
         option_of_dotted_key(corosync.schema, f"{section}.{key}") if "." in key else None
     )
@@ -135,9 +149,9 @@ def _diagnose_key(corosync: Corosync, section: str, key: str) -> tuple[str, str 
         message = f"{key} has no effect: a number must be set inside its section"
         # corosync stores the value of a dotted key as text, which works unless it expects a number. So only
         # numeric options are reported.
-        return (message, None) if dotted_option.kind.bounds else None
+        return Diagnosis(message) if dotted_option.kind.bounds else None
     if release_remark := describe_supporting_releases(f"{section}.{key}", corosync.target):
-        return f"{key} {release_remark}", None
+        return Diagnosis(f"{key} {release_remark}", kind=FindingKind.ADVICE)
     meant = _COMMON_MISTAKES.get(f"{section}.{key}")
     homes = [
         home
@@ -145,23 +159,24 @@ def _diagnose_key(corosync: Corosync, section: str, key: str) -> tuple[str, str 
         if _is_likely_misplaced(section, home)
     ]
     if homes and not meant:
-        return (
-            f"misplaced key '{key}' in section {section}; it belongs in {either(homes[:3])}",
-            None,
+        return Diagnosis(
+            f"misplaced key '{key}' in section {section}; it belongs in {either(homes[:3])}"
         )
     meant = meant or suggest_key(corosync.schema, section, key)
     if section in _FREE_FORM_SECTIONS and not meant:
         return None
-    return f"unknown key '{key}' in section {section}{did_you_mean(meant)}", meant
+    message = f"unknown key '{key}' in section {section}{did_you_mean(meant)}"
+    return Diagnosis(message, meant, None if meant else FindingKind.ADVICE)
 
 
 def _make_fault(
-    place: TreePosition, pair: Pair, message: str, meant: str | None, meant_is_set: bool
+    place: TreePosition, pair: Pair, diagnosis: Diagnosis, meant_is_set: bool
 ) -> LineFault | None:
     """Returns the fault for an unknown key. `meant_is_set` says that the section also has the key that was
     meant."""
     if meant_is_set and place.path in _FREE_FORM_SECTIONS:
         return None  # The key is probably intended.
+    message, meant, kind = diagnosis
     return LineFault(
         f"{place.path}.{pair.key}",
         message,
@@ -170,6 +185,7 @@ def _make_fault(
         f"change to {meant}",
         Applicability.UNSAFE,
         severity=Severity.ERROR if meant and _is_critical_key(place.path, meant) else None,
+        finding_kind=kind,
         why=IGNORED,
         about=(option(f"{place.path}.{meant or pair.key}"),),
     )

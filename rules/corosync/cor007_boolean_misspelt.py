@@ -42,7 +42,7 @@ logging {
 """
 
 from hadoctor.edit import set_value
-from hadoctor.finding import Applicability, Reach, Severity
+from hadoctor.finding import Applicability, FindingKind, Reach, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.invalid_values import InvalidWord, invalid_words
 from hadoctor.model.line_faults import LineFault, merge_faults
@@ -78,6 +78,9 @@ def _make_fault(word: InvalidWord) -> LineFault:
         word.blocks,
         Severity.ERROR if word.blocks else None,
         REJECTED if word.blocks else f"corosync silently reads any other word as {option.default}",
+        finding_kind=FindingKind.MISTAKE
+        if meant not in (None, option.default)
+        else FindingKind.ADVICE,
     )
 
 

@@ -45,7 +45,7 @@ totem {
 
 from collections.abc import Iterator
 
-from hadoctor.finding import Blocks, Severity
+from hadoctor.finding import Blocks, FindingKind, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.invalid_names import bad_names, option_of_dotted_key
 from hadoctor.model.line_faults import LineFault, merge_faults
@@ -88,6 +88,7 @@ def _find_faults(corosync: Corosync) -> Iterator[LineFault]:
             pair.span,
             blocks=blocks,
             severity=Severity.ERROR if blocks else None,
+            finding_kind=FindingKind.MISTAKE if homes or dotted_option else FindingKind.ADVICE,
             why="corosync rejects the whole file because this key has fewer than 3 characters"
             if blocks
             else IGNORED,

@@ -47,7 +47,7 @@ from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.log_settings import logfiles
 from hadoctor.model.stray_characters import clean_value
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Reach, rule
 from hadoctor.thing import file
 
 # Directories of every system on which corosync runs.
@@ -77,6 +77,7 @@ def logfile_dir_missing(corosync: Corosync, files: ClusterFiles | Unknown) -> Fi
                 at=entry.span,
                 why="corosync cannot open its log file and does not start",
                 blocks=Blocks.LOAD,
+                reach=Reach.STATEMENT,
             )
         elif not path.startswith("/"):
             yield Finding(

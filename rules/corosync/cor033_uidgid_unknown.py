@@ -51,7 +51,7 @@ from hadoctor.model.cmap import FaultKind
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.model.outline import outline, pairs
 from hadoctor.phrase import REJECTED, must_be
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Reach, rule
 from hadoctor.source import Span
 from hadoctor.syntax.corosync_tree import Document, Pair, Section
 
@@ -91,6 +91,7 @@ def _unknown_name_finding(at: Span, kind: str) -> Finding:
         at=at,
         why=REJECTED,
         blocks=Blocks.LOAD,
+        reach=Reach.STATEMENT,
     )
 
 

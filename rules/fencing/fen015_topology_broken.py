@@ -47,7 +47,7 @@ from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import NOT_USED, did_you_mean, quoted
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Reach, rule
 from hadoctor.spelling import suggest
 from hadoctor.syntax.element import Element
 from hadoctor.thing import node
@@ -87,6 +87,7 @@ def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findi
                 level.place("index"),
                 why=NOT_USED,
                 fix=guided(f"number the levels of each node from 1 to {MAX_LEVEL}"),
+                reach=Reach.STATEMENT,
             )
     yield from _check_device_targets(pacemaker, nodes)
     for topology in pacemaker.configuration.all("fencing-topology"):
@@ -141,6 +142,7 @@ def _check_devices(
                 level.place("devices"),
                 why="the level always fails",
                 fix=guided("replace it in the level with a fence device of that node"),
+                reach=Reach.REPORTED_STATEMENTS,
             )
         elif name in earlier and resource is not None and not _may_be_kdump(resource):
             reported.add(("device", name))

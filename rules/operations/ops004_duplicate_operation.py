@@ -29,7 +29,7 @@ primitive state ocf:pacemaker:Stateful op monitor interval=10s role=Promoted op 
 * crm_simulate of Pacemaker 2.1.5 on two online nodes: no such monitor is scheduled
 """
 
-from hadoctor.finding import Finding, Note, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Note, Reach, Severity
 from hadoctor.model.pacemaker.configured_operations import ConfiguredOperation
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -73,6 +73,9 @@ def _duplicate_finding(
             notes,
             why="Pacemaker ignores the second one",
             severity=Severity.WARNING,
+            kind=FindingKind.MISTAKE
+            if first.get("timeout") != second.get("timeout")
+            else FindingKind.ADVICE,
         )
     free = _free_interval(pacemaker, resource, interval_ms)
     return Finding(

@@ -34,7 +34,7 @@ from collections.abc import Iterator
 from functools import lru_cache
 from typing import NamedTuple
 
-from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Reach, Severity
 from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import agent_metadata
@@ -70,6 +70,7 @@ class Mistake(NamedTuple):
     """The attribute of the operation that has the mistake."""
     replacement: str = ""
     """The value to write instead, if it is known."""
+    kind: FindingKind = FindingKind.MISTAKE
 
 
 @rule("OPS007", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
@@ -96,6 +97,7 @@ def operation_shape(pacemaker: PacemakerResources) -> Findings:
             repetition_notes(spans, "this one, too"),
             why=mistake.why,
             severity=mistake.severity,
+            kind=mistake.kind,
             fix=fix(title, *edits) if replacement else None,
         )
 
@@ -190,4 +192,4 @@ def _looks_like_milliseconds(text: str) -> bool:
 
 def _missing_unit_mistake(operation_name: str, attribute: str, text: str, why: str) -> Mistake:
     message = f"{operation_name} {attribute} '{text}' means seconds: {int(text) / 3600:.1f} hours"
-    return Mistake(message, why, Severity.WARNING, attribute, f"{text}ms")
+    return Mistake(message, why, Severity.WARNING, attribute, f"{text}ms", FindingKind.ADVICE)

@@ -46,7 +46,7 @@ from hadoctor.model.key_edits import set_key
 from hadoctor.model.stray_characters import comment_start
 from hadoctor.model.votes import PROVIDERS
 from hadoctor.phrase import NOT_STARTED, either, must_be
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Reach, rule
 from hadoctor.source import Span
 
 VOTEQUORUM = PROVIDERS[0]
@@ -99,6 +99,7 @@ def no_quorum_provider(corosync: Corosync, proxmox: Proxmox, stack: Stack | Unkn
                 (set_value(provider.pair, VOTEQUORUM),),
                 Applicability.SAFE if is_clearly_meant else Applicability.UNSAFE,
             ),
+            reach=Reach.STATEMENT,
         )
 
 

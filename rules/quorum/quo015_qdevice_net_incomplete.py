@@ -56,7 +56,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.option import Kind, Option
 from hadoctor.model.qdevice import is_qdevice_switch_off
 from hadoctor.phrase import either, must_be
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Reach, rule
 
 WHY = "corosync starts, but corosync-qdevice does not"
 CASE_INSENSITIVE = ("tls", "mode", "keep_active_partition_tie_breaker")
@@ -107,6 +107,7 @@ def qdevice_net_incomplete(corosync: Corosync) -> Findings:
                 must_be(option.path, expected, entry.text),
                 at=entry.span if entry.text else entry.pair.span,
                 why=why,
+                reach=Reach.STATEMENT,
             )
     mode = corosync.entry("quorum.device.heuristics.mode")
     exec_keys = [

@@ -117,12 +117,14 @@ def _attribute_finding(name: str, meant: str | None, owners: list[OwnedSetting])
             for resource, _ in owners
             if resource and resource.clone and valid_for == "clones"
         ]
+        is_redundant = all(_clone_has_same(resource, setting) for resource, setting in owners)
         return Finding(
             f"{subject}: meta attribute '{name}' works only for {valid_for}",
             first_setting.name_at,
             notes,
             why=NOT_USED,
             fix=fix(f"move it to {quoted([*dict.fromkeys(clones)])}") if clones else None,
+            kind=FindingKind.ADVICE if is_redundant else None,
         )
     already_set = any(
         pair.get("name") == meant for _, setting in owners for pair in setting.set.all("nvpair")
@@ -137,6 +139,12 @@ def _attribute_finding(name: str, meant: str | None, owners: list[OwnedSetting])
         if meant and not already_set
         else None,
     )
+
+
+def _clone_has_same(resource: Resource | None, setting: Setting) -> bool:
+    """Returns whether the clone of the resource has the setting too, so that nothing is lost."""
+    clone = resource.clone if resource else None
+    return clone is not None and setting_text(clone.meta(setting.name)) == setting.value
 
 
 def _only_valid_for(name: str) -> str:

@@ -46,7 +46,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting, setting_text
 from hadoctor.phrase import AGENT_ERROR
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Reach, rule
 
 CLUSTER_FILE_SYSTEMS = {"gfs2", "ocfs2", "lustre"}
 DUAL_PRIMARY_AGENTS = {
@@ -91,9 +91,8 @@ def _check_clone(pacemaker: Pacemaker, drbd: Resource, clone: Resource) -> Itera
         requirement = (
             f"allows {limit} at most" if required.allowed_values[1:] else f"requires {limit}"
         )
-        yield _drbd_finding(
-            clone, setting, f"'{clone.id}': DRBD {requirement}, not '{setting.value}'"
-        )
+        message = f"'{clone.id}': DRBD {requirement}, not '{setting.value}'"
+        yield _drbd_finding(clone, setting, message)._replace(reach=Reach.REPORTED_STATEMENTS)
     promoted_max = clone.meta("promoted-max") or clone.meta("master-max")
     count = values.integer(setting_text(promoted_max)) or 1
     if (

@@ -41,7 +41,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.sap_hana import HANA_AGENTS
 from hadoctor.model.pacemaker.settings import setting_text
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Reach, rule
 from hadoctor.thing import resources
 
 ID_PARAMETERS = ("SID", "InstanceNumber")
@@ -70,7 +70,7 @@ def hana_ids_differ(pacemaker: Pacemaker) -> Findings:
         number = database.param("InstanceNumber")
         if number and setting_text(number).isdecimal() and len(setting_text(number)) != 2:
             message = f"'{database.id}': InstanceNumber must have two digits, not '{number.value}'"
-            yield Finding(message, number.at, why=WHY)
+            yield Finding(message, number.at, reach=Reach.STATEMENT, why=WHY)
 
 
 def _sid(resource: Resource) -> str:
@@ -87,4 +87,5 @@ def _compare_ids(database: Resource, helper: Resource) -> Findings:
                 (Note(other.at, f"'{helper.id}'"),),
                 why=WHY,
                 about=resources(database.id, helper.id),
+                reach=Reach.REPORTED_STATEMENTS,
             )

@@ -37,14 +37,19 @@ from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting, setting_text
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Reach, rule
 
 from ._instances import Instance, enqueue_pairs, sap_instances
 
 WHY = "the agent manages the wrong instance, or fails to start"
 
 
-@rule("SAP003", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
+@rule(
+    "SAP003",
+    severity=Severity.ERROR,
+    causes=Condition.RESOURCE_DOWN,
+    depends_only_on=Reach.REPORTED_STATEMENTS,
+)
 def instance_names_differ(pacemaker: Pacemaker) -> Findings:
     by_resource = {instance.resource: instance for instance in sap_instances(pacemaker)}
     for instance in by_resource.values():

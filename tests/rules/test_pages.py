@@ -9,7 +9,7 @@ import pytest
 from hadoctor.engine.registry import all_rules
 from hadoctor.engine.rule_page import SECTIONS, parse_page
 from hadoctor.facts import NODE_FACTS_PREFIX
-from hadoctor.finding import Severity
+from hadoctor.finding import FindingKind, Severity
 from hadoctor.rule import Rule, When
 from tests.examples import check, codes
 from tests.rules.cases import HERE, examples, parse_examples
@@ -80,5 +80,7 @@ def test_examples(rule: Rule, heading: str, tmp_path: Path) -> None:
             finding = reported.finding
             if about_a_node(rule) and reported.severity > Severity.INFO:
                 assert finding.fix, "no next step: give the finding a fix, or the rule advice="
+            if "did you mean" in finding.message and reported.severity > Severity.INFO:
+                assert reported.kind is FindingKind.MISTAKE, "a misspelt name cannot work"
             for at in (finding.at, *(note.at for note in finding.notes)):
                 assert 0 <= at.start <= at.end <= len(at.source.data)

@@ -99,6 +99,12 @@ def starts_before(graph: Graph, first: Resource, second: Resource) -> bool | Non
     )
 
 
+def waits_for_promotion(pacemaker: Pacemaker, resource: Resource, clone: Resource) -> bool:
+    """Returns whether mandatory orders let the resource start only after the clone is promoted."""
+    graph = pacemaker.cached(ConstraintGraphs).mandatory_orders
+    return bool(graph.reaches([(clone.id, "promote.")], [(resource.id, "start>")]))
+
+
 def is_ordered_before(pacemaker: Pacemaker, first: Resource, second: Resource) -> bool | None:
     """Returns whether a group or any chain of orders starts `first` before `second`; None if the search takes
     too long."""

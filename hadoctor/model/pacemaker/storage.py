@@ -141,6 +141,14 @@ def storage_needs(pacemaker: Pacemaker) -> list[StorageNeed]:
     return [need for need in needs.values() if not need.user.is_left_inactive]
 
 
+def needs_storage(pacemaker: Pacemaker, user: Resource, storage: Resource) -> bool:
+    """Returns whether `user` or a resource in it needs what `storage` or a resource in it provides."""
+    return any(
+        user in need.user.self_and_ancestors and storage in need.storage.self_and_ancestors
+        for need in pacemaker.cached(storage_needs)
+    )
+
+
 def _needs_by_path(pacemaker: Pacemaker) -> Iterator[StorageNeed]:
     """Yields the resources that use a path below the mount point or the device of exactly one other
     resource."""

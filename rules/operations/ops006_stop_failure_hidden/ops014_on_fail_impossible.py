@@ -30,13 +30,14 @@ property stonith-enabled=true
 """
 
 from hadoctor.finding import Finding, FindingKind, Severity
+from hadoctor.model.pacemaker.completeness import is_numbered_step
 from hadoctor.model.pacemaker.configured_operations import ConfiguredOperation
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED_ROLES
 from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.model.pacemaker.timing import cached_interval
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Reach, rule
 
 from . import operations_with_on_fail, remove_on_fail
 
@@ -46,7 +47,7 @@ INVALID_FOR_STOP = ("standby", "demote", "stop")
 @rule("OPS014", severity=Severity.WARNING, reports=FindingKind.MISTAKE)
 def on_fail_impossible(pacemaker: PacemakerResources) -> Findings:
     for resource, operation, text in operations_with_on_fail(pacemaker):
-        value, name = text.lower(), operation.name
+        value, name, reach = text.lower(), operation.name, Reach.STATEMENT
         if name == "stop" and value in INVALID_FOR_STOP:
             problem = "is not possible for stop"
             why = "Pacemaker uses the default instead: fence, or block without fencing"
@@ -58,6 +59,9 @@ def on_fail_impossible(pacemaker: PacemakerResources) -> Findings:
         elif value == "fence" and pacemaker.is_fencing_enabled is False:
             problem = f"of {name} requires fencing, which is off"
             why = "Pacemaker uses 'stop' instead: the resource stays stopped"
+            # With a fence device, or in one step of several, a later step may well turn fencing on.
+            if pacemaker.fence_devices or is_numbered_step(pacemaker.source.file.name):
+                reach = Reach.FILE
         else:
             continue
         yield Finding(
@@ -65,6 +69,7 @@ def on_fail_impossible(pacemaker: PacemakerResources) -> Findings:
             operation.place("on-fail"),
             why=why,
             fix=fix("remove on-fail", remove_on_fail(operation)),
+            reach=reach,
         )
 
 
