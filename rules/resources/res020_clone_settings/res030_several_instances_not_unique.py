@@ -36,7 +36,7 @@ from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import setting_text
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Reach, rule
 
 from . import clones, is_unique
 
@@ -61,5 +61,8 @@ def several_instances_not_unique(pacemaker: Pacemaker) -> Findings:
             per_node.at,
             why=why,
             fix=None if unique is None else fix(f"remove {per_node.name}", remove_pair(per_node)),
-            kind=FindingKind.MISTAKE if unique is False else FindingKind.ADVICE,
+            kind=FindingKind.MISTAKE
+            if unique is False or not pacemaker.target.since("3.0")
+            else FindingKind.ADVICE,
+            reach=Reach.FILE if unique is None else Reach.REPORTED_STATEMENTS,
         )
