@@ -139,6 +139,8 @@ class Condition(Flag):
     # Defects of resources
     SWITCHED_OFF = auto()
     WAITS_FOR_RESOURCE = auto()
+    NEVER_STARTS = auto()
+    NEVER_SETTLES = auto()
     RUNS_TWICE = auto()
     STARTS_OUTSIDE_CLUSTER = auto()
     """The host starts or mounts a resource at boot."""

@@ -25,4 +25,4 @@ which has the steps of `hadoctor check`.
   `reboot` whether the nodes would come back. `verdicts` asks it for each configuration of a check.
 * `wait_conditions` says whether the cluster is ready after planned work, and `survival` whether it would
   survive the loss of a node. Both use the member that `member_view` chooses. `running_verdicts` adds
-  the answers of `survival` to the verdicts."""
+  the answers of `survival` to the verdicts, and `simulation_fact` passes a verdict to the rules."""

@@ -44,6 +44,15 @@ def check_inputs(
     uncounted: list[Subject] = []
     counted = tuple(split_uncounted(inputs.items, uncounted))
     subjects = tuple(item for item in with_parts(counted) if isinstance(item, Subject))
+    verdicts = None
+    if steps.simulate_node_losses:
+        from hadoctor.diagnosis.simulation_fact import with_simulation
+        from hadoctor.diagnosis.verdicts import simulate
+
+        facts, verdicts = simulate(subjects)
+        counted = tuple(
+            with_simulation(item, facts) if isinstance(item, Subject) else item for item in counted
+        )
 
     report = pipeline.run(counted, rules, targets, settings, on_final_findings=on_final_findings)
     if uncounted:
@@ -51,11 +60,10 @@ def check_inputs(
     if steps.count_all_errors:
         report = with_all_errors_counted(report)
     report = _with_inputs(report, inputs, subjects)
-    if steps.simulate_node_losses:
+    if verdicts is not None:
         from hadoctor.diagnosis.running_verdicts import with_present_state
-        from hadoctor.diagnosis.verdicts import verdicts
 
-        report = report._replace(verdicts=with_present_state(verdicts(subjects), report))
+        report = report._replace(verdicts=with_present_state(verdicts, report))
     if steps.baseline:
         report = steps.baseline.apply(report, inputs.given_names)
     if steps.find_causes and any(subject.saved_facts_path for subject in subjects):

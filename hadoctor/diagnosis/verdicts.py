@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor.collect.inputs.notations import NOTATIONS
+from hadoctor.diagnosis.simulation_fact import simulation_fact
 from hadoctor.diagnosis.stop.loss import objections_to_loss
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.pairing import pair_configurations
+from hadoctor.facts.simulation import Simulation
 from hadoctor.facts.subject import PACEMAKER, Subject
 from hadoctor.model.cib.releases import SHIPPED_SCHEMAS, newest_schema
 from hadoctor.model.corosync import Corosync
@@ -21,24 +23,34 @@ from hadoctor.syntax.xml_output import render
 
 
 def verdicts(subjects: Iterable[Subject]) -> tuple[Verdict, ...]:
-    """Returns one verdict for each Pacemaker configuration.
+    """Returns one verdict for each Pacemaker configuration."""
+    return simulate(tuple(subjects))[1]
+
+
+def simulate(
+    subjects: Sequence[Subject],
+) -> tuple[dict[int, Simulation | Unknown], tuple[Verdict, ...]]:
+    """Returns the fact for the rules by the `id()` of each Pacemaker configuration, and the verdicts.
 
     The nodes of a cluster have copies of the same configuration, so duplicates are simulated only once."""
-    subjects = [subject for subject in subjects if subject.is_whole_configuration]
+    whole = [subject for subject in subjects if subject.is_whole_configuration]
+    facts: dict[int, Simulation | Unknown] = {}
     results: list[Verdict] = []
-    seen: set[str] = set()
-    for corosync, subject in pair_configurations(subjects):
+    by_text: dict[str, Verdict] = {}
+    for corosync, subject in pair_configurations(whole):
         if subject is None or subject.scope != PACEMAKER:
             continue
         configuration = _prepare_configuration(subject, corosync)
         if isinstance(configuration, Verdict):
             results.append(configuration)
+            facts[id(subject)] = Unknown(configuration.unchecked)
             continue
         text = render(configuration.pacemaker.configuration)
-        if text not in seen:
-            seen.add(text)
-            results.append(simulate_losses(configuration, objections_to_loss))
-    return tuple(results)
+        if text not in by_text:
+            by_text[text] = simulate_losses(configuration, objections_to_loss)
+            results.append(by_text[text])
+        facts[id(subject)] = simulation_fact(by_text[text], subject, configuration.pacemaker)
+    return facts, tuple(results)
 
 
 def _prepare_configuration(

@@ -21,7 +21,7 @@ from hadoctor.facts import Facts
 from hadoctor.facts.conf_fleet import Fleet
 from hadoctor.facts.groups import Group, group_subjects
 from hadoctor.facts.node.gaps import Unseen, unexamined_parts
-from hadoctor.facts.subject import FLEET, NODE, PEERS, Input, Subject
+from hadoctor.facts.subject import FLEET, NODE, PEERS, VERDICT, Input, Subject
 from hadoctor.facts.subject_streams import with_parts
 from hadoctor.facts.templates import Template
 from hadoctor.finding import Reported
@@ -76,6 +76,8 @@ def run(
     filtered = suppressions.apply(
         findings, _template_paths(subjects) | checked.paths_for_other_release
     )
+    # A suppression that is needed with `--verdict` is not unused in a run without a simulation.
+    not_simulated = {code for code, _ in rules.names(VERDICT)} - results.completed_codes
 
     releases = tuple(sorted(set(_releases(subjects, targets))))
     return Report(
@@ -92,7 +94,9 @@ def run(
         broken=tuple(results.broken),
         passed=results.passed_count,
         suppressed=filtered.suppressed_count,
-        unused=tuple(filtered.unused),
+        unused=tuple(
+            comment for comment in filtered.unused if not_simulated.isdisjoint(comment.codes)
+        ),
         checked=frozenset(results.completed_codes),
         clusters=_cluster_files(groups),
         unseen=tuple(_unexamined_parts(subjects)),

@@ -10,7 +10,8 @@ all rules that need it.
 * `conf_fleet` combines all corosync.conf files of a run, and `peers` the nodes of one cluster. `compared`
   declares how their facts are compared, and `unreachable` describes a node that gave none.
 * `reasons` has the scheduler's answers on stopped resources. `down_explainer` words them, `waits` finds
-  what a resource waits for, and `wanted_state` says where it should run.
+  what a resource waits for, and `wanted_state` says where it should run. `simulation` has what the
+  scheduler does with a configuration.
 * `invariants` says whether a cluster is healthy, and `invariants_across_nodes` adds what only a comparison
   shows.
 * `logs` reads logs.

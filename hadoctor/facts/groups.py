@@ -17,6 +17,7 @@ from hadoctor.facts.subject import (
     PAIR,
     PEERS,
     SAP,
+    VERDICT,
     Input,
     Subject,
 )
@@ -68,6 +69,8 @@ def group_subjects(subjects: Sequence[Subject], platform: str = "auto") -> Itera
         yield Group(subject.scope, subject.input.path, (subject,), facts)
         if any(agent.startswith("SAP") for agent in agents):
             yield Group(SAP, subject.input.path, (subject,), facts)
+        if subject.has_verdict:
+            yield Group(VERDICT, subject.input.path, (subject,), facts)
     yield from _fleet_groups(
         [
             subject

@@ -25,6 +25,8 @@ class Reason(NamedTuple):
     """A description of all the circumstances, beginning at the resource."""
     element_ids: frozenset[str]
     """The IDs of the constraints, tickets and settings involved."""
+    is_temporary: bool = False
+    """Whether it needs a state that is switched on and off, such as a standby or a target-role."""
 
 
 class SchedulerAnswer(NamedTuple):

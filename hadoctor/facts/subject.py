@@ -31,7 +31,9 @@ SAP = "sap"
 """A Pacemaker configuration with SAP agents."""
 CLOUD = "cloud"
 """A corosync.conf, a Pacemaker configuration or both, on a known cloud platform."""
-SCOPES = (COROSYNC, PACEMAKER, SAP, CLOUD, PAIR, NODE, PEERS, FLEET)
+VERDICT = "verdict"
+"""A Pacemaker configuration for which a simulation was requested."""
+SCOPES = (COROSYNC, PACEMAKER, SAP, CLOUD, VERDICT, PAIR, NODE, PEERS, FLEET)
 
 
 class Input(NamedTuple):
@@ -108,6 +110,8 @@ class Subject(NamedTuple):
     """Reads the whole file again for other releases. It is only set below `Certainty.WHOLE`."""
     dropped: tuple[Dropped, ...] = ()
     """What its reader has left out, other than what `PacemakerFile` lists."""
+    has_verdict: bool = False
+    """Whether a simulation was requested. Its facts then have a `Simulation`, or why there is none."""
 
     @property
     def prefix(self) -> str:

@@ -166,7 +166,12 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
         verbose=options.verbose,
     )
     if report.verdicts is not None:
-        yield from verdict_lines(report.verdicts, options.verbose)
+        displayed = (
+            reported
+            for entry in (*current_entries, *shown)
+            for reported in (entry.reported, *entry.covered)
+        )
+        yield from verdict_lines(report.verdicts, options.verbose, displayed)
 
 
 def _fold_unless_full(

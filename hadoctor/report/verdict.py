@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from hadoctor.report.text import Piece, plural, printable
 
 if TYPE_CHECKING:
+    from hadoctor.finding import Reported
     from hadoctor.scheduler.moves import Move
     from hadoctor.scheduler.stopped import DownResource
     from hadoctor.scheduler.verdict import Loss, Verdict
@@ -17,13 +18,46 @@ MAX_NAMES = 8
 """The maximum number of moves, and of resources with the same reason, shown without -v."""
 
 
-def verdict_lines(verdicts: Iterable[Verdict], verbose: bool) -> Iterator[list[Piece]]:
-    verdicts = list(verdicts)
+def verdict_lines(
+    verdicts: Iterable[Verdict], verbose: bool, displayed: Iterable[Reported] = ()
+) -> Iterator[list[Piece]]:
+    """Yields the verdicts. A reason that one of the `displayed` findings gives is not repeated."""
+    verdicts, displayed = list(verdicts), list(displayed)
     if not verdicts:
         yield [("plain", "verdict: "), ("dim", "no Pacemaker configuration given")]
     for verdict in verdicts:
         yield []
-        yield from _cluster_verdict_lines(verdict, 1_000_000 if verbose else MAX_NAMES)
+        shortened = _with_references(verdict, displayed)
+        yield from _cluster_verdict_lines(shortened, 1_000_000 if verbose else MAX_NAMES)
+
+
+def _with_references(verdict: Verdict, displayed: Iterable[Reported]) -> Verdict:
+    """Returns the verdict with a reference to a finding instead of each reason that the finding gives."""
+    from hadoctor.facts.simulation import Outage
+
+    references = {
+        (data.lost_node, name): f"see {reported.code} above"
+        for reported in displayed
+        if isinstance(data := reported.finding.data, Outage)
+        and reported.finding.at.source.name == verdict.path
+        for name in data.resources
+    }
+
+    def shortened(down: tuple[DownResource, ...], lost: str) -> tuple[DownResource, ...]:
+        return tuple(
+            entry._replace(why=references.get((lost, entry.resource), entry.why)) for entry in down
+        )
+
+    losses = (
+        loss._replace(
+            down=shortened(loss.down, loss.node),
+            notes=tuple(
+                note for note in loss.notes if all(note != entry.why for entry in loss.down)
+            ),
+        )
+        for loss in verdict.losses
+    )
+    return verdict._replace(always_down=shortened(verdict.always_down, ""), losses=tuple(losses))
 
 
 def _cluster_verdict_lines(verdict: Verdict, limit: int) -> Iterator[list[Piece]]:
@@ -58,12 +92,10 @@ def _loss_lines(loss: Loss, limit: int) -> Iterator[list[Piece]]:
         yield [("plain", f"    {printable(loss.unchecked)}")]
         return
     yield [head, ("plain", ": "), loss_outcome(loss), ("plain", describe_moves(loss.moves, limit))]
-    explained = {down.why for down in loss.down}
     for down in down_reasons(loss.down, limit):
         yield [("plain", f"    down: {printable(down)}")]
     for note in loss.notes:
-        if note not in explained:
-            yield [("dim", f"    {printable(note)}")]
+        yield [("dim", f"    {printable(note)}")]
     for doubt in loss.unverified[:limit]:
         yield [("dim", f"    not checked: {printable(doubt)}")]
     if more := loss.unverified[limit:]:

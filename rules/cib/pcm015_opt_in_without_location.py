@@ -58,7 +58,12 @@ MAX_PATTERNS = 50
 """With more `rsc-pattern` constraints than this, matching them would take too long."""
 
 
-@rule("PCM015", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN | Condition.FENCING_BROKEN)
+@rule(
+    "PCM015",
+    severity=Severity.ERROR,
+    causes=Condition.RESOURCE_DOWN | Condition.FENCING_BROKEN,
+    covers=Condition.NEVER_STARTS,
+)
 def opt_in_without_location(pacemaker: Pacemaker) -> Findings:
     setting = pacemaker.property("symmetric-cluster")
     if (

@@ -52,7 +52,9 @@ from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 
-@rule("CON004", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
+@rule(
+    "CON004", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN, covers=Condition.NEVER_STARTS
+)
 def banned_everywhere(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     nodes = NodeNames(pacemaker, corosync if isinstance(corosync, Corosync) else None)
     if not nodes.knows_all_nodes:

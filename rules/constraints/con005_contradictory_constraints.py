@@ -73,6 +73,7 @@ from hadoctor.thing import resources
     severity=Severity.ERROR,
     depends_only_on=Reach.REPORTED_STATEMENTS,
     causes=Condition.RESOURCE_DOWN,
+    covers=Condition.NEVER_STARTS | Condition.NEVER_SETTLES,
     advice="remove one of these constraints",
 )
 def contradictory_constraints(pacemaker: Pacemaker) -> Findings:

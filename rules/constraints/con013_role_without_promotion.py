@@ -61,6 +61,7 @@ from hadoctor.thing import resources
     severity=Severity.ERROR,
     depends_only_on=Reach.REPORTED_STATEMENTS,
     finds=Condition.NOT_PROMOTABLE,
+    covers=Condition.NEVER_STARTS,
     causes=Condition.RESOURCE_STOPPED,
 )
 def role_without_promotion(pacemaker: Pacemaker) -> Findings:

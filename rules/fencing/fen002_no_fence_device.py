@@ -45,6 +45,7 @@ from hadoctor.rule import Condition, Findings, rule
 @rule(
     "FEN002",
     severity=Severity.ERROR,
+    covers=Condition.NEVER_STARTS,
     causes=Condition.RESOURCE_STOPPED | Condition.NO_FENCE_DEVICE | Condition.FENCING_FAILED,
 )
 def no_fence_device(pacemaker: Pacemaker) -> Findings:

@@ -15,6 +15,7 @@ from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.results import Report
 from hadoctor.facts import Facts
 from hadoctor.facts.serialize import dump, load
+from hadoctor.facts.simulation import Simulation
 from hadoctor.facts.subject import NODE, Input, Subject
 from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.util.formats import FACTS
@@ -45,13 +46,15 @@ def run_example(example: Example, rules: RuleSelection, folder: Path | None) -> 
 
 def _with_facts(subjects: list[Subject | Input], text: str) -> list[Subject | Input]:
     """Returns the subjects with the node's facts added, followed by the node itself."""
-    kinds = {kind.__name__: kind for kind in saved_kinds()}
+    kinds = {kind.__name__: kind for kind in (*saved_kinds(), Simulation)}
     known = {kinds[name]: _load_fact(kinds[name], data) for name, data in json.loads(text).items()}
     node = Facts(known)
     inputs: list[Subject | Input] = []
     for subject in subjects:
         if isinstance(subject, Subject):
-            subject = subject._replace(facts=subject.facts.merged(Facts(known)))
+            subject = subject._replace(
+                facts=subject.facts.merged(Facts(known)), has_verdict=Simulation in known
+            )
             node = node.merged(subject.facts)
         inputs.append(subject)
     return [*inputs, Subject(Input("node", "node"), node, scope=NODE)]

@@ -3,6 +3,7 @@
 This module has the types that the reports show.
 
 * `survive` simulates a configuration. `diagnosis.verdicts` selects those of a run, and supplies the judge.
+* `never_started` decides whether a resource that stays down is a mistake.
 * `slow_colocations` recognises those that the scheduler cannot place in time.
 * `takeovers` starts from the status of a running cluster, and checks the nodes that would take over."""
 
@@ -10,6 +11,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from hadoctor.facts.simulation import NeverStarted
 from hadoctor.scheduler.moves import Move
 from hadoctor.scheduler.stopped import DownResource
 
@@ -44,6 +46,7 @@ class Loss(NamedTuple):
     """Whether `notes` has a reason for an outage that is not about one resource."""
     unverified: tuple[str, ...] = ()
     """What the result takes for granted, although the running cluster does not show it."""
+    settles: bool = True
 
     @property
     def has_outage(self) -> bool:
@@ -74,3 +77,9 @@ class Verdict(NamedTuple):
     """The assumptions that were made where the configuration alone does not tell."""
     placement: tuple[Placement, ...] = ()
     """Where every resource runs with all nodes online."""
+    never_started: tuple[NeverStarted, ...] = ()
+    """Those in `always_down` that have a reason of their own, and are not switched off on purpose."""
+    settles: bool = True
+    """Whether the cluster settles with all nodes online."""
+    usable_nodes: int = 0
+    """How many of `nodes` are neither on standby nor in maintenance."""

@@ -8,10 +8,12 @@ settled."""
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.facts.node.cluster import ClusterState, ResourceState, without_instance_number
-from hadoctor.facts.reasons import Reasons, WhyDownQuestion
+from hadoctor.facts.reasons import Reasons, SchedulerAnswer, WhyDownQuestion
+from hadoctor.facts.simulation import NeverStarted
 from hadoctor.model.cib.releases import SCHEMA_NAMES, first_release_with_schema
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.fencing_coverage import FencingPredictor
@@ -19,6 +21,7 @@ from hadoctor.model.pacemaker.node_attributes import marker_attributes
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.watchdog_fencing import is_sbd_running
 from hadoctor.scheduler.daemons import is_dlm
+from hadoctor.scheduler.display_names import ids_by_display_name
 from hadoctor.scheduler.initial_cib import InitialCib, build_initial_cib
 from hadoctor.scheduler.moves import active_nodes, find_moves, guest_node_name
 from hadoctor.scheduler.node_loss import state_after_loss
@@ -27,9 +30,10 @@ from hadoctor.scheduler.preview import settle, with_markers
 from hadoctor.scheduler.remaining_quorum import quorum_after_loss, quorum_assumption
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError, TooSlowError
 from hadoctor.scheduler.situation import Situation
-from hadoctor.scheduler.stopped import DownResource, StoppedResources, explain_stopped, find_stopped
+from hadoctor.scheduler.stopped import DownResource, explain_stopped, find_stopped
 from hadoctor.scheduler.transition import ClusterAction, Transition
 from hadoctor.scheduler.verdict import Loss, Placement, Verdict
+from hadoctor.scheduler.verdict.never_started import find_never_started
 from hadoctor.scheduler.verdict.slow_colocations import find_slow_colocation
 from hadoctor.scheduler.without_monitors import without_monitors
 from hadoctor.syntax.element import Element
@@ -130,7 +134,7 @@ class LossSimulator:
     def verdict(self, initial: InitialCib) -> Verdict:
         version = self.scheduler.version()
         before = self._start_cluster(initial, version)
-        never_running = self._never_running(before)
+        always_down, never_started = self._never_running(before)
         # If nothing runs, nothing can be lost.
         nodes = self.nodes if self._count_running(before.state) else ()
         if self.is_large:
@@ -143,10 +147,16 @@ class LossSimulator:
             self.configuration.path,
             f"{CRM_SIMULATE} {version}".strip(),
             nodes=self.nodes,
-            always_down=never_running,
+            always_down=always_down,
             losses=tuple(losses),
             assumed=tuple(self._assumptions(initial, before)),
             placement=self._placement(before.state),
+            never_started=never_started,
+            settles=before.finished,
+            usable_nodes=sum(
+                node.name in self.nodes and not (node.standby or node.maintenance)
+                for node in before.state.nodes
+            ),
         )
 
     def _start_cluster(self, initial: InitialCib, version: str) -> Transition:
@@ -183,36 +193,46 @@ class LossSimulator:
             record_from_graph=self.is_large,
         )
 
-    def _never_running(self, start: Transition) -> tuple[DownResource, ...]:
-        """Returns the resources that do not run, or are not promoted, even with all nodes online."""
+    def _never_running(
+        self, start: Transition
+    ) -> tuple[tuple[DownResource, ...], tuple[NeverStarted, ...]]:
+        """Returns the resources that do not run, or are not promoted, even with all nodes online: first all
+        of them, and then those that may be mistakes."""
         placement, resources = active_nodes(start.state, self.pacemaker), self.pacemaker.resources
         down_resources = {id_: False for id_, where in placement.items() if not where.nodes}
         for id_, where in placement.items():
             promotable = resources[id_].kind == "primitive" and resources[id_].promotable is True
             if promotable and where.nodes and not where.promoted:
                 down_resources[id_] = True
-        return self._explain_down(down_resources, start)
+        answers: dict[WhyDownQuestion, SchedulerAnswer] = {}
 
-    def _explain_down(
-        self, down_resources: StoppedResources, after: Transition, lost: str = "", cause: str = ""
-    ) -> tuple[DownResource, ...]:
         def search(questions: Sequence[WhyDownQuestion]) -> Reasons:
-            from hadoctor.scheduler.why.down_reasons import find_reasons
+            reasons = self._search_reasons(start, "", questions)
+            answers.update((question, reasons.of(question)) for question in questions)
+            return reasons
 
-            # The search for reasons gets only a quarter of the remaining time, as simulating the other
-            # losses matters more.
-            scheduler = self.scheduler.within(self.scheduler.seconds_left / 4)
-            open_questions = [
-                question for question in questions if not self.is_explained(question.resource, lost)
-            ]
-            situation = Situation(self.pacemaker, after.cib)
-            return (
-                find_reasons(scheduler, situation, open_questions, lost)
-                if open_questions
-                else Reasons()
-            )
+        down = explain_stopped(down_resources, start.state, self.pacemaker, search)
+        ids = ids_by_display_name(down_resources, self.pacemaker)
+        by_id = {ids[entry.resource]: entry for entry in down}
+        return down, tuple(find_never_started(by_id, answers, self.pacemaker))
 
-        return explain_stopped(down_resources, after.state, self.pacemaker, search, cause)
+    def _search_reasons(
+        self, after: Transition, lost: str, questions: Sequence[WhyDownQuestion]
+    ) -> Reasons:
+        from hadoctor.scheduler.why.down_reasons import find_reasons
+
+        # The search for reasons gets only a quarter of the remaining time, as simulating the other losses
+        # matters more.
+        scheduler = self.scheduler.within(self.scheduler.seconds_left / 4)
+        open_questions = [
+            question for question in questions if not self.is_explained(question.resource, lost)
+        ]
+        situation = Situation(self.pacemaker, after.cib)
+        return (
+            find_reasons(scheduler, situation, open_questions, lost)
+            if open_questions
+            else Reasons()
+        )
 
     def _placement(self, state: ClusterState) -> tuple[Placement, ...]:
         hosts = {
@@ -269,15 +289,17 @@ class LossSimulator:
                 cause = objection.text
                 notes.append(cause)
         down_resources = find_stopped(before.state, after.state, self.pacemaker)
+        search = partial(self._search_reasons, after, node)
         return Loss(
             node,
             find_moves(before.state, after.state, self.pacemaker),
-            self._explain_down(down_resources, after, node, cause),
+            explain_stopped(down_resources, after.state, self.pacemaker, search, cause),
             running=self._count_running(after.state),
             fenced=node in after.fenced,
             quorum=quorum.quorate,
             notes=tuple(notes),
             placement=self._placement(after.state),
+            settles=after.finished,
         )
 
     def _state_after_harm(self, objection: Objection, state: ClusterState) -> ClusterState:

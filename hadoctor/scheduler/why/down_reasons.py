@@ -17,6 +17,14 @@ MAX_TOTAL_BYTES = 4_000_000
 on a busy machine."""
 MAX_FACTORS = 6
 """The maximum number of clauses in the line for one reason."""
+_DESIGN_KINDS = (
+    FactorKind.LEFTOVER,
+    FactorKind.NO_FENCE_DEVICE,
+    FactorKind.BAN,
+    FactorKind.CAPACITY,
+    FactorKind.OPT_IN,
+)
+"""The kinds of factors, besides dependencies, that stay until somebody corrects the configuration."""
 
 
 def find_reasons(
@@ -60,8 +68,14 @@ def _format_reason(summary: str, factors: Sequence[Factor], lost_node: str) -> R
     if len(texts) > MAX_FACTORS:
         # The cause comes last, so the middle is shortened: the first two clauses and the last three stay.
         texts[2 : 3 - MAX_FACTORS] = [f"{len(texts) - MAX_FACTORS + 1} more facts"]
-    return Reason(
-        summary, "; ".join(texts), frozenset(factor.id for factor in factors if factor.id)
+    ids = frozenset(factor.id for factor in factors if factor.id)
+    return Reason(summary, "; ".join(texts), ids, any(map(_is_temporary, factors)))
+
+
+def _is_temporary(factor: Factor) -> bool:
+    # Unlike the other restrictive meta attributes, `clone-min` is never used to switch a resource off.
+    return not (
+        factor.kind.is_dependency or factor.kind in _DESIGN_KINDS or factor.id == "clone-min"
     )
 
 

@@ -1,0 +1,70 @@
+"""Turns a verdict into the fact from which rules make findings, so that both have the same simulation."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from hadoctor.facts import Unknown
+from hadoctor.facts.simulation import Outage, Simulation, Unsettled
+from hadoctor.facts.subject import Subject
+from hadoctor.facts.understood import NOT_FULLY_PARSED
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.scheduler.verdict import Verdict
+
+
+def simulation_fact(
+    verdict: Verdict, subject: Subject, pacemaker: Pacemaker
+) -> Simulation | Unknown:
+    """Returns the fact about a subject, or why its verdict does not justify a finding."""
+    if verdict.unchecked:
+        return Unknown(verdict.unchecked)
+    if not pacemaker.is_fully_parsed:
+        return NOT_FULLY_PARSED
+    if subject.excerpt or any((subject.alternatives or {}).values()):
+        return Unknown("the cluster may get other statements than those that were simulated")
+    return Simulation(
+        verdict.never_started,
+        tuple(_unsettled(verdict)),
+        tuple(_outages(verdict)) if verdict.nodes[1:] else (),
+        tuple(_single_instances(verdict, pacemaker)) if verdict.usable_nodes > 1 else (),
+    )
+
+
+def with_simulation(subject: Subject, facts: Mapping[int, Simulation | Unknown]) -> Subject:
+    """Returns the subject with the fact about each configuration in its file. `facts` is keyed by their
+    `id()`."""
+    updated = subject._replace(parts=tuple(with_simulation(part, facts) for part in subject.parts))
+    if id(subject) not in facts:
+        return updated
+    return updated._replace(
+        facts=subject.facts.with_({Simulation: facts[id(subject)]}), has_verdict=True
+    )
+
+
+def _unsettled(verdict: Verdict) -> Iterator[Unsettled]:
+    if not verdict.settles:
+        # Each loss starts from this state, so it would only repeat the result.
+        down = (*verdict.never_started, *verdict.always_down)
+        yield Unsettled("", down[0].resource if down else "")
+        return
+    for loss in verdict.losses:
+        if not loss.settles:
+            affected = (*loss.down, *loss.moves)
+            yield Unsettled(loss.node, affected[0].resource if affected else "")
+
+
+def _outages(verdict: Verdict) -> Iterator[Outage]:
+    for loss in verdict.losses:
+        by_reason: dict[str, list[str]] = {}
+        for name, why in loss.down:
+            by_reason.setdefault(why, []).append(name)
+        yield from (Outage(loss.node, tuple(names), why) for why, names in by_reason.items())
+
+
+def _single_instances(verdict: Verdict, pacemaker: Pacemaker) -> Iterator[tuple[str, str]]:
+    nodes_by_clone: dict[str, set[str]] = {}
+    for placed in verdict.placement:
+        clone = pacemaker.resources[placed.resource].clone
+        if clone and clone.kind != "bundle":
+            nodes_by_clone.setdefault(clone.id, set()).update(placed.nodes)
+    return ((name, min(nodes)) for name, nodes in nodes_by_clone.items() if len(nodes) == 1)
