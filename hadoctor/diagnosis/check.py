@@ -46,13 +46,14 @@ def check_inputs(
     subjects = tuple(item for item in with_parts(counted) if isinstance(item, Subject))
     verdicts = None
     if steps.simulate_node_losses:
-        from hadoctor.diagnosis.simulation_fact import with_simulation
-        from hadoctor.diagnosis.verdicts import simulate
+        from hadoctor.diagnosis.verdicts import with_verdicts
 
-        facts, verdicts = simulate(subjects)
-        counted = tuple(
-            with_simulation(item, facts) if isinstance(item, Subject) else item for item in counted
-        )
+        counted, verdicts = with_verdicts(counted)
+        if steps.count_all_errors:
+            simulated, further = with_verdicts(uncounted)
+            uncounted = [item for item in simulated if isinstance(item, Subject)]
+            # Most of these files are fragments, which the report lists among the skipped checks.
+            verdicts += tuple(verdict for verdict in further if not verdict.unchecked)
 
     report = pipeline.run(counted, rules, targets, settings, on_final_findings=on_final_findings)
     if uncounted:

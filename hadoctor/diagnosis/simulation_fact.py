@@ -6,10 +6,12 @@ from collections.abc import Iterator, Mapping
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.simulation import Outage, Simulation, Unsettled
-from hadoctor.facts.subject import Subject
+from hadoctor.facts.subject import Certainty, Subject
 from hadoctor.facts.understood import NOT_FULLY_PARSED
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.scheduler.verdict import Verdict
+
+_SIMULATED_CLASSES = frozenset(("ocf", "lsb", "service", "systemd", "stonith"))
 
 
 def simulation_fact(
@@ -20,8 +22,12 @@ def simulation_fact(
         return Unknown(verdict.unchecked)
     if not pacemaker.is_fully_parsed:
         return NOT_FULLY_PARSED
-    if subject.excerpt or any((subject.alternatives or {}).values()):
+    has_branches = any((subject.alternatives or {}).values())
+    if subject.excerpt or has_branches or subject.certainty is Certainty.EXAMPLE:
         return Unknown("the cluster may get other statements than those that were simulated")
+    classes = {primitive.agent.class_ for primitive in pacemaker.primitives if primitive.agent}
+    if not verdict.settles and (others := classes - _SIMULATED_CLASSES):
+        return Unknown(f"crm_simulate cannot start resources of the class '{min(others)}'")
     return Simulation(
         verdict.never_started,
         tuple(_unsettled(verdict)),
@@ -44,8 +50,12 @@ def with_simulation(subject: Subject, facts: Mapping[int, Simulation | Unknown])
 def _unsettled(verdict: Verdict) -> Iterator[Unsettled]:
     if not verdict.settles:
         # Each loss starts from this state, so it would only repeat the result.
-        down = (*verdict.never_started, *verdict.always_down)
-        yield Unsettled("", down[0].resource if down else "")
+        certain = [entry.resource for entry in verdict.never_started if not entry.doubt]
+        if certain or not verdict.always_down:
+            yield Unsettled("", certain[0] if certain else "")
+        else:
+            name = verdict.always_down[0].resource
+            yield Unsettled("", name, f"that may only be because '{name}' is down")
         return
     for loss in verdict.losses:
         if not loss.settles:

@@ -5,14 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor.collect.inputs.notations import NOTATIONS
-from hadoctor.diagnosis.simulation_fact import simulation_fact
+from hadoctor.diagnosis.simulation_fact import simulation_fact, with_simulation
 from hadoctor.diagnosis.stop.loss import objections_to_loss
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.pairing import pair_configurations
 from hadoctor.facts.simulation import Simulation
-from hadoctor.facts.subject import PACEMAKER, Subject
+from hadoctor.facts.subject import PACEMAKER, Input, Subject
+from hadoctor.facts.subject_streams import with_parts
 from hadoctor.model.cib.releases import SHIPPED_SCHEMAS, newest_schema
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.node_attributes import attribute_readers, ping_resources
@@ -24,11 +25,22 @@ from hadoctor.syntax.xml_output import render
 
 def verdicts(subjects: Iterable[Subject]) -> tuple[Verdict, ...]:
     """Returns one verdict for each Pacemaker configuration."""
-    return simulate(tuple(subjects))[1]
+    return _simulate(subjects)[1]
 
 
-def simulate(
-    subjects: Sequence[Subject],
+def with_verdicts(
+    items: Sequence[Subject | Input],
+) -> tuple[tuple[Subject | Input, ...], tuple[Verdict, ...]]:
+    """Returns the inputs with the result of the simulation as a fact, and the verdicts."""
+    facts, results = _simulate(item for item in with_parts(items) if isinstance(item, Subject))
+    updated = (
+        with_simulation(item, facts) if isinstance(item, Subject) else item for item in items
+    )
+    return tuple(updated), results
+
+
+def _simulate(
+    subjects: Iterable[Subject],
 ) -> tuple[dict[int, Simulation | Unknown], tuple[Verdict, ...]]:
     """Returns the fact for the rules by the `id()` of each Pacemaker configuration, and the verdicts.
 

@@ -34,6 +34,8 @@ class Unsettled(NamedTuple):
     """Empty if all nodes are online."""
     resource: str = ""
     """A resource that is down or has to move in that state, if there is one."""
+    doubt: str = ""
+    """Why the real cluster may settle nevertheless."""
 
 
 class Simulation(NamedTuple):

@@ -46,7 +46,7 @@ crm_simulate of Pacemaker 2.1.5
 """
 
 from hadoctor.facts.simulation import Simulation
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Severity, Unchecked
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import either
 from hadoctor.rule import Condition, Findings, rule
@@ -69,6 +69,9 @@ def cluster_never_settles(pacemaker: Pacemaker, simulation: Simulation) -> Findi
     lost = either([f"'{state.lost_node}'" for state in simulation.unsettled])
     when = f"after the loss of {lost}" if first.lost_node else "with all nodes online"
     resource = pacemaker.resources.get(first.resource) or pacemaker.top_level_resources[0]
+    if first.doubt:
+        yield Unchecked(f"the simulation never settles, but {first.doubt}", resource.id_at)
+        return
     yield Finding(
         f"the cluster never settles {when}",
         resource.id_at,

@@ -280,7 +280,11 @@ class LossSimulator:
             )
             notes.append(no_quorum)
             cause = "" if policy == "ignore" else no_quorum
-        if not after.finished:
+        # crm_simulate does not record that fencing a guest stops its resources, so it fences the guest again
+        # and again. The real cluster does that once.
+        fencings = [action.node for action in after.actions if action.task == "fence"]
+        settles = after.finished or len(fencings) > len(set(fencings))
+        if not settles:
             notes.append("the cluster never settles: there are always new actions")
         objections = self.judge(self.configuration, node, before, after.state) if self.judge else ()
         for objection in objections:
@@ -299,7 +303,7 @@ class LossSimulator:
             quorum=quorum.quorate,
             notes=tuple(notes),
             placement=self._placement(after.state),
-            settles=after.finished,
+            settles=settles,
         )
 
     def _state_after_harm(self, objection: Objection, state: ClusterState) -> ClusterState:

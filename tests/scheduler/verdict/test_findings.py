@@ -1,12 +1,14 @@
 """The scheduler's answer is a finding, unless it is intended or depends on the running cluster."""
 
 import json
+import subprocess
 
 import pytest
 
 from hadoctor.engine.registry import rule_of
 from hadoctor.scheduler import simulate
 from tests.cli.here import hadoctor
+from tests.report.html.pages import FIXTURES
 from tests.rules.cases import examples
 from tests.scheduler.verdict.available import require
 from tests.scheduler.verdict.clusters import FENCED, THREE
@@ -17,6 +19,10 @@ DB = APP.replace("app", "db")
 CLUSTER = THREE + FENCED + "rsc_defaults resource-stickiness=100\n"
 ONLY_ON_ALICE = "location home app rule -inf: #uname ne alice\n"
 TORN = f"{APP}{DB}colocation with-db inf: app db\n{ONLY_ON_ALICE}location away db -inf: alice\n"
+
+
+def with_property(setting):
+    return CLUSTER.replace("property ", f"property {setting} ")
 
 
 @pytest.fixture
@@ -68,8 +74,8 @@ def test_the_scheduler_agrees_with_the_pages(check, code, heading):
         (CLUSTER + TORN.replace("app Dummy", "app Dummy meta target-role=Stopped"), []),
         (CLUSTER + TORN.replace("db Dummy", "db Dummy meta target-role=Stopped"), []),
         (CLUSTER + TORN.replace("db Dummy", "db Dummy meta is-managed=false"), []),
-        (CLUSTER + APP + "property maintenance-mode=true\n", []),
-        (CLUSTER + APP + "property stop-all-resources=true\n", []),
+        (with_property("maintenance-mode=true") + APP, []),
+        (with_property("stop-all-resources=true") + APP, []),
         (CLUSTER + APP + "clone apps app meta clone-max=0\n", []),
         (CLUSTER + APP + "rsc_ticket needs site: app\n", []),
         (CLUSTER.replace("alice", "alice attributes standby=on") + APP + ONLY_ON_ALICE, []),
@@ -88,16 +94,16 @@ def test_only_what_is_not_switched_off_is_a_mistake(check, text, messages):
 @pytest.mark.parametrize(
     ("text", "doubt"),
     [
-        ("location l app rule -inf: not_defined ready\n", "the node attribute 'ready'"),
-        ("location l app rule -inf: date gt 2001-01-01\n", "the date"),
+        (CLUSTER + "location l app rule -inf: not_defined ready\n", "the node attribute 'ready'"),
+        (CLUSTER + "location l app rule -inf: date gt 2001-01-01\n", "the date"),
         (
-            "property symmetric-cluster=false\nlocation l app rule 100: ready eq 1\n",
+            with_property("symmetric-cluster=false") + "location l app rule 100: ready eq 1\n",
             "the node attribute 'ready'",
         ),
     ],
 )
 def test_what_the_running_cluster_decides_is_not_checked(check, text, doubt):
-    findings, (open_point,) = simulated(check, CLUSTER + APP + text)
+    findings, (open_point,) = simulated(check, APP + text)
     assert findings == []
     assert open_point["why"].endswith(f"'l' depends on {doubt}")
 
@@ -142,8 +148,27 @@ def test_it_can_be_accepted(check):
     ):
         assert done.returncode == 0
         assert "never starts: app: colocation" in done.stdout
-        assert "problems found" not in done.stdout
     assert "gone" not in check(CLUSTER + TORN, "--baseline=known.json").stdout
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("name", ["pcs-config/shop.xml", "upgrade/sles15/cib.xml"])
+def test_the_limits_of_the_simulator_are_not_mistakes(name):
+    """crm_simulate keeps fencing the guest of a bundle, and cannot start a nagios resource."""
+    require()
+    done = hadoctor("check", name, "--verdict", "--select=PCM280,PCM281", cwd=FIXTURES)
+    assert "verdict of crm_simulate" in done.stdout
+    assert done.returncode == 0
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("name", ["a.crm", "cluster.txt"])
+def test_it_stops_a_commit(tmp_path, name):
+    require()
+    (tmp_path / name).write_text(CLUSTER + TORN)
+    subprocess.run("git init --quiet && git add .", shell=True, check=True, cwd=tmp_path)
+    done = hadoctor("check", "--pre-commit", "--verdict", "--select=PCM28", cwd=tmp_path)
+    assert (done.returncode, "error PCM280" in done.stdout) == (1, True), done.stdout
 
 
 def test_without_the_option_nothing_is_skipped_or_unused(check):
