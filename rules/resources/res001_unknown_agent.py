@@ -79,7 +79,8 @@ def unknown_agent(pacemaker: PacemakerResources, installed: InstalledAgents | Un
         if is_standard:
             yield _not_installed_finding(resource.id, agent.name, at)
             continue
-        meant = correct_agent_name(agent.class_, agent.provider or "", agent.type)
+        parameters = list(resource.own_params.names())
+        meant = correct_agent_name(agent.class_, agent.provider or "", agent.type, parameters)
         meant = meant if meant is None or is_copy or _fits_agent(resource, meant) else None
         if meant is None and is_installed is False:
             yield _not_installed_finding(resource.id, agent.name, at)

@@ -9,12 +9,16 @@ from hadoctor.model.pacemaker.agent_history import (
     OTHER_AGENT_TYPES,
     accepts_parameter,
     has_complete_history,
+    required_parameters,
 )
 from hadoctor.model.pacemaker.agents import Agent
 
 
-def correct_agent_name(cls: str, provider: str, type: str) -> str | None:
+def correct_agent_name(
+    cls: str, provider: str, type: str, parameters: Iterable[str] = ()
+) -> str | None:
     """Returns the full name of the intended agent if this name is certainly misspelt; otherwise None.
+    `parameters` are the names of those that the resource sets.
 
     A name that only adds a number or a word to a known name is probably the user's own agent."""
     agent = agents.agent(cls, provider, type)
@@ -26,19 +30,19 @@ def correct_agent_name(cls: str, provider: str, type: str) -> str | None:
             provider.lower(), agent.copied_from.split(":")[1]
         )
         return agent.copied_from if is_typo else None
-    # The agent may exist: it is from another release, or from a provider whose agents are unknown.
-    if type in OTHER_AGENT_TYPES or (
-        cls == "ocf" and provider not in ("heartbeat", "pacemaker", "suse")
-    ):
+    # The agent may exist: it is from another release.
+    if type in OTHER_AGENT_TYPES:
         return None
+    if cls == "ocf" and provider not in ("heartbeat", "pacemaker", "suse"):
+        return _correct_vendor_agent(provider, type, parameters)
     # A fence agent that was given the class ocf.
     if cls == "ocf" and agents.agent("stonith", "", type) is not None:
         return f"stonith:{type}"
-    # Other names belong to plugins such as those of cluster-glue, which are not all known.
-    if cls == "stonith" and not type.lower().startswith("fence"):
-        return None
     suggestion = agents.suggest_agent(cls, provider, type)
     if suggestion is None:
+        return None
+    # Other names belong to plugins such as those of cluster-glue, which are not all known.
+    if cls == "stonith" and not suggestion.startswith("stonith:fence"):
         return None
     if (
         cls == "ocf"
@@ -46,20 +50,46 @@ def correct_agent_name(cls: str, provider: str, type: str) -> str | None:
         and not agents.packaged_agent(*suggestion.split(":"))
     ):
         return None  # People install the agents of third parties in any folder.
-    known_type = suggestion.rpartition(":")[2]
+    return suggestion if _is_misspelling(type, suggestion, parameters) else None
+
+
+def _correct_vendor_agent(provider: str, type: str, parameters: Iterable[str]) -> str | None:
+    """Returns the intended agent of a known provider that is, or nearly is, `provider`."""
+    known = [name.split(":") for name in agents.names() if name.startswith("ocf:")]
+    providers = sorted({known_provider for _, known_provider, _ in known})
+    if provider not in providers:
+        # A short name may well be the user's own provider.
+        near = (name for name in providers if len(name) > 5 and _is_within_one_typo(provider, name))
+        provider = next(near, "")
+    for name in (":".join(parts) for parts in known if parts[1] == provider):
+        known_type = name.rpartition(":")[2]
+        # Not all agents of a vendor are known, so a longer name counts only with a doubled letter.
+        is_longer = type.startswith(known_type) and type[len(known_type) :] not in known_type[-1]
+        if not is_longer and _is_misspelling(type, name, parameters):
+            return name
+    return None
+
+
+def _is_misspelling(type: str, known_name: str, parameters: Iterable[str]) -> bool:
+    """Returns whether the type of an agent is a misspelling of a known agent."""
+    class_, *provider, known_type = known_name.split(":")
     if known_type.lower() == type.lower():
-        return suggestion
+        return True
     # If the names begin differently, the whole longer name is left as the suffix.
     longer, shorter = sorted((known_type, type), key=len, reverse=True)
     suffix = longer.removeprefix(shorter)
     digits = {char for char in known_type if char.isdigit()}
     # Names with different digits, such as IPaddr2 and IPaddr3, are different agents.
     if digits != {char for char in type if char.isdigit()}:
-        return None
-    # A very short name resembles too many others, and a suffix such as `-x` or `_` is no typo.
-    if len(type) < 5 or (longer != suffix and not suffix.isalpha()):
-        return None
-    return suggestion if _is_within_one_typo(type, known_type) else None
+        return False
+    # A suffix such as `-x` or `_` is not a typo.
+    if (longer != suffix and not suffix.isalpha()) or not _is_within_one_typo(type, known_type):
+        return False
+    # A very short name resembles too many others. It needs the same letters, or a parameter that the known
+    # agent requires.
+    required = required_parameters(class_, "".join(provider), known_type)
+    has_same_letters = len(type) > 3 and sorted(type) == sorted(known_type)
+    return len(type) > 4 or has_same_letters or not set(required).isdisjoint(parameters)
 
 
 def _is_within_one_typo(name: str, other: str) -> bool:

@@ -20,6 +20,13 @@ from hadoctor.model.pacemaker.misspellings import correct_agent_name, suggest_pa
         ("ocf:suse:SAPHanaTopologi", "ocf:suse:SAPHanaTopology"),
         ("ocf:heartbeat:ngnix", "ocf:heartbeat:nginx"),
         ("ocf:heartbeat:fence_ipmilan", "stonith:fence_ipmilan"),
+        ("ocf:linbit:drdb", "ocf:linbit:drbd"),
+        ("ocf:linbit:drbdd", "ocf:linbit:drbd"),
+        ("ocf:pacemaker:pnig", "ocf:pacemaker:ping"),
+        ("ocf:hearbeat:IPadr2", "ocf:heartbeat:IPaddr2"),
+        ("ocf:rabbitmq:rabitmq-server", "ocf:rabbitmq:rabbitmq-server"),
+        ("ocf:percnoa:mysql_prm", "ocf:percona:mysql_prm"),
+        ("stonith::fnece_ipmilan", "stonith:fence_ipmilan"),
         ("stonith::fence_ipmlan", "stonith:fence_ipmilan"),
     ],
 )
@@ -43,10 +50,18 @@ def test_slips(written: str, meant: str) -> None:
         "stonith::fence_ovm",
         "stonith::external/ipmi",
         "ocf:heartbeat:nfs",
+        "ocf:ceph:rgw",
+        "ocf:linbit:drbd9",
+        "ocf:openstack:cinder-scheduler",
     ],
 )
 def test_what_may_be_an_agent_of_its_own(own: str) -> None:
     assert correct_agent_name(*own.split(":")) is None
+
+
+def test_a_short_name_is_a_slip_with_a_parameter_that_the_agent_requires() -> None:
+    assert correct_agent_name("ocf", "linbit", "drb", ["drbd_resource"]) == "ocf:linbit:drbd"
+    assert correct_agent_name("ocf", "linbit", "drb", ["name"]) is None
 
 
 def test_parameters_of_other_releases() -> None:
