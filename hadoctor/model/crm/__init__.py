@@ -6,5 +6,6 @@
 * `reading` turns each statement into a CIB element. `dialect` has the differences between releases.
 * `assembly` combines these elements into `objects`, whose kinds are in `object_kinds`. It uses
   `statement_ids`, `ids`, `members`, `merging` and `parameter_names`.
-* `commit_checks` and `crashes` find the objects that the shell does not store.
+* `commit_checks` and `crashes` find the objects that the shell does not store, and
+  `misread_keywords` the keywords that it takes for names.
 * `dump` prints a configuration as `crm configure show` does."""

@@ -11,6 +11,7 @@ from typing import NamedTuple
 from hadoctor.model.cib.releases import newest_schema, schema_version_text
 from hadoctor.model.crm.assembly import Assembly, assemble
 from hadoctor.model.crm.dialect import Dialect, schema_values
+from hadoctor.model.crm.misread_keywords import misread_keywords
 from hadoctor.model.crm.reading import read_statement, script_errors
 from hadoctor.model.crm.session import Unwrapped, check_shell_quoting, group_changes, unwrap
 from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, RefusalStage, RefusalTopic
@@ -104,6 +105,7 @@ def load(source: Source, targets: Targets = DEFAULT_TARGETS) -> LoadedCrm:
         else:
             _charge_budget(parsed, budget)
             elements.append(parsed)
+            refusals += islice(misread_keywords(parsed, statement), 1)
     incomplete = _incomplete_containers(elements) if dialect.session else set()
     assembly = assemble(
         elements, unwrapped.source, dialect, pacemaker=targets.pacemaker, unread=unread
