@@ -8,10 +8,23 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import accumulate
 
 from hadoctor.engine.results import Skipped
-from hadoctor.facts.templates import Reading, Template
+from hadoctor.facts.templates import Doubt, Reading, Template, Topic
 from hadoctor.finding import Blocks, Finding, Fix, Reach, Reported, guided
 from hadoctor.source import Span
 from hadoctor.syntax.derived import original_span
+
+_RESOURCES = Topic.LOCATIONS | Topic.RELATIONS | Topic.SETTINGS
+_TOPICS_BY_RULES = {
+    **dict.fromkeys(("COR", "TOT", "FEN001", "FEN027", "PCM010"), Topic(0)),
+    **dict.fromkeys(("CON", "NET", "PCM", "RES", "SAP"), _RESOURCES),
+    **dict.fromkeys(("PCM004", "RES022"), _RESOURCES | Topic.SWITCHES | Topic.FENCE_DEVICES),
+    **dict.fromkeys(("OPS", "SEC"), Topic.SETTINGS),
+    "CLD": _RESOURCES | Topic.FENCE_DEVICES,
+    "FEN": Topic.FENCE_DEVICES | Topic.LOCATIONS,
+    "QUO": Topic.FENCE_DEVICES,
+}
+"""What rules depend on besides nodes and properties, by their code or its letters. Any other rule may depend
+on everything."""
 
 
 class _Ranges:
@@ -102,7 +115,9 @@ class Agreement:
         reach = reported.finding.reach
         # Whether a program rejects a statement may depend on the spelling of names, and on other statements.
         is_about_relations = reach is Reach.REPORTED_STATEMENTS and not reported.finding.blocks
-        if self._template.incomplete and reach > Reach.STATEMENT and not is_about_relations:
+        needs_others = reach > Reach.STATEMENT and not is_about_relations
+        doubts = self._template.doubts
+        if needs_others and any(_may_change(doubt, reported, reading) for doubt in doubts):
             return False
         at, notes = (
             reading.place(reported.finding.at),
@@ -143,6 +158,32 @@ class Agreement:
         following = bisect_right(branches, at.start, key=lambda branch: branch[0])
         _, conditions = branches[max(0, following - 1)]
         return conditions
+
+
+def _may_change(doubt: Doubt, reported: Reported, reading: Reading) -> bool:
+    """Returns whether a finding of a reading depends on something that is in doubt."""
+    topics = _TOPICS_BY_RULES.get(reported.code, _TOPICS_BY_RULES.get(reported.code[:3]))
+    if topics is None or Topic.ANYTHING in doubt.topics:
+        return True
+    if not topics & doubt.topics or not doubt.resources:
+        return bool(topics & doubt.topics)
+    from hadoctor.model.pacemaker.pacemaker import Pacemaker
+
+    pacemaker, finding = reading.subject.facts.get(Pacemaker), reported.finding
+    if not isinstance(pacemaker, Pacemaker):
+        return True
+    # What holds for a resource also holds for the group or clone that it is in.
+    elements = [
+        element
+        for name in doubt.resources
+        for resource in pacemaker.resources_named(name)
+        for element in resource.outermost.element.walk()
+    ]
+    ids = doubt.resources | {element.id for element in elements}
+    places = (finding.at, *(note.at for note in finding.notes))
+    return any(thing.name in ids for thing in finding.about) or any(
+        element.start <= at.start < element.end for element in elements for at in places
+    )
 
 
 def _contains(outer: Span, inner: Span) -> bool:

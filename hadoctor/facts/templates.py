@@ -3,6 +3,7 @@ rules check sample renderings, which are called readings."""
 
 from __future__ import annotations
 
+from enum import Flag, auto
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.facts.subject import Subject
@@ -15,6 +16,28 @@ if TYPE_CHECKING:
 
 Ranges = list[tuple[int, int]]
 """Offsets in the text with the placeholders."""
+
+
+class Topic(Flag):
+    """A part of a Pacemaker configuration that an unknown word may change."""
+
+    LOCATIONS = auto()
+    RELATIONS = auto()
+    """Constraints of any kind, and the members of groups and clones."""
+    SETTINGS = auto()
+    """The agents, parameters, meta attributes and operations of resources."""
+    SWITCHES = auto()
+    """Whether resources are enabled and managed."""
+    FENCE_DEVICES = auto()
+    ANYTHING = auto()
+
+
+class Doubt(NamedTuple):
+    """What an unknown word may change outside its own statement."""
+
+    topics: Topic
+    resources: frozenset[str] = frozenset()
+    """The ids of the resources to which that is limited; empty if it is not limited."""
 
 
 class Reading(NamedTuple):
@@ -55,3 +78,5 @@ class Template(NamedTuple):
     name_ranges: Ranges = []  # noqa: RUF012 never changed
     """The names of resources that have placeholders, or that a placeholder may define. Only their spelling is
     unknown."""
+    doubts: frozenset[Doubt] = frozenset()
+    """What may be different from the readings, if it is `incomplete`."""

@@ -13,7 +13,9 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 
 NOT_FULLY_PARSED = Unknown("a statement that was not understood may change the result")
-_MAY_CHANGE_ANY_RESOURCE = r"(?i)default|rsc_template|(?<!\S)[^\s=]*[$`<{][^\s=]*(?!\S)"
+_MAY_CHANGE_ANY_RESOURCE = (
+    r"(?i)(?<![/=])(?<!--no-)default|rsc_template|(?<!\S)[^\s=]*[$`<{][^\s=]*(?!\S)"
+)
 """Defaults, a template, or a variable or placeholder that may stand for a name."""
 
 

@@ -89,6 +89,10 @@ _LONG_OPTIONS = tuple(
 """The options of any release. pcs 0.9 accepts all of its options with every command."""
 _NOT_LITERAL = r"[$`<>\[\]{}|…]|\.\.\."
 """The signs of a variable, or of a synopsis such as `create <id> [options]...`."""
+_UNCLEAR_END = (
+    r"\\[ \t]+\r?\n|\\\r?\n[ \t]*(?:sudo )?pcs (?:-f|resource|stonith|constraint|property) "
+)
+"""A blank after a backslash, or a backslash before the next command. Each has a finding of its own."""
 
 
 def unexpected_word(word: Word, known: Sequence[str], why: str) -> InvalidCommandError:
@@ -102,7 +106,7 @@ def unexpected_word(word: Word, known: Sequence[str], why: str) -> InvalidComman
 def run_command(cib: Cib, command: Invocation) -> None:
     """Applies a command to the CIB. Raises InvalidCommandError if pcs rejects its text, and
     NotUnderstoodError if its effect is unknown."""
-    name = _longest_known_name(command)
+    name = _name_of(command)
     usage = _usages().get(name)
     try:
         if handled := find_handler(command):
@@ -115,8 +119,7 @@ def run_command(cib: Cib, command: Invocation) -> None:
         names = (word.text.partition("=")[0] for word in command.words)
         if not error.suggestion and any(re.search(_NOT_LITERAL, text) for text in names):
             raise NotUnderstoodError("it has a placeholder", error.at) from None
-        # hadoctor joins such lines, but the shell does not. The blank has a finding of its own.
-        if not error.suggestion and re.search(r"\\[ \t]+\r?\n", original_span(command.at).text):
+        if not error.suggestion and re.search(_UNCLEAR_END, original_span(command.at).text):
             raise NotUnderstoodError("it is not clear where it ends", error.at) from None
         if usage and not error.expected and len(usage.forms[0]) <= _MAX_FORM_LENGTH:
             error.expected = " ".join(("pcs", *name, usage.forms[0])).removesuffix(" []")
@@ -128,7 +131,7 @@ def find_handler(command: Invocation) -> tuple[commands.Handler, Invocation] | N
     change the configuration."""
     if any(name in command.options for name in _HELP_OPTIONS):
         return None
-    name = _longest_known_name(command)
+    name = _name_of(command)
     arguments = command.words[len(name) :]
     if function := commands.HANDLERS.get(name):
         return (
@@ -146,9 +149,19 @@ def find_handler(command: Invocation) -> tuple[commands.Handler, Invocation] | N
     return None
 
 
-def _longest_known_name(command: Invocation) -> CommandName:
+def is_ignored(words: Sequence[str]) -> bool:
+    """Returns whether the words after `pcs` begin a command that does not change the configuration."""
+    name = _longest_known_name(words)
+    return name not in commands.HANDLERS and not _command_tree()[name]
+
+
+def _name_of(command: Invocation) -> CommandName:
+    return _longest_known_name([word.text for word in command.words[:_MAX_NAME_WORDS]])
+
+
+def _longest_known_name(words: Sequence[str]) -> CommandName:
     """Returns the longest prefix of the words that names a command or a group of commands."""
-    name = tuple(word.text for word in command.words[:_MAX_NAME_WORDS])
+    name = tuple(words[:_MAX_NAME_WORDS])
     while name not in _command_tree():
         name = name[:-1]
     return name

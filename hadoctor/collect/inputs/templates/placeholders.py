@@ -236,13 +236,19 @@ def _end_of_resource(masked_text: str, tag: re.Match[str]) -> int:
 
 
 def _words_in_commands(masked_text: str, kind: str) -> Iterator[PlaceholderWord]:
+    for words in split_statements(masked_text, kind):
+        yield from _words_in_statement(words, kind)
+
+
+def split_statements(masked_text: str, kind: str) -> Iterator[list[re.Match[str]]]:
+    """Yields the words of each statement or command."""
     words: list[re.Match[str]] = []
     for token in _WORDS.finditer(masked_text + "\n\n"):
         if token["word"] and token[0].strip(CONTROL_MARK):
             words.append(token)
         elif token["end"] and words:
             comment = (n for n, word in enumerate(words) if n and kind == PCS and word[0][0] == "#")
-            yield from _words_in_statement(words[: next(comment, None)], kind)
+            yield words[: next(comment, None)]
             words = []
 
 
@@ -264,6 +270,7 @@ def _words_in_statement(words: list[re.Match[str]], kind: str) -> Iterator[Place
         if equals:
             name = key.replace(CONTROL_MARK, "").strip("\"'")
             yield PlaceholderWord(start, start + len(key), Role.WORD, statement)
+            name = "score" if {"prefers", "avoids"}.intersection(texts[:number][:8]) else name
             role = Role.ID if name in ("id", "$id") else Role.VALUE
             yield PlaceholderWord(start + len(key) + 1, end, role, (start, end), name)
         elif _is_id(before, kind):

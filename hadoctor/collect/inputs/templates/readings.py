@@ -16,6 +16,7 @@ from hadoctor.collect.inputs.templates.branches import (
     parse_blocks,
     selected_blocks,
 )
+from hadoctor.collect.inputs.templates.doubts import ANYTHING, doubt_about
 from hadoctor.collect.inputs.templates.placeholders import (
     CONTROL_MARK,
     PLACEHOLDER_MARK,
@@ -29,7 +30,7 @@ from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.input_facts import AlteredConf
 from hadoctor.facts.subject import COROSYNC, PACEMAKER, Input, Subject
 from hadoctor.facts.subject_streams import with_parts
-from hadoctor.facts.templates import Reading, Template
+from hadoctor.facts.templates import Doubt, Reading, Template, Topic
 from hadoctor.finding import Blocks, Finding, Occurrence, Unchecked, guided
 from hadoctor.source import Source, Span, decode_for_display
 from hadoctor.syntax.derived import DerivedSource, changes_only_words
@@ -113,7 +114,7 @@ def _template_subject(
         _as_in_baselines(answer, text, targets) if isinstance(answer, Finding) and tagged else None
     )
     raw = read(source) if (text.is_ready_to_load or text.pasted) and not baseline_finding else None
-    undefined, incomplete = _find_uncertainties(text, readings)
+    undefined, doubts = _find_uncertainties(text, readings)
     template = Template(
         None if baseline_finding else answer,
         tuple(readings),
@@ -125,7 +126,8 @@ def _template_subject(
         dependent_ranges=[
             word.enclosing_range for word in text.placeholder_words if not text.is_name(word)
         ],
-        incomplete=incomplete,
+        incomplete=bool(doubts),
+        doubts=doubts,
         is_only_loaded_rendered=not text.is_ready_to_load
         and (bool(text.control_tags) or text.is_declared_template),
         name_ranges=[
@@ -168,13 +170,14 @@ def _template_subject(
 
 def _find_uncertainties(
     text: TemplateText, readings: list[Reading]
-) -> tuple[list[tuple[int, int]], bool]:
-    """Returns the places of the undefined names that a placeholder may define, and whether the text may
-    have more in it than the readings show."""
+) -> tuple[list[tuple[int, int]], frozenset[Doubt]]:
+    """Returns the places of the undefined names that a placeholder may define, and what may be different
+    from the readings."""
     may_have_more = text.has_unknown_lines
-    affects_others = any(_affects_other_statements(word, text) for word in text.placeholder_words)
+    doubts = {_doubt_from(word, text) for word in text.placeholder_words}
+    doubts.add(ANYTHING if may_have_more else None)
     if text.kind == CONF:
-        return [], may_have_more or affects_others
+        return [], frozenset(filter(None, doubts))
     from hadoctor.facts.pacemaker_file import PacemakerFile
 
     undefined: list[Span] = []
@@ -187,9 +190,10 @@ def _find_uncertainties(
             None, map(reading.place, (*lost, *(item.at for item in file.not_understood)))
         ):
             # A stand-in that does not fit makes its statement fail, so what that defines is missing.
-            may_have_more |= (
-                PLACEHOLDER_MARK in text.masked_text[at.start : min(at.end, at.start + 1000)]
-            )
+            if PLACEHOLDER_MARK in text.masked_text[at.start : min(at.end, at.start + 1000)]:
+                doubt = doubt_about(text.statement_at(at.start), text.kind)
+                may_have_more |= doubt is not None and doubt.topics is not Topic.LOCATIONS
+                doubts.add(doubt)
         names = (
             *file.undefined_names,
             *(refusal.at for refusal in file.refusals if refusal.is_undefined_name),
@@ -197,19 +201,34 @@ def _find_uncertainties(
         undefined += filter(None, map(reading.place, names))
     may_define = text.may_define()
     uncertain = [(at.start, at.end) for at in undefined if may_have_more or may_define(at.text)]
-    return uncertain, may_have_more or affects_others or bool(uncertain)
+    for start, _ in set(uncertain):
+        # The statement may be about any resource whose id has a placeholder.
+        if doubt := doubt_about(text.statement_at(start), text.kind):
+            doubts.add(Doubt(doubt.topics))
+    return uncertain, frozenset(filter(None, doubts))
 
 
-def _affects_other_statements(word: PlaceholderWord, text: TemplateText) -> bool:
-    """Returns whether the value of a placeholder can change the meaning of other statements."""
+def _doubt_from(word: PlaceholderWord, text: TemplateText) -> Doubt | None:
+    """Returns what the value of a placeholder can change in the meaning of other statements, if anything."""
     if word.role is Role.WORD:
-        return not text.is_defined(word)
-    if word.role is Role.PAIRS:
+        affects_others = not text.is_defined(word)
+    elif word.role is Role.PAIRS:
         start = text.masked_text[word.enclosing_range[0] : word.enclosing_range[0] + 80].lstrip(
             CONTROL_MARK
         )
-        return bool(re.search(r"property|defaults|stonith|^(?:clone|ms|master|group) ", start))
-    return text.kind != CONF and bool(re.fullmatch(_REFERRING_OPTIONS, word.key))
+        affects_others = bool(
+            re.search(r"property|defaults|stonith|^(?:clone|ms|master|group) ", start)
+        )
+    else:
+        affects_others = text.kind != CONF and bool(re.fullmatch(_REFERRING_OPTIONS, word.key))
+    if not affects_others:
+        return None
+    if word.key == "remote-node" or text.kind == CONF:
+        return ANYTHING
+    doubt = doubt_about(text.statement_at(word.start), text.kind)
+    # In the parameters of a service, `port` or `target` does not name a node.
+    is_plain_value = word.role is Role.VALUE and doubt and Topic.SETTINGS in doubt.topics
+    return None if is_plain_value else doubt
 
 
 def _report_placeholders(text: TemplateText, *, complete: bool) -> Finding | Unchecked:

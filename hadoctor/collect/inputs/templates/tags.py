@@ -14,12 +14,12 @@ _GO_CONTROL = r"(?:if|range|with) .*|else(?: if .*)?|end|/\*.*|\$\w+ :?= .*"
 _TAG_KINDS = (
     ("elif", r"(?:\} ?)?(?:elif|elsif|else if|when)\b(.*)"),
     ("else", r"(?:\} ?)?else\b()"),
-    ("end", r"(?:end(?:if|for|macro|set|call|filter|block|with)?\b|\}$)()"),
+    ("end", r"(?:end(?:if|for|macro|set|call|filter|block|with|load)?\b|\}$)()"),
     ("if", r"if\b(.*)"),
     ("if", r"(unless\b.*)"),
     ("for", r"(?:for|range|while)\b(.*)"),
     ("for", r"(.*(?:\bdo|\{) ?\|[^|]*\||.*\|[^|]*\| ?\{|.*\bdo)$"),
-    ("unused", r"(?:macro\b|set \w+$|case\b)()"),
+    ("unused", r"(?:macro\b|load_\w+ as \w+$|set \w+$|case\b)()"),
     ("block", r"(?:block|filter|with|call)\b()"),
     ("include", r"(?:include|extends)\b()"),
 )

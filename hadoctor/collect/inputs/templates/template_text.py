@@ -9,6 +9,7 @@ from functools import cached_property
 
 from hadoctor.collect.inputs.notations import CIB, CONF, CRM, PCS_CONFIG, is_template
 from hadoctor.collect.inputs.templates.branches import TemplateBlock
+from hadoctor.collect.inputs.templates.doubts import only_operates
 from hadoctor.collect.inputs.templates.placeholders import (
     BLANKED,
     CONTROL_MARK,
@@ -19,6 +20,7 @@ from hadoctor.collect.inputs.templates.placeholders import (
     cover_placeholders,
     find_placeholders,
     placeholder_words,
+    split_statements,
 )
 from hadoctor.collect.inputs.templates.salt import is_rendered_by_salt
 from hadoctor.collect.inputs.templates.stand_ins import StandIns, sample_values
@@ -27,6 +29,7 @@ from hadoctor.source import Source
 from hadoctor.syntax.derived import Piece, copied_piece
 from hadoctor.util.secret_names import is_secret_name
 
+_MAX_STATEMENT_LENGTH = 1000
 _REFERRING_KEYWORD = r"\b(?:(?:co)?location|order|(?:mod)?group) "
 """The keywords of the statements and commands whose words are mostly names of resources."""
 
@@ -42,6 +45,10 @@ class TemplateText:
         bare = cover_control_tags(source.text, self.tags)
         self.control_tags = [tag for tag in self.tags if tag.kind != "value"]
         """The tags that print no value: conditions, loops, comments and the like."""
+        # A command that is skipped anyway need not be treated as lines that may define anything.
+        unknown = [
+            (start, end) for start, end in unknown if not only_operates(bare[start:end], kind)
+        ]
         self.places = find_placeholders(bare, kind, self.tags, unknown)
         """The start and end of each placeholder."""
         self.masked_text = cover_placeholders(bare, self.places)
@@ -96,6 +103,18 @@ class TemplateText:
     def within(self, start: int, end: int) -> list[tuple[int, int]]:
         """Returns the places of the placeholders that begin in this range."""
         return self.places[bisect_left(self.places, (start,)) : bisect_left(self.places, (end,))]
+
+    def statement_at(self, offset: int) -> str:
+        """Returns the masked text of the statement or command at an offset."""
+        number = bisect_left(self._statements, (offset + 1,)) - 1
+        return self.masked_text[slice(*self._statements[number])] if number >= 0 else ""
+
+    @cached_property
+    def _statements(self) -> list[tuple[int, int]]:
+        return [
+            (words[0].start(), min(words[-1].end(), words[0].start() + _MAX_STATEMENT_LENGTH))
+            for words in split_statements(self.masked_text, self.kind)
+        ]
 
     def written(self, word: PlaceholderWord) -> str:
         return self.source.text[word.start : word.end]
