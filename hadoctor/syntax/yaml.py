@@ -6,7 +6,7 @@ Import this module on first use, as it imports PyYAML."""
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
 import yaml
@@ -25,7 +25,7 @@ _TO_ASCII = bytes(
 )
 _WORD_PATTERNS = {
     '"': r"\\[\sntr]|(\\(?:x..|u.{4}|U.{8}|.))|([^ \t\r\n\\]+)",
-    "'": r"('')|([^ \t\r\n']+)",
+    "'": r"('')|([^ \t\r\n']+|')",
     "": r"()([^ \t\r\n]+)",
 }
 """For each kind of quotes, a pattern that matches an escaped character (group 1) or literal text (group 2).
@@ -37,7 +37,7 @@ class YamlError(Exception):
 
     def __init__(self, why: str, at: Span) -> None:
         super().__init__(f"line {at.line}: {why}")
-        self.at = at
+        self.why, self.at = why, at
 
 
 class Scalar(NamedTuple):
@@ -132,10 +132,14 @@ def text_at(node: Node | None, path: str = "") -> str:
     return value.text if isinstance(value, Scalar) else ""
 
 
-def parse_documents(source: Source) -> list[Node]:
-    """Returns the root of each document in a text. An alias is the same object as its anchor."""
+def parse_documents(source: Source, opaque: Iterable[tuple[int, int]] = ()) -> list[Node]:
+    """Returns the root of each document in a text. An alias is the same object as its anchor. The ranges in
+    `opaque`, such as the tags of a template, are read as plain words."""
+    data = bytearray(source.data)
+    for start, end in opaque:
+        data[start:end] = re.sub(rb"('')|\S", lambda part: part[1] or b"x", source.data[start:end])
     # The byte order mark becomes three line ends, so that the offsets stay valid.
-    text = re.sub(rb"\A\xef\xbb\xbf", b"\n\n\n", source.data).translate(_TO_ASCII).decode()
+    text = re.sub(rb"\A\xef\xbb\xbf", b"\n\n\n", data).translate(_TO_ASCII).decode()
     try:
         return _build_tree(source, yaml.parse(text, getattr(yaml, "CBaseLoader", yaml.BaseLoader)))
     except yaml.MarkedYAMLError as error:

@@ -162,13 +162,14 @@ def _why_no_code(name: str, data: bytes) -> str:
     source = Source(name, data)
     if embedded.container_kind(source) != "playbook":
         return unsupported.NO_CODE
-    from hadoctor.syntax.yaml import YamlError, parse_documents
+    from hadoctor.collect.inputs.embedded.ansible_tasks import parse_file
+    from hadoctor.syntax.yaml import YamlError
 
     # YAML treats a no-break space as a letter, and fails on a later line or not at all.
     if space := re.search(rb"(?m)^[ -]*(?:[\w.]+:)?\xc2\xa0", data):
         return f"line {source.line_number(space.start())}: a no-break space instead of a space"
     try:
-        parse_documents(source)
+        parse_file(source)
     except YamlError as error:
         return str(error)
     return unsupported.NO_CODE

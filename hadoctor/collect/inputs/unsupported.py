@@ -160,6 +160,7 @@ def describe_playbook(text: str) -> str:
 
 RECIPES = {".pp": "Puppet", ".sls": "Salt", ".rb": "Chef"}
 """The tools for configuration management that are not read, by the endings of their files."""
+SALT_COMMAND = r"\bcmd(?:\.run\b|:\s+- run\b)"
 _RECIPE_SIGNS = {
     ".pp": r"\b(?:cs_[a-z_]+|pcmk_\w+|pacemaker(?:::|_)[\w:]+) *\{|class *\{ *.(?:::)?(?:corosync|pacemaker)",
     ".sls": r"\b(?:pcs|crm)\.\w+_(?:present|configured|initialized|joined|pushed|value|setup)\b"
@@ -179,7 +180,9 @@ def describe_recipe(name: str, text: str) -> str:
     runs = re.search(rf"{_PCS}|\bcrm configure ", code) and (
         ending != ".rb" or re.search(r"(?m)^[ \t]*(?:execute|bash|script) .* do$", code)
     )
-    if (runs and "cmd.run" in code) or not (runs or re.search(_RECIPE_SIGNS[ending], code, re.M)):
+    if (runs and re.search(SALT_COMMAND, code)) or not (
+        runs or re.search(_RECIPE_SIGNS[ending], code, re.M)
+    ):
         return ""
     return (
         f"{RECIPES[ending]} code is not read; check what it creates: cibadmin -Q | hadoctor check -"

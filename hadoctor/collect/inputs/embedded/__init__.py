@@ -5,10 +5,10 @@ to that file (`syntax/derived.py`). Nothing is ever executed.
 
 * `script` reads shell text. `script_text` prepares it, and `shell_flow` works out which commands would
   run, with `shell_expansion` and `wrappers`. `script_parts` sorts these into configurations, and
-  `script_faults` finds what a shell would not run as it is meant.
+  `script_faults` finds what a shell would not run as it is meant, with `continuations`.
 * `document` reads the `code_blocks` of a document.
-* `playbook` reads `ansible_tasks`, those of their `ansible_role`, and `yaml_values`. `ansible_modules`
-  has the pcs commands that modules run, in the notation of `command_forms`."""
+* `playbook` reads `ansible_tasks`, those of their `ansible_role`, `salt_states` and `yaml_values`.
+  `ansible_modules` has the pcs commands that modules run, in the notation of `command_forms`."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.inputs.pcs_output import is_pcs_output
 from hadoctor.collect.inputs.size_limits import too_large
-from hadoctor.collect.inputs.unsupported import PROGRAM_SUFFIXES
+from hadoctor.collect.inputs.unsupported import PROGRAM_SUFFIXES, SALT_COMMAND
 from hadoctor.source import Source, TooLargeError
 
 if TYPE_CHECKING:
@@ -112,6 +112,8 @@ def _is_playbook(source: Source) -> object:
     begins = source.data.startswith((b"---", b"- "))
     if not (begins or source.name.endswith(YAML)):
         return False
+    if source.name.endswith(".sls") and re.search(SALT_COMMAND, source.text):
+        return True
     return re.search(_TASK + _OR_ROLE_VARIABLE, source.data) or (
         source.name.endswith((".yml", ".yaml"))
         and re.search(rb"(?m): [|>\"']", source.data)

@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from hadoctor.collect.inputs.embedded.ansible_modules import MODULE_FORMS, module_command
 from hadoctor.collect.inputs.embedded.command_forms import shell_quoted
+from hadoctor.collect.inputs.embedded.salt_states import in_state_file, parse_states, state_commands
 from hadoctor.source import Source, Span
 from hadoctor.syntax.derived import (
     Change,
@@ -91,9 +92,14 @@ class TaskCommand(NamedTuple):
     task: Task
 
 
+def parse_file(source: Source) -> list[Node]:
+    """Returns the roots of a playbook or a state file. Raises YamlError."""
+    return parse_states(source) if source.name.endswith(".sls") else parse_documents(source)
+
+
 def yaml_roots(source: Source) -> list[Node]:
     try:
-        return parse_documents(source)
+        return parse_file(source)
     except YamlError:
         return []
 
@@ -113,7 +119,7 @@ def changing_tasks(node: Node | None) -> Iterator[Span]:
     """Yields the places of the tasks and states that may change something."""
     # A mapping is a Salt file, and a sequence is a list of plays or tasks.
     if isinstance(node, YamlMapping):
-        yield from (state.at for _, state in node.entries.values())
+        yield from (in_state_file(state.at) for _, state in node.entries.values())
     if not isinstance(node, YamlSequence):
         return
     for task in node.items:
@@ -136,7 +142,14 @@ def changing_tasks(node: Node | None) -> Iterator[Span]:
 
 
 def file_tasks(roots: list[Node]) -> list[Task]:
-    return [task for root in roots for task in (*_tasks(root, ()), *_salt_tasks(root))]
+    # The renderings of a state file have most of their commands in common.
+    states = {
+        (task.at.start, text_at(task.value, "cmd")): task
+        for root in roots
+        for task in _salt_tasks(root)
+    }
+    tasks = [task for root in roots for task in _tasks(root, ())]
+    return tasks + sorted(states.values(), key=lambda task: task.at.start)
 
 
 def _tasks(node: Node | None, outer: tuple[Span, ...]) -> Iterator[Task]:
@@ -164,13 +177,10 @@ def _salt_tasks(root: Node) -> Iterator[Task]:
     if not isinstance(root, YamlMapping):
         return
     for name, state in root.entries.values():
-        if isinstance(
-            options := state.get("cmd.run") if isinstance(state, YamlMapping) else None,
-            YamlSequence,
-        ):
-            command = next(filter(None, (node_at(item, "name") for item in options.items)), name)
+        at = in_state_file(state.at)
+        for command in state_commands(name, state):
             arguments = YamlMapping(state.at, {"cmd": (name, command)})
-            yield Task(state.at, "shell", arguments, arguments, (state.at,))
+            yield Task(at, "shell", arguments, arguments, (at,))
 
 
 def _task_commands(task: Task) -> Iterator[list[Piece]]:
@@ -182,6 +192,11 @@ def _task_commands(task: Task) -> Iterator[list[Piece]]:
     translate = _module_command if task.module in MODULE_FORMS else _shell_command
     for number, item in enumerate(task.items):
         pieces = translate(task, item)
+        if (rendered := task.value.at.source) is not task.at.source:
+            pieces = [
+                Piece(words, *in_state_file(rendered.span(start, end))[1:])
+                for words, start, end in pieces
+            ]
         if pieces and (text := joined_text(pieces)) not in seen:
             seen.add(text)
             yield pieces

@@ -7,7 +7,7 @@ from __future__ import annotations
 import re
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
-from itertools import pairwise
+from itertools import pairwise, zip_longest
 
 from hadoctor.collect.inputs.embedded import EmbeddedPart
 from hadoctor.collect.inputs.embedded.code_blocks import (
@@ -17,6 +17,7 @@ from hadoctor.collect.inputs.embedded.code_blocks import (
     find_suppression_comments,
     without_html,
 )
+from hadoctor.collect.inputs.embedded.continuations import program_continued_by
 from hadoctor.collect.inputs.embedded.script import ScriptStep, parts_of_steps
 from hadoctor.collect.inputs.notations import CIB, CONF, CRM, NOTATIONS, PCS
 from hadoctor.source import Source
@@ -155,7 +156,10 @@ def _read_block(code: Source, start: int, end: int) -> tuple[list[Line], list[Em
         typed, output = text(command), lines[number + 1 : following]
         if not _is_synopsis(typed):
             command_lines.append(command)
-        # The lines after a command are its output, unless they are its here-document.
+        # The lines after a command are its output, unless they are its here-document, or lack only the
+        # backslash before them.
+        if output and not _is_synopsis(typed) and program_continued_by(typed, text(output[0])):
+            command_lines.append(output[0])
         command_lines += (line for line in output if "<<" in typed or _NOT_OUTPUT.match(text(line)))
         if "<<" not in typed and _SHOW_COMMAND.search(typed):
             examples.append(
@@ -244,12 +248,14 @@ def _is_balanced_xml(xml: str) -> bool:
 def _unmarked_commands(source: Source) -> Iterator[CodeBlock]:
     """Yields the commands at the beginning of paragraphs, for notes that have no code blocks."""
     may_start = True
-    for start, end in _logical_lines(source, 0, len(source.data)):
+    lines = list(_logical_lines(source, 0, len(source.data)))
+    for (start, end), following in zip_longest(lines, lines[1:], fillvalue=(0, 0)):
         line = copied_piece(source, start, end).text
         prompt = _PROMPT.match(line)
         is_command = re.match(rf"[ \t]*{_CLUSTER_PROGRAM}", line[prompt.end() if prompt else 0 :])
         if may_start and is_command and not _PROSE.search(re.sub(_QUOTED, "x", line)):
-            yield CodeBlock([copied_piece(source, start, end)])
+            is_continued = program_continued_by(line, copied_piece(source, *following).text)
+            yield CodeBlock([copied_piece(source, start, following[1] if is_continued else end)])
         else:
             # A command may follow an empty line (whose empty ending is `in` any string), the end of a
             # sentence, or a heading.

@@ -20,6 +20,7 @@ from hadoctor.collect.inputs.embedded.ansible_tasks import (
     file_tasks,
     yaml_roots,
 )
+from hadoctor.collect.inputs.embedded.salt_states import in_state_file
 from hadoctor.collect.inputs.embedded.script import ScriptStep, parts_of_steps
 from hadoctor.collect.inputs.embedded.yaml_values import parts_in_values
 from hadoctor.source import Source, Span, TooLargeError
@@ -121,13 +122,14 @@ def _suppression_comments(source: Source, roots: list[Node]) -> Iterator[Suppres
     todo = [child for root in roots for child in _children(root)]
     while todo:
         node = todo.pop()
-        last = source.line_number(max(node.at.start, node.at.end - 1))
+        place = in_state_file(node.at)
+        last = source.line_number(max(place.start, place.end - 1))
         if isinstance(node, Scalar):
-            lines_inside_values.update(range(node.at.line + 1, last + 1))
+            lines_inside_values.update(range(place.line + 1, last + 1))
         else:
             # A mapping or a list may end in the indentation of the next line, which does not belong to it.
-            last -= not source.data[source.line_starts[last - 1] : node.at.end].strip()
-        last_line_by_first[node.at.line] = max(last, last_line_by_first.get(node.at.line, 0))
+            last -= not source.data[source.line_starts[last - 1] : place.end].strip()
+        last_line_by_first[place.line] = max(last, last_line_by_first.get(place.line, 0))
         todo += _children(node)
     first_lines = sorted(last_line_by_first)
     for comment in re.finditer(rb"(?m)^[ \t]*(# *hadoctor:[^\r\n]*)", source.data):

@@ -10,7 +10,11 @@ import re
 from collections.abc import Iterable, Sequence
 
 from hadoctor.collect.inputs.embedded import EmbeddedPart, is_script
-from hadoctor.collect.inputs.embedded.script_faults import faults, with_fault_findings
+from hadoctor.collect.inputs.embedded.script_faults import (
+    continuation_faults,
+    faults,
+    with_fault_findings,
+)
 from hadoctor.collect.inputs.embedded.script_parts import PartCollector
 from hadoctor.collect.inputs.embedded.script_text import follow_script
 from hadoctor.source import Source
@@ -35,7 +39,12 @@ ScriptStep = tuple[Sequence[Piece], bool]
 def parts_of_steps(source: Source, steps: Iterable[ScriptStep]) -> list[EmbeddedPart]:
     """Returns the configurations that the commands of these steps build."""
     text, ranges = join_steps(source, steps)
-    return parts(text, ranges) if ranges else []
+    if not ranges:
+        return []
+    in_text = continuation_faults(text, has_hash_comments=True)
+    # The faults in the other files of a role are reported when those are checked.
+    own = [fault for fault in in_text if fault.at.source.name == source.name]
+    return with_fault_findings(parts(text, ranges), own)
 
 
 def join_steps(source: Source, steps: Iterable[ScriptStep]) -> tuple[Source, list[tuple[int, int]]]:

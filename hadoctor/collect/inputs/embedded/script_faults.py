@@ -9,11 +9,13 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.embedded import EmbeddedPart
+from hadoctor.collect.inputs.embedded.continuations import lost_backslashes, stray_backslashes
 from hadoctor.collect.inputs.embedded.script_text import (
     CLUSTER_COMMAND,
     LOGICAL_LINE,
     ascii_pieces,
     runs_as_is,
+    shows_root_prompts,
 )
 from hadoctor.collect.inputs.embedded.shell_flow import Call, OtherLine, ShellFlow
 from hadoctor.collect.inputs.notations import CRM, PCS, is_template
@@ -29,6 +31,7 @@ _FAILS_WITH_CR = r"(?m)(?:\A#![^\r\n]*|(?:^|[; \t])(?:fi|done|esac)|^[ \t]*\})(\
 as `fi` is not recognised."""
 _SEMICOLON = "a semicolon without quotes ends the command"
 _LOST_BACKSLASH = "the next words belong to this command, but the line is not continued"
+_STRAY_BACKSLASH = "a backslash makes the next command a part of this one"
 _COMMENT = "a comment after a backslash, so the line is not continued"
 _SAFE_REPLACEMENTS = ("", " ", "-", "--", '"', "'")
 """The texts by which a fix may replace a look-alike character. Others could become shell syntax that nobody
@@ -44,13 +47,30 @@ class Fault(NamedTuple):
     """The text that belongs there; None if a person has to decide."""
     calls: Sequence[Call] = ()
     """The cluster commands that it breaks."""
+    program: str = ""
+    """The program of the command that it breaks, if `calls` does not have that command."""
+
+
+def continuation_faults(text: Source, *, has_hash_comments: bool) -> list[Fault]:
+    """Returns the lost and stray backslashes in a text that is not a script, but whose commands are meant to
+    be run."""
+    lost = lost_backslashes(text, has_hash_comments=has_hash_comments)
+    return [
+        *(Fault(_LOST_BACKSLASH, original_span(at), None, program=name) for name, at in lost),
+        *_stray_backslashes(text, has_hash_comments=has_hash_comments),
+    ]
+
+
+def _stray_backslashes(text: Source, *, has_hash_comments: bool) -> Iterator[Fault]:
+    for name, at in stray_backslashes(text, has_hash_comments=has_hash_comments):
+        yield Fault(_STRAY_BACKSLASH, original_span(at), None, program=name)
 
 
 def faults(file: Source, flow: ShellFlow, steps: Sequence[Call | OtherLine]) -> list[Fault]:
     """Returns the faults of a script that affect its pcs and crm commands, in order. A text that no shell
-    runs directly, such as a saved session, has none."""
+    runs directly, such as a saved session, only has those of its backslashes."""
     if not runs_as_is(file):
-        return []
+        return continuation_faults(file, has_hash_comments=not shows_root_prompts(file))
     lines = list(LOGICAL_LINE.finditer(file.text))
     starts = [line.start() for line in lines]
 
@@ -77,6 +97,7 @@ def faults(file: Source, flow: ShellFlow, steps: Sequence[Call | OtherLine]) -> 
         for n in calls_on_line
         for fault in _early_ends(file, flow, lines[n], calls_on_line[n])
     )
+    found += _stray_backslashes(file, has_hash_comments=True)
     if calls_on_line and (unclosed := _unclosed_block(file)):
         found.append(unclosed)
     for error_kind, start, end in dict.fromkeys(flow.tolerated_errors):
@@ -192,7 +213,8 @@ def with_fault_findings(
     found, kinds = list(found), [part.kind for part in found]
     for same_cause in by_cause.values():
         hit = (call.program.name for fault in same_cause for call in fault.calls[:1])
-        number = next((kinds.index(name) for name in hit if name in kinds), 0)
+        names = (same_cause[0].program, *hit)
+        number = next((kinds.index(name) for name in names if name in kinds), 0)
         found[number] = found[number]._replace(
             shell_syntax_findings=(*found[number].shell_syntax_findings, _finding(same_cause))
         )
@@ -211,7 +233,7 @@ def _finding(same_cause: Sequence[Fault]) -> Finding:
     elif first.cause == ToleratedErrorKind.CR.value and re.match(r".*\r\n", file.text):
         ends = re.finditer(r"(?<!\r)\r+(?=\n)", file.text)
         fix = Fix("use LF as the line end", tuple(Edit(file.span(*cr.span()), "") for cr in ends))
-    read_as_written = first.cause in (_SEMICOLON, _LOST_BACKSLASH, _COMMENT)
+    read_as_written = first.cause in (_SEMICOLON, _LOST_BACKSLASH, _STRAY_BACKSLASH, _COMMENT)
     lines = {fault.at.line: fault.at for fault in reversed(same_cause)}
     return Finding(
         first.cause,

@@ -145,6 +145,12 @@ def runs_as_is(source: Source) -> bool:
     )
 
 
+def shows_root_prompts(source: Source) -> bool:
+    """Returns whether `#` before a command is a root prompt in a file that no shell runs."""
+    has_comments = is_script(source) or source.name.endswith(WITH_COMMENTS)
+    return _has_root_prompts(source.text, has_hash_comments=has_comments, is_whole_file=True)
+
+
 def _has_root_prompts(text: str, *, has_hash_comments: bool, is_whole_file: bool) -> bool:
     """Returns whether `#` before a command is a root prompt rather than a comment.
 
