@@ -1,7 +1,7 @@
 """Checks a corosync.conf that was written for corosync 2 against that release, if no target is known.
 
-The findings for the assumed release, corosync 3, stay in the report: the file may be about to move to a
-newer system, and scripts, baselines and suppressions rely on those findings."""
+What only the assumed release, corosync 3, objects to stays in the report as info findings: the file may be
+about to move to a newer system, and scripts, baselines and suppressions rely on those findings."""
 
 from __future__ import annotations
 
@@ -9,15 +9,17 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.collect.inputs.notations import CONF
+from hadoctor.defect import ForOlderRelease
 from hadoctor.engine.apply_rule import applies, apply_rule
 from hadoctor.engine.duplicates import duplicate_key
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.run import Results, RuleRunner
+from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts
 from hadoctor.facts.groups import Group
-from hadoctor.facts.input_facts import AsCorosync3
+from hadoctor.facts.input_facts import AsCorosync2, AsCorosync3
 from hadoctor.facts.subject import COROSYNC, NODE, Subject
-from hadoctor.finding import Finding, Reported, guided
+from hadoctor.finding import Finding, Reported, Severity, guided
 from hadoctor.target import COROSYNC_2, DEFAULT_TARGETS, Targets
 
 if TYPE_CHECKING:
@@ -32,18 +34,39 @@ def read_for_their_releases(subjects: tuple[Subject, ...], targets: Targets) -> 
     return tuple(read_for_its_release(subject, targets) for subject in subjects)
 
 
-def read_for_its_release(subject: Subject, targets: Targets = DEFAULT_TARGETS) -> Subject:
+def read_for_its_release(
+    subject: Subject, targets: Targets = DEFAULT_TARGETS, *, is_template: bool = False
+) -> Subject:
     """Returns the subject, read for corosync 2 if it was written for it. A file from a node keeps the
-    node's release."""
+    node's release.
+
+    If both releases can run the file, or neither, the signs do not prove its release. It then stays a file
+    for corosync 3, and corosync 2 only decides which of its findings matter."""
     if subject.saved_facts_path or subject.input.kind != CONF:
         return subject
-    return as_corosync_2(subject, targets) or subject
+    if proven := as_corosync_2(subject, targets):
+        return proven
+    if (facts := _facts_for_corosync_2(subject, is_template=is_template)) is not None:
+        return subject._replace(facts=subject.facts.with_({AsCorosync2: AsCorosync2(facts)}))
+    return subject
 
 
 def as_corosync_2(subject: Subject, targets: Targets) -> Subject | None:
-    """Returns the file as corosync 2 reads it, if only that release can run it; otherwise None.
+    """Returns the file as corosync 2 reads it, if only that release can run it; otherwise None."""
+    facts = _facts_for_corosync_2(subject)
+    if facts is None or not _is_rejected(subject.facts) or _is_rejected(facts):
+        return None
+    targets = (subject.targets or targets)._replace(corosync=COROSYNC_2)
+    return subject._replace(
+        facts=facts.with_({AsCorosync3: AsCorosync3(subject.facts)}), targets=targets
+    )
 
-    A single mistake in a file for corosync 3 is not enough: the file must show two signs of corosync 2."""
+
+def _facts_for_corosync_2(subject: Subject, *, is_template: bool = False) -> Facts | None:
+    """Returns the facts for corosync 2, if the file looks as if it was written for it; otherwise None.
+
+    A single mistake in a file for corosync 3 is not enough: the file must show two signs of corosync 2. For
+    a template with nodes one is enough, as its placeholders may hide others."""
     from hadoctor.collect.inputs import corosync
     from hadoctor.model.corosync import Corosync
 
@@ -52,23 +75,16 @@ def as_corosync_2(subject: Subject, targets: Targets) -> Subject | None:
     if not isinstance(conf, Corosync) or not conf.target.assumed or conf.target.before("3"):
         return None
     keys = _option_names(conf.source.text)
-    if sum(_corosync_2_signs(conf, keys)) < 2 or _uses_corosync_3(conf, keys):
+    needed = 1 if is_template and conf.nodes else 2
+    if sum(_corosync_2_signs(conf, keys)) < needed or _uses_corosync_3(conf, keys):
         return None
     from hadoctor.collect.inputs.local_files import is_local_conf
 
     # This machine's own corosync.conf is read by the installed release, whatever it was written for.
-    installed = conf.target.origin == "installed" and is_local_conf(subject.input.path)
-    if installed or not _is_rejected(subject.facts):
+    if conf.target.origin == "installed" and is_local_conf(subject.input.path):
         return None
-    facts = corosync.corosync_subject(
-        conf.source, COROSYNC_2, subject.companion_folder
-    ).facts.merged(subject.facts)
-    if _is_rejected(facts):
-        return None
-    targets = (subject.targets or targets)._replace(corosync=COROSYNC_2)
-    return subject._replace(
-        facts=facts.with_({AsCorosync3: AsCorosync3(subject.facts)}), targets=targets
-    )
+    older = corosync.corosync_subject(conf.source, COROSYNC_2, subject.companion_folder)
+    return older.facts.merged(subject.facts)
 
 
 def _option_names(text: str) -> set[str]:
@@ -114,7 +130,8 @@ def _is_rejected(facts: Facts) -> bool:
 
 
 def run_for_both_releases(runner: RuleRunner, group: Group) -> Results:
-    """Runs the rules on a group. If it is a file for corosync 2, adds what corosync 3 says about it."""
+    """Runs the rules on a group. If it is a file for corosync 2, marks what only corosync 3 says about
+    it."""
     results = runner.run(group)
     if group.scope != COROSYNC or not isinstance(group.facts, Facts):
         return results
@@ -124,15 +141,50 @@ def run_for_both_releases(runner: RuleRunner, group: Group) -> Results:
         results.skipped += (skipped for skipped in newer.skipped if skipped.cut_off)
         results.broken += newer.broken
         results.completed_codes |= newer.completed_codes
+    elif isinstance(as_older := group.facts.get(AsCorosync2), AsCorosync2):
+        older = runner.run(group._replace(facts=as_older.facts))
+        results.findings = _mark_newer_only(older.findings, results.findings)
     return results
+
+
+def with_upgrades_as_infos(findings: Sequence[Reported], settings: Settings) -> list[Reported]:
+    """Returns the findings, with those that only hold for a newer corosync lowered to info findings. A
+    severity that the user has chosen stays."""
+    return [
+        settings.apply_to(reported.with_severity(Severity.INFO)) if reported.upgrade else reported
+        for reported in findings
+    ]
+
+
+def _mark_newer_only(older: Sequence[Reported], newer: Sequence[Reported]) -> list[Reported]:
+    """Returns the findings for corosync 3 (`newer`), with those marked that corosync 2 does not share.
+
+    Nothing is marked if corosync 2 rejects the file for a reason of its own, as the file would then pass
+    although neither release can use it."""
+
+    def place(reported: Reported) -> tuple[str, str, int]:
+        return reported.code, reported.finding.at.source.name, reported.finding.at.start
+
+    codes = {reported.code for reported in newer}
+    if any(reported.finding.blocks and reported.code not in codes for reported in older):
+        return list(newer)
+    shared = {place(reported) for reported in older if not _is_for_corosync_1(reported)}
+    # The releases may report one fatal mistake in different places.
+    fatal_codes = {reported.code for reported in older if reported.finding.blocks}
+    return [
+        reported
+        if place(reported) in shared or reported.code in fatal_codes
+        else _as_upgrade(reported)
+        for reported in newer
+    ]
 
 
 def _combine_findings(older: Sequence[Reported], newer: Sequence[Reported]) -> Iterator[Reported]:
     """Yields the findings for corosync 2 (`older`), and then those that are marked as only for corosync 3.
 
-    A finding that both releases have is yielded once, and is marked as one for corosync 3 if it blocks that
-    release. A fix keeps its edits only if both releases have the same fix, since it is not certain which
-    release will read the file."""
+    A finding that both releases have is yielded once, in the form for corosync 3 if it blocks that release.
+    A fix keeps its edits only if both releases have the same fix, since it is not certain which release will
+    read the file."""
 
     def key(reported: Reported) -> tuple[object, ...]:
         # Each release has read the key file anew, so files are compared by name.
@@ -141,19 +193,29 @@ def _combine_findings(older: Sequence[Reported], newer: Sequence[Reported]) -> I
 
     newer_only = {key(reported): reported for reported in newer}
     for reported in older:
-        counterpart = newer_only.get(key(reported))
-        if counterpart and not counterpart.finding.blocks:
-            del newer_only[key(reported)]
-            yield (
-                reported
-                if reported.finding.fix == counterpart.finding.fix
-                else _with_manual_fix(reported)
-            )
-        elif not counterpart:
+        counterpart = newer_only.pop(key(reported), None)
+        if _is_for_corosync_1(reported):
+            yield _as_upgrade(reported)
+        elif counterpart is None:
             yield _with_manual_fix(reported)
-    yield from (
-        _with_manual_fix(reported)._replace(upgrade=True) for reported in newer_only.values()
-    )
+        elif counterpart.finding.blocks and reported.severity is Severity.INFO:
+            yield _as_upgrade(counterpart)
+        elif counterpart.finding.blocks:
+            yield _with_manual_fix(counterpart)
+        elif reported.finding.fix == counterpart.finding.fix:
+            yield reported
+        else:
+            yield _with_manual_fix(reported)
+    yield from map(_as_upgrade, newer_only.values())
+
+
+def _is_for_corosync_1(reported: Reported) -> bool:
+    """Returns whether a finding of corosync 2 is about something that was right for corosync 1."""
+    return isinstance(reported.finding.data, ForOlderRelease)
+
+
+def _as_upgrade(reported: Reported) -> Reported:
+    return _with_manual_fix(reported)._replace(upgrade=True)
 
 
 def _with_manual_fix(reported: Reported) -> Reported:

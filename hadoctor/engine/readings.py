@@ -3,11 +3,12 @@ rendering, and a file for corosync 2 is also read as corosync 3 would."""
 
 from __future__ import annotations
 
-from hadoctor.engine.corosync_2 import run_for_both_releases
+from hadoctor.engine.corosync_2 import run_for_both_releases, with_upgrades_as_infos
 from hadoctor.engine.ignored import without_ignored
 from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.facts import Unknown
 from hadoctor.facts.groups import Group
+from hadoctor.facts.subject import Certainty
 from hadoctor.facts.templates import Template
 
 
@@ -24,4 +25,7 @@ def run_on_readings(runner: RuleRunner, group: Group) -> Results:
     else:
         results = Results()  # A template is not compared with other files.
     results.findings = without_ignored(results.findings, group, runner.settings)
+    # An example gets one notice instead: see `release_notices`.
+    if first.certainty is not Certainty.EXAMPLE:
+        results.findings = with_upgrades_as_infos(results.findings, runner.settings)
     return results

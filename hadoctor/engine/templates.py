@@ -49,7 +49,7 @@ def run_on_template(runner: RuleRunner, group: Group, template: Template) -> Res
 
 
 def _run_on_reading(runner: RuleRunner, subject: Subject) -> Results:
-    subjects = (read_for_its_release(subject), *subject.parts)
+    subjects = (read_for_its_release(subject, is_template=True), *subject.parts)
     return _run_on_groups(runner, group_subjects(subjects, runner.settings.platform))
 
 

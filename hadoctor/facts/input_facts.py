@@ -95,6 +95,12 @@ class SbdInUse(NamedTuple):
     """The name of the property for the cluster's watchdog timeout; empty if it sets no fixed time."""
 
 
+class AsCorosync2(NamedTuple):
+    """The facts of a file that was probably written for corosync 2, as that release would read it."""
+
+    facts: Facts
+
+
 class AsCorosync3(NamedTuple):
     """The facts of a file that was written for corosync 2, as the assumed release of corosync 3 would read
     it."""

@@ -111,6 +111,13 @@ class Corosync(CorosyncFile):
             return word if word in ("udpu", "iba") else "udp"
         return word if word in ("udpu", "udp") else "knet"
 
+    @property
+    def is_for_corosync_1(self) -> bool:
+        """Returns whether the file has settings of corosync 1, and no nodelist, which is newer."""
+        has_old_section = any(map(self.sections, ("service", "amf", "aisexec")))
+        is_old = has_old_section or self.entry("compatibility") is not None
+        return is_old and not self.sections("nodelist")
+
     @cached_property
     def crypto(self) -> Crypto:
         return read_crypto(self.cmap, self.target)

@@ -268,6 +268,8 @@ def count_problems(conf: CorosyncFile | None) -> int:
 @lru_cache(maxsize=32)
 def check_conf(text: bytes, release: Target) -> tuple[Reported, ...]:
     """Checks a file, regardless of settings and suppressions."""
+    # This release will read the file, even if the file looks like one for corosync 2.
+    release = release._replace(origin="chosen")
     file = corosync_subject(Source(CONF, text), release)._replace(suppression_comments=())
     return run([file], select_rules(), DEFAULT_TARGETS._replace(corosync=release)).findings
 

@@ -6,7 +6,7 @@ from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.edit import apply
-from hadoctor.finding import Applicability
+from hadoctor.finding import Applicability, Severity
 from hadoctor.model.redaction import NearbySecrets, repeats_argument, without_arguments
 from hadoctor.phrase import listed
 from hadoctor.report.frame import FrameMark, frame, gutter, line_text
@@ -24,8 +24,6 @@ MIN_FOLDED_NOTES = 2
 MAX_TITLE_WORDS = 4
 """A fix title of up to this many words is left out if the corrected line shows the same; see
 `_shows_title`."""
-MAX_FILES = 3
-"""The maximum number of other files that are named for a finding."""
 MAX_LINES = 30
 """The maximum number of line numbers in a list."""
 MAX_EDIT_BYTES = 65536
@@ -58,7 +56,7 @@ def full_entry_lines(
             ("why", finding.why),
             ("fix", title),
             ("also", format_covered(entry.covered)),
-            ("also in", format_locations(entry.repeats)),
+            ("also in", format_repeats([entry], MAX_LINES)),
         ):
             if text:
                 yield labelled(word, text, margin)
@@ -83,9 +81,16 @@ def format_covered(covered: Iterable[Reported]) -> str:
     return ", ".join(f"{code} {line_numbers(numbers)}" for code, numbers in lines.items())
 
 
-def format_locations(spans: Iterable[Span]) -> str:
-    names = [printable(at.source.name) + (f":{at.line}" if at.source.data else "") for at in spans]
-    return listed(names, MAX_FILES) if names else ""
+def format_repeats(entries: Iterable[ShownFinding], limit: int) -> str:
+    """Returns the places of the repeats, with the code of each that comes from another rule."""
+    places = []
+    for entry in entries:
+        for repeat in entry.repeats:
+            at = repeat.finding.at
+            line = f":{at.line}" if at.source.data else ""
+            code = "" if repeat.code == entry.reported.code else f" ({repeat.code})"
+            places.append(f"{printable(at.source.name)}{line}{code}")
+    return listed(places, limit) if places else ""
 
 
 def line_numbers(numbers: Iterable[int]) -> str:
@@ -122,9 +127,15 @@ def _format_output(mark: FrameMark) -> str:
     return f"{source.name}: {line_text(source.data)}" + (f" ({mark.text})" if mark.text else "")
 
 
+def may_block(reported: Reported) -> bool:
+    """Returns whether a finding blocks the program, unless only in a release that the file is not for."""
+    is_for_newer_release = reported.upgrade and reported.severity is Severity.INFO
+    return reported.finding.blocks is not None and not is_for_newer_release
+
+
 def is_blocking(reported: Reported) -> bool:
     """Returns whether the program fails because of a finding, without any assumption about the file."""
-    return reported.finding.blocks is not None and not reported.guessed
+    return may_block(reported) and not reported.guessed
 
 
 def styled_severity(reported: Reported) -> Piece:

@@ -3,17 +3,28 @@
 A finding "covers" another if it makes that one redundant; its rule declares that (`covers` of @rule). The
 "topics" of a finding are the resources, nodes or options in its `about`.
 
+A repetition of a finding is folded under the first, and in a folder also that in another file.
+
 Settings that no longer have an effect (`Obsolete`) become one finding per file. So do the objections of a
 current release to a file written for an older one, which have `Reported.upgrade` set."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.defect import Obsolete
 from hadoctor.engine.registry import is_selected, rule_of
-from hadoctor.finding import Applicability, Finding, Fix, Note, Reported, guided
+from hadoctor.finding import (
+    Applicability,
+    Finding,
+    FindingKind,
+    Fix,
+    Note,
+    Reported,
+    Severity,
+    guided,
+)
 from hadoctor.report.older_releases import release_names
 from hadoctor.rule import Selector
 from hadoctor.source import Span
@@ -23,6 +34,8 @@ from hadoctor.thing import Thing, ThingKind
 _ANYTHING = Thing(ThingKind.OPTION, "")
 """The placeholder for a finding that names no `Thing` in its `about`."""
 _MAX_NOTES = 5
+_MAX_CANDIDATES = 20
+"""The number of similar entries that an entry is compared with, as a folder can have thousands."""
 
 COROSYNC_3_WORDS = ("knet", "linknumber")
 """Words that never occur in a file for corosync 2."""
@@ -35,20 +48,25 @@ class ShownFinding(NamedTuple):
     covered: tuple[Reported, ...] = ()
     is_for_corosync_2: bool = False
     """Whether it shows that the whole file was written for corosync 2."""
-    repeats: tuple[Span, ...] = ()
-    """The locations of the same finding in other files."""
+    repeats: tuple[Reported, ...] = ()
+    """The findings that say the same in other files."""
+
+    @property
+    def findings(self) -> tuple[Reported, ...]:
+        return self.reported, *self.covered
 
     @property
     def file(self) -> str:
         return self.reported.finding.at.source.name
 
 
-def fold(findings: Iterable[Reported]) -> tuple[ShownFinding, ...]:
+def fold(findings: Iterable[Reported], *, infos_apart: bool = False) -> tuple[ShownFinding, ...]:
     """Returns the findings to show, in the same order. Each finding occurs once, possibly as a covered
-    one."""
+    one. With `infos_apart`, an info finding is only folded if it is a repetition, is part of a decision, or
+    is about an upgrade."""
     all_findings = tuple(findings)
     current = tuple(reported for reported in all_findings if not reported.upgrade)
-    parents = _parents(current)
+    parents = _parents(current, infos_apart=infos_apart)
     covered: dict[int, list[Reported]] = {}
     for number, reported in enumerate(current):
         if number in parents:
@@ -59,7 +77,7 @@ def fold(findings: Iterable[Reported]) -> tuple[ShownFinding, ...]:
         if number not in parents
     )
     upgrades = [reported for reported in all_findings if reported.upgrade]
-    return *(_merge_upgrades(upgrades) if upgrades else ()), *_merge_obsolete(shown)
+    return *_merge_upgrades(upgrades), *(shown if infos_apart else _merge_obsolete(shown))
 
 
 def without_covered(findings: Sequence[Reported], others: Sequence[Reported]) -> list[Reported]:
@@ -72,31 +90,86 @@ def without_covered(findings: Sequence[Reported], others: Sequence[Reported]) ->
     ]
 
 
-def merge_across_files(shown: Iterable[ShownFinding]) -> tuple[ShownFinding, ...]:
-    """Returns the findings with repeats in other files merged into the first occurrence.
+def merge_across_files(
+    shown: Iterable[ShownFinding], fails: Callable[[Reported], bool] = lambda _: True
+) -> tuple[ShownFinding, ...]:
+    """Returns the findings in the same order, with those that say the same merged into the gravest.
 
-    Such repeats come from the files of several nodes, or from the translations of a guide."""
+    Such repeats come from the files of several nodes, or from a guide that describes a script. `fails` says
+    whether a finding fails the run; such a finding is never merged into one that does not."""
+    entries = tuple(shown)
 
-    result: list[ShownFinding] = []
-    first_index_by_key: dict[object, int] = {}
-    repeats: dict[int, list[Span]] = {}
-    # The findings about an upgrade count as the same if they are about the same releases.
-    for entry in shown:
-        code, _, severity, finding, *_ = entry.reported
-        content = code, severity, finding.message, frozenset(other.code for other in entry.covered)
-        key = release_names(entry.reported) if entry.reported.upgrade else content
-        first = first_index_by_key.setdefault(key, len(result))
-        at = _main_location(entry.reported)
-        if (
-            first < len(result)
-            and _main_location(result[first].reported).source.name != at.source.name
-        ):
-            repeats.setdefault(first, []).append(at)
+    def gravity(number: int) -> tuple[bool, int, int, int]:
+        entry = entries[number]
+        codes = {reported.code for reported in entry.findings}
+        topics = entry.reported.finding.about
+        return fails(entry.reported), entry.reported.severity, len(codes), len(topics)
+
+    kept_by_key: dict[object, list[int]] = {}
+    repeats: dict[int, list[Reported]] = {}
+    for number in sorted(range(len(entries)), key=gravity, reverse=True):
+        entry = entries[number]
+        keys = tuple(_merge_keys(entry))
+        candidates = (kept for key in keys for kept in kept_by_key.get(key, ())[:_MAX_CANDIDATES])
+        first = next((kept for kept in candidates if _repeats(entry, entries[kept])), None)
+        if first is None:
+            repeats[number] = []
+            for key in keys:
+                kept_by_key.setdefault(key, []).append(number)
         else:
-            result.append(entry)
+            finding = entry.reported.finding._replace(at=_main_location(entry.reported))
+            repeats[first].append(entry.reported._replace(finding=finding))
     return tuple(
-        entry._replace(repeats=tuple(repeats.get(n, ()))) for n, entry in enumerate(result)
+        entries[number]._replace(repeats=tuple(repeats[number])) for number in sorted(repeats)
     )
+
+
+def _merge_keys(entry: ShownFinding) -> Iterator[object]:
+    """Yields keys of which two entries share at least one if they may say the same."""
+    reported = entry.reported
+    if reported.upgrade:
+        yield release_names(reported)
+        return
+    yield reported.code, reported.finding.message
+    for part in entry.findings:
+        yield from ((part.code, topic) for topic in part.finding.about or (_ANYTHING,))
+
+
+def _repeats(entry: ShownFinding, first: ShownFinding) -> bool:
+    """Returns whether `entry` adds only its place to `first`."""
+    reported, shown = entry.reported, first.reported
+    if reported.severity > shown.severity:
+        return False
+    if not reported.upgrade and _is_same_decision(entry, first):
+        return True
+    if _main_location(reported).source.name == _main_location(shown).source.name:
+        return False
+    if reported.upgrade:
+        return True
+    codes, shown_codes = ({part.code for part in both.findings} for both in (entry, first))
+    # A script may have the commands of a guide, and further ones that get the same advice.
+    is_part = (
+        reported.kind is FindingKind.ADVICE
+        and reported.finding.why == shown.finding.why
+        and set() < set(reported.finding.about) < set(shown.finding.about)
+    )
+    says_same = reported.finding.message == shown.finding.message or is_part
+    return reported.code == shown.code and says_same and codes <= shown_codes
+
+
+def _is_same_decision(entry: ShownFinding, first: ShownFinding) -> bool:
+    """Returns whether `first` is about a decision, such as turning fencing off, and already has the main
+    finding of `entry` or its decision. The messages may differ, as they name the circumstances."""
+    known = {(part.code, part.finding.about) for part in first.findings}
+    parts = (entry.reported, *filter(_is_decision, entry.covered))
+    return any(map(_is_decision, first.findings)) and any(
+        (part.code, part.finding.about) in known for part in parts
+    )
+
+
+def _is_decision(reported: Reported) -> bool:
+    rule = rule_of(reported.code)
+    return rule is not None and rule.is_often_intentional
 
 
 def _main_location(reported: Reported) -> Span:
@@ -118,7 +191,7 @@ def _merge_upgrades(findings: Iterable[Reported]) -> Iterator[ShownFinding]:
     for group in by_file.values():
         releases = release_names(group[0])
         blocking = [reported for reported in group if reported.finding.blocks]
-        first, *others = blocking or sorted(group, key=lambda reported: -reported.severity)
+        first, *others = sorted(blocking or group, key=lambda reported: -reported.severity)
         verb = "would reject this file" if blocking else "would not work the same"
         finding = Finding(
             f"{releases.new} {verb}: {first.finding.message}",
@@ -142,7 +215,7 @@ def covers(cover: Reported, other: Reported) -> bool:
     return may_cover and _has_no_other_topics(other.finding, cover.finding)
 
 
-def _parents(findings: Sequence[Reported]) -> dict[int, int]:
+def _parents(findings: Sequence[Reported], *, infos_apart: bool = False) -> dict[int, int]:
     """Returns a map from the index of each covered finding to the index of the finding that covers it."""
     parents: dict[int, int] = {}
     candidates: dict[Selector, _CandidateIndex] = {}
@@ -152,26 +225,38 @@ def _parents(findings: Sequence[Reported]) -> dict[int, int]:
             continue
         if rule.covers not in candidates:
             candidates[rule.covers] = _CandidateIndex(findings, rule.covers)
-        for covered_index in dict.fromkeys(candidates[rule.covers].of(cover)):
+        covered_indexes = dict.fromkeys(candidates[rule.covers].of(cover))
+        covers_infos = not infos_apart or any(_is_decision(findings[n]) for n in covered_indexes)
+        for covered_index in covered_indexes:
             if (
                 covered_index not in parents
+                and (covers_infos or findings[covered_index].severity > Severity.INFO)
                 and _has_no_other_topics(findings[covered_index].finding, cover.finding)
                 and _is_no_worse(findings[covered_index], cover)
                 # This rules out a cycle of findings that cover each other.
                 and _root(number, parents) != covered_index
             ):
                 parents[covered_index] = number
-    # A guide repeats a command in several steps, or for both shells. Only the first finding is shown. The
-    # message about a deliberate setting may vary with the resources, but the setting is the same.
-    first_index_by_key: dict[tuple[str, str, str], int] = {}
+    # A guide repeats a command in several steps, and a script a misspelt word. Only the first finding is
+    # shown.
+    first_index_by_key: dict[object, int] = {}
     for number, reported in enumerate(findings):
-        if number not in parents and (rule := rule_of(reported.code)):
-            message = "" if rule.is_often_intentional else reported.finding.message
-            key = reported.code, reported.finding.at.source.name, message
-            first = first_index_by_key.setdefault(key, number)
-            if first != number and reported.guessed and _is_no_worse(reported, findings[first]):
+        if number not in parents and rule_of(reported.code):
+            first = first_index_by_key.setdefault(_repetition_key(reported), number)
+            is_elsewhere = reported.finding.at.start != findings[first].finding.at.start
+            if is_elsewhere and _is_no_worse(reported, findings[first]):
                 parents[number] = first
     return parents
+
+
+def _repetition_key(reported: Reported) -> tuple[object, ...]:
+    """Returns a key that is equal for the findings of a file that differ only in their places. The message
+    about a decision may vary with the resources, but the setting is the same."""
+    finding = reported.finding
+    if _is_decision(reported):
+        return reported.code, finding.at.source.name, finding.about, finding.why
+    fix_title = finding.fix and finding.fix.title
+    return reported.code, finding.at.source.name, finding.message, finding.why, fix_title
 
 
 class _CandidateIndex:

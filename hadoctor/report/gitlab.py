@@ -12,6 +12,7 @@ from typing import NamedTuple, TextIO
 from hadoctor.engine import Report
 from hadoctor.engine.fingerprint import digest, fingerprint
 from hadoctor.finding import Severity
+from hadoctor.report.entry import may_block
 from hadoctor.report.gaps import gaps
 from hadoctor.report.uncounted import uncounted_as_infos
 
@@ -58,7 +59,7 @@ def _issues(report: Report) -> Iterator[_Issue]:
         yield _Issue(gap.check, gap.text, "critical", gap.path)
     for reported in (*report.findings, *uncounted_as_infos(report)):
         at = reported.finding.at
-        level = "blocker" if reported.finding.blocks else GITLAB_LEVELS[reported.severity]
+        level = "blocker" if may_block(reported) else GITLAB_LEVELS[reported.severity]
         yield _Issue(
             reported.code, str(reported), level, at.source.name, at.line, fingerprint(reported)
         )

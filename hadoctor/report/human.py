@@ -12,7 +12,7 @@ from hadoctor.engine.registry import rule_files
 from hadoctor.facts.subject import COROSYNC
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
-from hadoctor.report.entry import full_entry_lines, has_lines, line_numbers
+from hadoctor.report.entry import full_entry_lines, has_lines, line_numbers, may_block
 from hadoctor.report.fold import ShownFinding, fold, merge_across_files, without_covered
 from hadoctor.report.gaps import dropped_lines, skipped_lines
 from hadoctor.report.summary import fixable_files, summary
@@ -45,7 +45,7 @@ class DisplayOptions(NamedTuple):
     verbose: bool = False
     """Whether info findings and skipped checks are shown."""
     full: bool = False
-    """Whether every finding is shown separately, with its code frame."""
+    """Whether every entry is shown with its code frame, and info findings one by one."""
     columns: int = 0
     """The width of the output; 0 for no limit."""
 
@@ -84,14 +84,27 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
 
         findings = mark_upgrades(findings, report.targets, min_findings=2)
         uncounted, older_release_line = omit_upgrade_findings(uncounted, report.targets)
-    folded = _fold_unless_full(findings, options)
+    # A hook counts the errors of a file, but not the warnings that are a part of them.
+    uncounted = tuple(without_covered(uncounted, findings))
+    folded = fold(findings, infos_apart=options.full)
     shown = [entry for entry in folded if infos or not _is_info(entry)]
     if not (options.full and report.causes):
         shown.sort(key=_severity_key)
+    uncounted_entries = fold(uncounted, infos_apart=options.full)
+    visible_uncounted = sorted(
+        (entry for entry in uncounted_entries if infos or not _is_info(entry)), key=_severity_key
+    )
+    # Even if these are hidden, the first line says that the file passes only as one for corosync 2.
+    rejected_by_newer = [
+        entry for entry in folded if entry.reported.upgrade and entry.reported.finding.blocks
+    ]
+    hidden = len(folded) - len(shown)
     current_entries = [
         entry for cause in causes for entry in (cause.shown, *map(ShownFinding, cause.consequences))
     ]
-    yield from _rejection_lines(report, (*current_entries, *shown))
+    yield from _rejection_lines(report, (*current_entries, *shown, *rejected_by_newer))
+    if report.searched:
+        shown, visible_uncounted = _without_repeats(shown, visible_uncounted)
     if causes:
         from hadoctor.report.causes import full_cause_lines
         from hadoctor.report.detail import Detail
@@ -101,34 +114,21 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
         if shown:
             yield [("plain", "other findings:")]
     fixable = fixable_files(report)
-    # Repeats in other files are merged only after a search of a folder; `tuple` merges nothing.
-    merge = merge_across_files if report.searched and not options.full else tuple
-    counted_entries = merge(shown)
     counted_in_full = (
-        len(shown)
-        if options.full
-        else _count_full_entries(counted_entries, options.columns, fixable)
+        len(shown) if options.full else _count_full_entries(shown, options.columns, fixable)
     )
-    yield from _finding_lines(counted_entries, counted_in_full, options.columns, fixable)
-    if not options.full:
-        # A hook counts the errors of a file, but not the warnings that are a part of them.
-        uncounted = tuple(without_covered(uncounted, findings))
-    uncounted_entries = _fold_unless_full(uncounted, options)
-    visible_uncounted = sorted(
-        (entry for entry in uncounted_entries if infos or not _is_info(entry)), key=_severity_key
-    )
-    merged_uncounted = merge(visible_uncounted)
+    yield from _finding_lines(shown, counted_in_full, options.columns, fixable)
     # Without --full, uncounted findings are only shown in full if there are no other findings.
     uncounted_in_full = (
         len(visible_uncounted)
         if options.full
         else 0
         if shown
-        else _count_full_entries(merged_uncounted, options.columns, ())
+        else _count_full_entries(visible_uncounted, options.columns, ())
     )
     if visible_uncounted:
         yield [("warning", "these findings do not count:")]
-        yield from _finding_lines(merged_uncounted, uncounted_in_full, options.columns, ())
+        yield from _finding_lines(visible_uncounted, uncounted_in_full, options.columns, ())
     if older_release_line:
         yield [HANG, ("plain", older_release_line)]
     for broken in report.broken:
@@ -152,10 +152,7 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
     has_chosen_release = report.upgrade or report.targets.corosync.origin == "chosen"
     if not has_chosen_release and any(entry.is_for_corosync_2 for entry in folded):
         yield [HANG, ("plain", FOR_COROSYNC_2)]
-    hidden = len(folded) - len(shown)
-    has_compact_list = counted_in_full < len(counted_entries) or uncounted_in_full < len(
-        merged_uncounted
-    )
+    has_compact_list = counted_in_full < len(shown) or uncounted_in_full < len(visible_uncounted)
     yield from summary(
         report,
         current_entries + shown,
@@ -174,10 +171,18 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
         yield from verdict_lines(report.verdicts, options.verbose, displayed)
 
 
-def _fold_unless_full(
-    findings: Sequence[Reported], options: DisplayOptions
-) -> tuple[ShownFinding, ...]:
-    return tuple(map(ShownFinding, findings)) if options.full else fold(findings)
+def _without_repeats(
+    counted: Sequence[ShownFinding], uncounted: Sequence[ShownFinding]
+) -> tuple[list[ShownFinding], list[ShownFinding]]:
+    """Returns both lists, with what several files say merged into one entry."""
+    counted_ids = {id(entry.reported) for entry in counted}
+    merged = merge_across_files(
+        (*counted, *uncounted), lambda reported: id(reported) in counted_ids
+    )
+    return (
+        [entry for entry in merged if id(entry.reported) in counted_ids],
+        [entry for entry in merged if id(entry.reported) not in counted_ids],
+    )
 
 
 def _current_causes(
@@ -205,7 +210,7 @@ def _is_info(entry: ShownFinding) -> bool:
 
 def _severity_key(entry: ShownFinding) -> tuple[bool, int]:
     """Returns a sort key that puts blocking findings first, then errors, then warnings."""
-    return entry.reported.finding.blocks is None, -entry.reported.severity
+    return not may_block(entry.reported), -entry.reported.severity
 
 
 def _rejection_lines(report: Report, shown: Iterable[ShownFinding]) -> Iterator[list[Piece]]:
@@ -228,7 +233,19 @@ def _rejection_lines(report: Report, shown: Iterable[ShownFinding]) -> Iterator[
             )
             kind = CONF if is_corosync_rule else kinds.get(at.source.name, "")
             phrase = NOTATIONS.get(kind, NOTATIONS[CONF]).rejection_phrase
-            lines.setdefault((at.source.name, phrase), []).append(at.line)
+            lines.setdefault((at.source.name, phrase), []).extend(
+                reported.finding.at.line
+                for reported in entry.findings
+                if reported.code == entry.reported.code and reported.finding.blocks
+            )
+    more = len(lines) - MAX_REJECTED_FILES
+    # A single file over the limit is named, as counting it would take a line too.
+    named = MAX_REJECTED_FILES if more > 1 else len(lines)
+    for (name, phrase), numbers in list(lines.items())[:named]:
+        file = "this file" if len(kinds) == 1 else printable(name)
+        yield [HANG, ("error", f"{phrase} {file}"), ("plain", f": {line_numbers(numbers)}")]
+    if more > 1:
+        yield [("error", f"{more} more files are rejected")]
     for releases, paths in old_files.items():
         names = (
             "this file"
@@ -238,14 +255,6 @@ def _rejection_lines(report: Report, shown: Iterable[ShownFinding]) -> Iterator[
         # The last character of `new` is its major version: "is for corosync 2, not 3".
         phrase = f"{names} {'is' if len(paths) == 1 else 'are'} for {releases.old}, not {releases.new[-1]}"
         yield [HANG, ("warning", phrase), ("plain", releases.target_hint)]
-    more = len(lines) - MAX_REJECTED_FILES
-    # A single file over the limit is named, as counting it would take a line too.
-    named = MAX_REJECTED_FILES if more > 1 else len(lines)
-    for (name, phrase), numbers in list(lines.items())[:named]:
-        file = "this file" if len(kinds) == 1 else printable(name)
-        yield [HANG, ("error", f"{phrase} {file}"), ("plain", f": {line_numbers(numbers)}")]
-    if more > 1:
-        yield [("error", f"{more} more files are rejected")]
     if lines or old_files:
         yield []
 
@@ -258,7 +267,7 @@ def _count_full_entries(
     from hadoctor.report.listing import count_before_shared_row
     from hadoctor.report.wrap import wrapped
 
-    minimum = sum(entry.reported.finding.blocks is not None for entry in shown[:MIN_BLOCKING_SHOWN])
+    minimum = sum(may_block(entry.reported) for entry in shown[:MIN_BLOCKING_SHOWN])
     # In full a finding takes at least three lines, and in the list one. So each finding in full costs at
     # least two lines more than the `len(shown)` of a pure list.
     maximum = min(len(shown), (FINDING_LINES - len(shown)) // 2)

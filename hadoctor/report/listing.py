@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.finding import Severity
-from hadoctor.report.entry import format_covered, format_locations, is_blocking, line_numbers
+from hadoctor.report.entry import format_covered, format_repeats, is_blocking, line_numbers
 from hadoctor.report.text import HANG, Piece, plural, printable, shortened
 
 if TYPE_CHECKING:
@@ -17,6 +17,8 @@ if TYPE_CHECKING:
 
 MIN_SHARED_ROW = 3
 """The number of findings of one rule in one file from which they share a row."""
+MAX_FILES = 3
+"""The maximum number of other files that are named in a row."""
 LONG_LIST = 20
 """The number of rows above which messages are cut to one line, except for errors."""
 
@@ -57,9 +59,12 @@ class ListRow(NamedTuple):
             more += f": {line_numbers(entry.reported.finding.at.line for entry in self.others)}"
         covered = [reported for entry in (self.first, *self.others) for reported in entry.covered]
         parts = [more, f"also {format_covered(covered)}" if covered and not short else ""]
-        if repeats := [at for entry in (self.first, *self.others) for at in entry.repeats]:
-            files = plural(len({at.source.name for at in repeats}), "other file")
-            parts.append(f"also in {files if short else format_locations(repeats)}")
+        entries = self.first, *self.others
+        if paths := {
+            repeat.finding.at.source.name for entry in entries for repeat in entry.repeats
+        }:
+            files = plural(len(paths), "other file")
+            parts.append(f"also in {files if short else format_repeats(entries, MAX_FILES)}")
         return "".join(f" ({part})" for part in parts if part)
 
 

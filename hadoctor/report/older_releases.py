@@ -25,8 +25,8 @@ class ReleaseNames(NamedTuple):
     details: str
     """The option that shows each finding."""
     target_hint: str = ""
-    """A suffix for the message "is for corosync 2", with the option that checks the file for that
-    release."""
+    """A suffix for the message "is for corosync 2", with the option that checks the file for the
+    newer release."""
 
 
 _RELEASE_NAMES = {
@@ -34,7 +34,7 @@ _RELEASE_NAMES = {
         "corosync 2",
         "corosync 3",
         "--target corosync=3.1",
-        "; if that is intended: --target corosync=2.4",
+        "; to check it for corosync 3: --target corosync=3.1",
     ),
     "pacemaker": ReleaseNames("Pacemaker 1", "Pacemaker 2", "-v"),
 }

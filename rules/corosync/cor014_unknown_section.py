@@ -55,6 +55,7 @@ quorum {
 * the daemon, started, and `corosync-cmapctl`
 """
 
+from hadoctor.defect import ForOlderRelease
 from hadoctor.finding import (
     Applicability,
     Edit,
@@ -75,6 +76,7 @@ from hadoctor.syntax.corosync_tree import Pair, Section
 
 # COR011 and COR025 report these sections.
 _COROSYNC_1_SECTIONS = ("service", "aisexec", "amf")
+_OPENAIS_SECTIONS = ("event", "logging.logger")
 _ESSENTIAL_SECTIONS = ("totem", "nodelist", "node", "quorum", "device", "interface")
 
 
@@ -151,6 +153,7 @@ def _unknown_section_finding(corosync: Corosync, place: TreePosition, section: S
     essential = not release_remark and (
         meant in _ESSENTIAL_SECTIONS or section.name in _ESSENTIAL_SECTIONS
     )
+    was_valid = place.section_path in _OPENAIS_SECTIONS and corosync.is_for_corosync_1
     return Finding(
         message,
         at=section.head_span,
@@ -160,4 +163,5 @@ def _unknown_section_finding(corosync: Corosync, place: TreePosition, section: S
         if essential or (not release_remark and (meant or homes))
         else FindingKind.ADVICE,
         fix=fix,
+        data=ForOlderRelease("corosync") if was_valid else None,
     )

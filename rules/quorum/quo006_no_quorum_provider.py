@@ -11,7 +11,8 @@ not report it. The whole value counts, so quotes, a comment after it or an empty
 
 ## When to ignore it
 
-For a missing provider, if you use only corosync's messaging, without Pacemaker.
+For a missing provider, if you use only corosync's messaging, without Pacemaker. Corosync 1 needed no
+provider, so for a file that was written for it the finding is for information, unless you give `--target`.
 
 ## Bad
 
@@ -82,7 +83,7 @@ def no_quorum_provider(corosync: Corosync, proxmox: Proxmox, stack: Stack | Unkn
                 fix=Fix(f"set provider: {VOTEQUORUM}", edits, Applicability.UNSAFE)
                 if edits
                 else guided(_advice_without_votes(corosync)),
-                data=ForOlderRelease("corosync") if _is_for_corosync_1(corosync) else None,
+                data=ForOlderRelease("corosync") if corosync.is_for_corosync_1 else None,
             )
     elif (
         provider.value not in PROVIDERS and comment_start(provider.text) is None
@@ -101,12 +102,6 @@ def no_quorum_provider(corosync: Corosync, proxmox: Proxmox, stack: Stack | Unkn
             ),
             reach=Reach.STATEMENT,
         )
-
-
-def _is_for_corosync_1(corosync: Corosync) -> bool:
-    """Returns whether the file has sections of corosync 1, where Pacemaker was a plugin and counted the
-    votes itself."""
-    return any(map(corosync.sections, ("service", "amf", "aisexec")))
 
 
 def _advice_without_votes(corosync: Corosync) -> str:

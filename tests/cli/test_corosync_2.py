@@ -64,31 +64,93 @@ def test_a_key_is_for_no_release(cli):
     assert "authkey:1" not in out
 
 
-def test_encryption_is_merged_even_if_corosync_2_rejects_the_file(cli):
+def severities(done):
+    return {code: severity for code, _, _, severity in findings(done)}
+
+
+def test_a_mistake_for_corosync_2_fails_without_the_objections_of_corosync_3(check):
     interface = "interface {\nringnumber: 0\nbindnetaddr: 10.0.0.0\n}\n"
-    Path("corosync.conf").write_text(OLD.partition("}")[0] + interface + "}\n")
-    out = cli("check .").out
-    assert "corosync 3 would reject this file: transport udpu does not support encryption" in out
-    assert "error COR008" in out
+    done = check(OLD.partition("}")[0] + interface + "}\n", "--format json")
+    by_code = severities(done)
+    assert (done.code, by_code["COR008"], by_code["TOT005"]) == (1, "error", "info")
 
 
-def test_people_see_one_finding(check):
+@pytest.mark.parametrize("mistake", ["tokn: 3000", "token: 3s", "crypto_hash: sha257"])
+def test_a_real_mistake_still_fails(check, mistake):
+    assert check(OLD.replace("crypto_hash: sha256", f"crypto_hash: sha256\n{mistake}")).code == 1
+
+
+def test_people_see_one_info_finding(check):
     done = check(OLD)
     first = done.out.splitlines()[0]
     assert "for corosync 2" in first
-    assert "--target corosync=2.4" in first
-    assert "will not start" not in done.out
-    assert done.out.count("blocking error") == 1
+    assert "--target corosync=3.1" in first
+    assert "no errors or warnings" in done.out
     assert "corosync 2.4)" in done.out
-    assert (done.code, check(OLD, "--target corosync=2.4").code) == (1, 0)
+    for option in ("-v", "--full"):
+        out = check(OLD, option).out
+        assert out.count("corosync 3 would reject this file") == 1
+        assert "info TOT005 corosync 3 would reject this file" in out
+        assert "blocking" not in out
+    assert (done.code, check(OLD, "--diff").code) == (0, 0)
+
+
+def test_a_chosen_severity_stays(check):
+    Path("hadoctor.toml").write_text('severity = { TOT005 = "error" }\n')
+    assert check(OLD).code == 1
 
 
 def test_json_keeps_the_findings_for_corosync_3(check):
     done = check(OLD, "--format json")
-    assert findings(done) >= findings(check(OLD, "--format json --target corosync=3.1"))
-    blocking = [one for one in json.loads(done.out)["findings"] if one["blocks"]]
-    assert blocking
-    assert all(one["upgrade"] for one in blocking)
+    for_3 = findings(check(OLD, "--format json --target corosync=3.1"))
+    assert {item[:3] for item in findings(done)} >= {item[:3] for item in for_3}
+    blocking = [item for item in json.loads(done.out)["findings"] if item["blocks"]]
+    assert {(item["upgrade"], item["severity"]) for item in blocking} == {(True, "info")}
+
+
+def test_a_file_that_both_releases_can_run_gets_no_new_finding(check):
+    interface = "interface {\nringnumber: 0\nbindnetaddr: 10.0.0.0\n}"
+    text = NO_RRP.replace("crypto_cipher: aes256", interface).replace("crypto_hash: sha256", "")
+    text = "\n".join(line for line in text.splitlines() if "ring1_addr" not in line) + "\n"
+    assert severities(check(text, "--format json"))["TOT001"] == "info"
+    assert check(text).code == 0
+    check(text, "--target corosync=3.1 --write-baseline known.json")
+    done = check(text, "--baseline known.json --fail-on info")
+    assert (done.code, "gone" in done.out) == (0, False)
+    newer = text.replace("ringnumber: 0", "ringnumber: 0\nlinknumber: 0")
+    assert severities(check(newer, "--format json"))["TOT001"] == "warning"
+
+
+COROSYNC_1 = """\
+compatibility: whitetank
+totem {
+    version: 2
+    interface {
+        ringnumber: 0
+        bindnetaddr: 10.0.0.0
+        mcastaddr: 239.255.1.1
+    }
+}
+event {
+    max: 1
+}
+"""
+
+
+@pytest.mark.parametrize("name", ["corosync.conf", "corosync.conf.j2"])
+def test_what_was_right_for_corosync_1(cli, name):
+    text = COROSYNC_1.replace("10.0.0.0", "{{ network }}") if name.endswith("j2") else COROSYNC_1
+    Path(name).write_text(text)
+    by_code = severities(cli(f"check {name} --format json"))
+    assert (by_code["QUO006"], by_code["COR014"]) == ("info", "info")
+    Path(name).write_text(text.replace("compatibility: whitetank", ""))
+    by_code = severities(cli(f"check {name} --format json"))
+    assert (by_code["QUO006"], by_code["COR014"]) == ("warning", "warning")
+
+
+def test_one_sign_is_enough_in_a_template(cli):
+    Path("corosync.conf.j2").write_text(NAMED.replace("store", "{{ name }}"))
+    assert severities(cli("check corosync.conf.j2 --format json"))["TOT005"] == "info"
 
 
 def test_a_baseline_for_corosync_3_still_applies(check):
@@ -107,7 +169,7 @@ def test_the_rules_use_the_defaults_of_corosync_2(check):
 
 def test_a_template_can_be_for_corosync_2_too(cli):
     Path("corosync.conf.j2").write_text(OLD.replace("store", "{{ name }}"))
-    assert "for corosync 2" in cli("check corosync.conf.j2").out.splitlines()[0]
+    assert "for corosync 2" in cli("check corosync.conf.j2 -v").out.splitlines()[0]
 
 
 @pytest.mark.parametrize(

@@ -47,7 +47,7 @@ def sections(report: Report, *, live: bool) -> Sections:
         causes = [FoldedCause(shown, ()) for shown in fold(report.findings)]
         # Findings that make a program reject the file come first, and then the most severe.
         causes.sort(
-            key=lambda cause: (not cause.findings[0].finding.blocks, -cause.findings[0].severity)
+            key=lambda cause: (not entry.may_block(cause.findings[0]), -cause.findings[0].severity)
         )
         return {"": causes}
     known = {id(reported) for cause in report.causes for reported in cause.findings}

@@ -9,6 +9,7 @@ from hadoctor.engine import Report
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.report.cluster_state import describe_state
+from hadoctor.report.entry import may_block
 from hadoctor.report.health import describe_unexamined, describe_verdict
 from hadoctor.report.html.clusters import DrawnCluster
 from hadoctor.report.html.findings import NOW, Sections
@@ -80,7 +81,7 @@ def _urgent_statement(sections: Sections) -> Piece | None:
                 )
                 worst = max(reported.severity for reported in cause.findings)
                 return worst.word, f"{label}{where}: {first.finding.message}"
-            if first.finding.blocks:
+            if may_block(first):
                 return (
                     "error",
                     f"{first.finding.at.source.name} does not work: {first.finding.message}",

@@ -219,4 +219,5 @@ def test_lines_under_a_condition_on_the_version_are_not_for_corosync_3(condition
     cipher = "    crypto_cipher: aes256\n    crypto_hash: sha256\n"
     text = conf(more="transport: udpu\n    rrp_mode: none")
     text = text.replace(cipher, f"{{% if {condition} %}}\n{cipher}{{% endif %}}\n")
-    assert ("TOT005" in codes(text, "corosync.conf.j2")) is reported
+    findings = hadoctor.check(text=text, name="corosync.conf.j2").findings
+    assert any(finding.code == "TOT005" for finding in findings) is reported
