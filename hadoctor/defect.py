@@ -110,6 +110,11 @@ class ForNewerRelease(NamedTuple):
     """The program whose target release is too old for the setting."""
 
 
+class Minor(NamedTuple):
+    """A case that hardly matters, and is reported as an info finding. Unlike `Finding.severity`, this leaves
+    the fingerprint as it is, so baselines keep hiding the finding."""
+
+
 class NotInNodelist(NamedTuple):
     """This host is not in the nodelist."""
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from hadoctor.defect import Minor
 from hadoctor.engine.answer_cache import AnswerCache
 from hadoctor.engine.apply_rule import CUT_OFF, Answer, applies, apply_rule
 from hadoctor.engine.duplicates import sort_key
@@ -143,9 +144,10 @@ class RuleRunner:
             finding._replace(reach=min(finding.reach, rule.reach), kind=rule.kind_of(finding)),
             derived=self._has_derived_texts,
         )
-        return self.settings.apply_to(
-            Reported(rule.code, rule.name, severity, finding, group=rule.group)
-        )
+        reported = Reported(rule.code, rule.name, severity, finding, group=rule.group)
+        if isinstance(finding.data, Minor):
+            reported = reported.with_severity(Severity.INFO)
+        return self.settings.apply_to(reported)
 
     def at_original_place(self, finding: Finding, *, derived: bool) -> Finding:
         """Returns the finding at its place in the user's file, without secrets and without edits that could

@@ -41,14 +41,19 @@ Pacemaker Explained, "Cluster Options"; votequorum(5): two_node, wait_for_all
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.finding import Finding, FindingKind, Note, Severity
+from hadoctor.finding import Finding, FindingKind, Note, Reach, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, rule
 
 
-@rule("PCM010", severity=Severity.WARNING, finds=Condition.QUORUM_IGNORED)
+@rule(
+    "PCM010",
+    severity=Severity.WARNING,
+    depends_only_on=Reach.REPORTED_STATEMENTS,
+    finds=Condition.QUORUM_IGNORED,
+)
 def no_quorum_policy_ignore(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     setting = pacemaker.property("no-quorum-policy")
     if setting is None or (setting.value or "").lower() != "ignore":

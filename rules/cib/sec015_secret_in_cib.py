@@ -9,6 +9,9 @@ and a commit that removes it leaves it in the history. So change a password that
 you can keep it elsewhere: `cibsecret` stores it in files on the nodes that only root can read, and many fence
 agents accept `password_script`, a program that prints it.
 
+If all passwords are obviously for a demonstration, such as `secret` or `changeme`, the finding is for
+information. A row of asterisks is not reported.
+
 ## When to ignore it
 
 In a repository that never leaves the host and that only root can read, such as that of etckeeper.
@@ -17,7 +20,7 @@ In a repository that never leaves the host and that only root can read, such as 
 
 ```crm
 node a
-primitive fence-a stonith:fence_ipmilan params ip=10.0.1.1 username=ha password=example pcmk_host_list=a
+primitive fence-a stonith:fence_ipmilan params ip=10.0.1.1 username=ha password=Tz4kq9Lw pcmk_host_list=a
 ```
 ```file .git/HEAD
 ref: refs/heads/main
@@ -38,12 +41,24 @@ ref: refs/heads/main
 * cibsecret(8); fence_ipmilan(8): password_script; gitignore(5)
 """
 
+import re
+
+from hadoctor.defect import Minor
 from hadoctor.facts import Unknown
 from hadoctor.facts.input_facts import SecretsFile
 from hadoctor.finding import Finding, Occurrence, Reach, Severity, Unchecked, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import is_words_in_brackets
 from hadoctor.rule import Findings, rule
+
+MASK = r"(?i)[\W_]*\*{3}[\W_]*|x{3,}|\.{3,}"
+"""Matches what an author has written to hide a password."""
+DEMO_PASSWORD = (
+    r"(?i)(?:my|your|some|the|top|super)?[_-]?"
+    r"(?:p[a@]ss(?:w[o0]r?d)?|secret|change[_-]?(?:me|it)|example|demo|dummy|test(?:ing)?|foo(?:bar)?"
+    r"|admin|root|vagrant|redhat|centos|linux|hacluster|qwerty|abc|1234(?:56?(?:78?)?)?)"
+    r"(?:[_-]?here|1|123|1234)?!?"
+)
 
 
 @rule("SEC015", severity=Severity.WARNING, depends_only_on=Reach.WORD)
@@ -56,7 +71,9 @@ def secret_in_cib(pacemaker: Pacemaker, file: SecretsFile | Unknown) -> Findings
         for setting in resource.own_params
         if setting.secret and not is_words_in_brackets(setting.value or "")
     ]
-    if not secrets:
+    values = [setting.value or "" for _, setting in secrets]
+    passwords = [value for value in values if not re.fullmatch(MASK, value)]
+    if not passwords:
         return
     resource, first = secrets[0]
     if file.in_git is None:
@@ -71,4 +88,5 @@ def secret_in_cib(pacemaker: Pacemaker, file: SecretsFile | Unknown) -> Findings
         tuple(Occurrence(setting.name_at, "this one, too") for _, setting in secrets[1:4]),
         why="anyone with a copy of the repository has it",
         fix=guided("change it, remove it from the history, and add the file to .gitignore"),
+        data=Minor() if all(re.fullmatch(DEMO_PASSWORD, value) for value in passwords) else None,
     )

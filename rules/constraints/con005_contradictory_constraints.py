@@ -14,6 +14,7 @@ of this.
 ## When to ignore it
 
 Perhaps you use a loop of colocations for "both or none". It does not work: only one side waits for the other.
+A loop of colocations among the members of one group is for information, as the group keeps them together anyway.
 
 ## Bad
 
@@ -44,6 +45,7 @@ crm_simulate of Pacemaker 2.1.5: "An invalid transition was produced"; crm_verif
 
 from collections.abc import Iterator
 
+from hadoctor.defect import Minor
 from hadoctor.finding import Finding, Note, Occurrence, Reach, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraint_graphs import (
@@ -61,7 +63,7 @@ from hadoctor.model.pacemaker.constraints import (
     Order,
 )
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.resource_graph import Cycle
+from hadoctor.model.pacemaker.resource_graph import Cycle, is_group_option_on
 from hadoctor.model.pacemaker.resource_pairs import colocation_pairs
 from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.rule import Condition, Findings, rule
@@ -103,7 +105,8 @@ def contradictory_constraints(pacemaker: Pacemaker) -> Findings:
         if not self_referring & {constraint.id for constraint in cycle.constraints}:
             text = " with ".join(_cycle_names(cycle))
             why = "Pacemaker ignores one of the constraints, so one resource can run without the others"
-            yield _cycle_finding(cycle, f"circular colocation: {text}", why, Severity.WARNING)
+            finding = _cycle_finding(cycle, f"circular colocation: {text}", why, Severity.WARNING)
+            yield finding._replace(data=Minor()) if _is_in_one_group(pacemaker, cycle) else finding
     yield from _check_opposed_colocations(pacemaker)
 
 
@@ -138,6 +141,16 @@ def _cycle_finding(
     notes = tuple(Occurrence(constraint.span, "this one, too") for constraint in others)
     about = resources(*cycle.resources)
     return Finding(message, first.span, notes, why=why, severity=severity, about=about)
+
+
+def _is_in_one_group(pacemaker: Pacemaker, cycle: Cycle) -> bool:
+    """Returns whether a cycle has only members of one group that keeps them together, and perhaps the
+    group."""
+    first = pacemaker.resources[cycle.resources[0]]
+    group = first if first.kind == "group" else first.parent
+    if group is None or group.kind != "group" or not is_group_option_on(group, "collocated"):
+        return False
+    return set(cycle.resources) <= {group.id, *(member.id for member in group.children)}
 
 
 def _cycle_names(cycle: Cycle) -> list[str]:

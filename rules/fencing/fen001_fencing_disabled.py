@@ -39,7 +39,7 @@ property stonith-enabled=true
 * Pacemaker Explained, "Fencing"; dlm_controld(8)
 """
 
-from hadoctor.finding import Finding, FindingKind, Note, Severity, guided
+from hadoctor.finding import Finding, FindingKind, Note, Reach, Severity, guided
 from hadoctor.model.pacemaker.agent_info import is_agent, loses_data_if_run_twice
 from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -58,6 +58,7 @@ SHARED_STORAGE_AGENTS = (
     "FEN001",
     severity=Severity.ERROR,
     reports=FindingKind.ADVICE,
+    depends_only_on=Reach.REPORTED_STATEMENTS,
     finds=Condition.FENCING_OFF,
     is_often_intentional=True,
 )

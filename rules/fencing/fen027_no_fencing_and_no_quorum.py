@@ -31,7 +31,7 @@ property stonith-enabled=true no-quorum-policy=stop
 Pacemaker Explained, "Fencing" and "Cluster Options"; votequorum(5): two_node
 """
 
-from hadoctor.finding import Finding, FindingKind, Note, Severity, guided
+from hadoctor.finding import Finding, FindingKind, Note, Reach, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, rule
 
@@ -40,6 +40,7 @@ from hadoctor.rule import Condition, Findings, rule
     "FEN027",
     severity=Severity.ERROR,
     reports=FindingKind.ADVICE,
+    depends_only_on=Reach.REPORTED_STATEMENTS,
     covers=Condition.FENCING_OFF | Condition.QUORUM_IGNORED,
 )
 def no_fencing_and_no_quorum(pacemaker: Pacemaker) -> Findings:

@@ -13,6 +13,9 @@ If you change only one node, it can no longer communicate with the others. Stop 
 With knet, 3.1 can also change it while running: first copy the key and the file to all nodes, then run
 `corosync-cfgtool -R` once.
 
+`pcs cluster setup` of pcs 0.9 turns encryption off by default. If the command says nothing about it, the
+finding is for information.
+
 ## When to ignore it
 
 On a network that nobody else can reach: a cable between two hosts, or a VLAN only for the cluster.
@@ -44,11 +47,14 @@ quorum {
 * the daemon: without crypto it starts with no key file at all; 3.1.7 was switched over by a reload
 """
 
+from hadoctor.defect import Minor
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.key_edits import set_key
 from hadoctor.phrase import must_be
 from hadoctor.rule import Condition, Findings, rule
+from hadoctor.source import Span
+from hadoctor.syntax.derived import original_span
 
 KEYS = ("crypto_cipher", "crypto_hash", "secauth")
 
@@ -95,4 +101,11 @@ def cluster_traffic_unauthenticated(corosync: Corosync) -> Findings:
         at=entry.span if entry and entry.text else corosync.place("totem"),
         why=why if can_encrypt else f"{why}, and {corosync.transport} does not support it",
         fix=fix,
+        data=Minor() if secauth and _is_default_of_pcs(secauth.span) else None,
     )
+
+
+def _is_default_of_pcs(secauth: Span) -> bool:
+    """Returns whether nobody has chosen the value. What pcs adds by itself is located at its command."""
+    written = original_span(secauth)
+    return "setup" in written.text and "--encryption" not in written.source.text

@@ -10,7 +10,8 @@ does nothing.
 
 ## When to ignore it
 
-Never: remove the parameter.
+Never: remove the parameter. `action=off` is not reported for `fence_compute`, which only marks a compute node
+of OpenStack as down.
 
 ## Bad
 
@@ -46,7 +47,8 @@ def fence_action_fixed(pacemaker: Pacemaker) -> Findings:
         if action is not None and not device.type.startswith("external/"):
             actions.setdefault(action.value or "", []).append((device, action))
     for value, uses in actions.items():
-        yield _action_finding(value, uses)
+        if value != "off" or any(device.type != "fence_compute" for device, _ in uses):
+            yield _action_finding(value, uses)
 
 
 def _action_finding(value: str, uses: list[tuple[FenceDevice, Setting]]) -> Finding:
