@@ -40,7 +40,7 @@ order disk-then-fs Mandatory: disks:promote fs:start
 
 from collections.abc import Iterator
 
-from hadoctor.finding import Edit, Finding, Fix, Note, Reach, Severity
+from hadoctor.finding import Edit, Finding, FindingKind, Fix, Note, Reach, Severity
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.model.pacemaker.constraints import (
     Colocation,
@@ -84,6 +84,7 @@ def role_without_promotion(pacemaker: Pacemaker) -> Findings:
                 (Note((resource.clone or resource).id_at, "not promotable"),),
                 why=_describe_effect(constraint, member, role),
                 severity=None if _is_mandatory(constraint) else Severity.WARNING,
+                kind=FindingKind.MISTAKE,
                 fix=_start_action_fix(constraint, member)
                 if implied and role == "promote"
                 else None,
