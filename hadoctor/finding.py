@@ -237,6 +237,9 @@ class Reported(NamedTuple):
 
     @property
     def kind(self) -> FindingKind:
+        """Returns whether this is a mistake or advice. An info finding is not shown, so it is advice."""
+        if self.severity is Severity.INFO:
+            return FindingKind.ADVICE
         return self.finding.kind or FindingKind.usual_for(self.severity)
 
     def with_severity(self, severity: Severity) -> Reported:

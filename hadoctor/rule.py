@@ -173,7 +173,7 @@ class Rule(NamedTuple):
     finds: Condition = Condition.NONE
     """The defect that the rule reports, for the `explains`, `covers` and `clues` of other rules."""
     reports: FindingKind = FindingKind.ADVICE
-    """Whether its findings are mistakes or advice. By default, errors are mistakes, and all else is advice."""
+    """Whether its findings are mistakes or advice. By default, only errors are mistakes."""
 
     def kind_of(self, finding: Finding) -> FindingKind:
         """Returns the kind of one of its findings. What the real program rejects is always a mistake, and a

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Annotated, NoReturn
 import typer
 
 from hadoctor.cli.exit import Exit, fail, say, warn_ineffective
-from hadoctor.cli.exit_code import exit_code
+from hadoctor.cli.exit_code import exit_code, failing_severity
 from hadoctor.cli.options import (
     DEFAULT_OPTIONS,
     DEFAULT_PATHS,
@@ -48,6 +48,7 @@ from hadoctor.engine.baseline_file import BaselineFile
 from hadoctor.engine.config import Config
 from hadoctor.engine.inputs import Inputs, read_arguments
 from hadoctor.facts.subject import Input, Subject
+from hadoctor.finding import Severity
 from hadoctor.report.text import plural, printable
 from hadoctor.target import Targets
 
@@ -143,8 +144,8 @@ def check(
         bool,
         typer.Option(
             "--pre-commit",
-            help="Run as a hook: check the files that Git tracks (default: in this folder), also"
-            " fail on errors in files that do not count, and pass if there is nothing to check.",
+            help="Run as a hook: check the files that Git tracks (default: in this folder), fail"
+            " on mistakes in any of them, and pass if there is nothing to check.",
         ),
     ] = False,
     color: Color = DEFAULT_OPTIONS.color,
@@ -221,9 +222,13 @@ def run_check(options: Options) -> NoReturn:
     if options.show_files:
         _show_files(_read_inputs(options, config, targets), config)
 
-    settings = config.settings(with_fix_limits=True)
+    fail_on = failing_severity(options)
+    fails_only_on_errors = fail_on is Severity.ERROR or options.diff
+    settings = config.settings(with_fix_limits=True)._replace(
+        only_local_errors=fails_only_on_errors and not options.pre_commit
+    )
     steps = OptionalSteps(
-        count_all_errors=options.pre_commit,
+        is_hook=options.pre_commit,
         simulate_node_losses=options.verdict,
         baseline=baseline,
         find_causes=True,
@@ -254,6 +259,10 @@ def run_check(options: Options) -> NoReturn:
         streamed.finish(report)
     else:
         write_report(report, options, stream)
+    if options.pre_commit and options.format == "human" and fail_on and not options.diff:
+        from hadoctor.report.summary import commit_lines
+
+        stream.writelines(commit_lines(report, fail_on))
     print_side_notes(report, options)
     write_outputs(report, options, destinations)
     sys.exit(exit_code(report, options, fixer))
@@ -302,7 +311,7 @@ def _say_what_was_recorded(baseline: BaselineFile) -> None:
     if findings is None:
         say(f"{baseline.path}: not written, as not everything could be checked")
         return
-    blocking = sum(reported.finding.blocks is not None for reported in findings)
+    blocking = sum(bool(reported.finding.blocks) and not reported.upgrade for reported in findings)
     note = f" ({blocking} blocking)" if blocking else ""
     say(f"{baseline.path}: recorded {plural(len(findings), 'finding')}{note}")
 

@@ -29,12 +29,13 @@ def exit_code(report: Report, options: Options, fixer: Fixer | None = None) -> i
 
         return plugin_state(report.with_changes())
     outcome = outcome_of(
-        report, _fail_on(options), only_selected_rules=bool(options.select), fixer=fixer
+        report, failing_severity(options), only_selected_rules=bool(options.select), fixer=fixer
     )
     return _EXIT_CODES[outcome]
 
 
-def _fail_on(options: Options) -> Severity | None:
+def failing_severity(options: Options) -> Severity | None:
+    """Returns the lowest severity that fails a run; None if no finding does."""
     if options.exit_zero:
         return None
     return Severity.INFO if options.pedantic else Severity[options.fail_on.upper()]

@@ -67,13 +67,15 @@ def rule(
         for site_rule in site_rules(config):
             if code.upper() == site_rule.code or code.lower() == site_rule.name:
                 _print_page(site_rule.page)
-                print(f"\nseverity: {site_rule.severity.word}, a site rule")
+                print(f"\nreports: {site_rule.reports.value}")
+                print(f"severity: {site_rule.severity.word}, a site rule")
                 return
         names = [text for known in all_rules() for text in (known.code, known.name)]
         near = suggest(code.upper(), names) or suggest(code.lower(), names)
         fail(f"unknown rule {code!r}{did_you_mean(near)}", Exit.USAGE)
     _print_page(built_in.page)
-    print(f"\nseverity: {built_in.severity.word}, since hadoctor {built_in.since}")
+    print(f"\nreports: {built_in.reports.value}")
+    print(f"severity: {built_in.severity.word}, since hadoctor {built_in.since}")
 
 
 def _print_rules(rules: Sequence[Rule]) -> None:
@@ -81,19 +83,21 @@ def _print_rules(rules: Sequence[Rule]) -> None:
     name_width = max(len(listed.name) for listed in rules)
     if not sys.stdout.isatty():
         for listed in rules:
-            print(f"{listed.code}  {listed.name:<{name_width}}  {listed.severity.word}")
+            kind, severity = listed.reports.value, listed.severity.word
+            print(f"{listed.code}  {listed.name:<{name_width}}  {severity:7}  {kind}")
         return
     from rich.console import Console
     from rich.table import Table
     from rich.text import Text
 
-    table = Table("Code", "Name", "Severity", box=None, pad_edge=False)
+    table = Table("Code", "Name", "Severity", "Reports", box=None, pad_edge=False)
     for listed in rules:
         severity = listed.severity.word
         table.add_row(
             Text(listed.code, "bold"),
             Text(printable(listed.name)),
             Text(severity, _SEVERITY_STYLES[severity]),
+            Text(listed.reports.value),
         )
     # The table takes only the width that it needs. With less, rich would cut off codes and names.
     Console(width=name_width + 80, markup=False, emoji=False, highlight=False).print(table)

@@ -8,10 +8,11 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.engine import Report, pipeline
 from hadoctor.engine.failed_actions import failed_actions
+from hadoctor.engine.hook import with_advice_uncounted, with_mistakes_counted
 from hadoctor.engine.inputs import Inputs
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
-from hadoctor.engine.uncounted import with_all_errors_counted, with_uncounted_files
+from hadoctor.engine.uncounted import with_uncounted_files
 from hadoctor.facts.subject import Subject
 from hadoctor.facts.subject_streams import split_uncounted, with_parts
 from hadoctor.target import Targets
@@ -23,7 +24,7 @@ if TYPE_CHECKING:
 class OptionalSteps(NamedTuple):
     """The steps of a check that only run on request."""
 
-    count_all_errors: bool = False
+    is_hook: bool = False
     simulate_node_losses: bool = False
     baseline: BaselineFile | None = None
     find_causes: bool = False
@@ -49,17 +50,21 @@ def check_inputs(
         from hadoctor.diagnosis.verdicts import with_verdicts
 
         counted, verdicts = with_verdicts(counted)
-        if steps.count_all_errors:
+        if steps.is_hook:
             simulated, further = with_verdicts(uncounted)
             uncounted = [item for item in simulated if isinstance(item, Subject)]
             # Most of these files are fragments, which the report lists among the skipped checks.
             verdicts += tuple(verdict for verdict in further if not verdict.unchecked)
 
-    report = pipeline.run(counted, rules, targets, settings, on_final_findings=on_final_findings)
+    report = pipeline.run(
+        counted, rules, targets, settings, on_final_findings=on_final_findings, neighbours=uncounted
+    )
     if uncounted:
-        report = with_uncounted_files(report, pipeline.run(uncounted, rules, targets, settings))
-    if steps.count_all_errors:
-        report = with_all_errors_counted(report)
+        report = with_uncounted_files(
+            report, pipeline.run(uncounted, rules, targets, settings, neighbours=subjects)
+        )
+    if steps.is_hook:
+        report = with_mistakes_counted(report)
     report = _with_inputs(report, inputs, subjects)
     if verdicts is not None:
         from hadoctor.diagnosis.running_verdicts import with_present_state
@@ -67,6 +72,8 @@ def check_inputs(
         report = report._replace(verdicts=with_present_state(verdicts, report))
     if steps.baseline:
         report = steps.baseline.apply(report, inputs.given_names)
+    # This follows the baseline, which may have recorded that advice.
+    report = with_advice_uncounted(report, inputs.scripts_and_notes)
     if steps.find_causes and any(subject.saved_facts_path for subject in subjects):
         from hadoctor.diagnosis.saved_nodes import with_causes
 
@@ -80,8 +87,8 @@ def check_inputs(
 
 def can_stream(targets: Targets, steps: OptionalSteps) -> bool:
     """Returns whether findings can be printed before the check has ended. A baseline needs all of them to
-    recognise renamed files. An upgrade check and counting all errors add findings afterwards."""
-    return not (steps.baseline or steps.count_all_errors or targets.distribution)
+    recognise renamed files. An upgrade check and a hook add findings afterwards."""
+    return not (steps.baseline or steps.is_hook or targets.distribution)
 
 
 def _with_inputs(report: Report, inputs: Inputs, subjects: tuple[Subject, ...]) -> Report:

@@ -15,7 +15,7 @@ from hadoctor.collect.inputs.files import (
     subjects_at_paths,
     subjects_in_text,
 )
-from hadoctor.collect.inputs.folder_search import SearchOptions
+from hadoctor.collect.inputs.folder_search import SearchOptions, scripts_and_notes
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.facts.subject_streams import unique_files
@@ -33,6 +33,8 @@ class Inputs(NamedTuple):
     """The files and folders that were asked for, and the names of texts."""
     unread: tuple[Unread, ...] = ()
     has_folder: bool = False
+    scripts_and_notes: frozenset[str] = frozenset()
+    """In a hook: the paths of the counted files in which only mistakes fail a commit."""
 
     def with_text(self, name: str, data: bytes, targets: Targets) -> Inputs:
         items = subjects_in_text(name, data, targets)
@@ -111,4 +113,5 @@ def read_arguments(
             data = read_stdin()
             items += fixer.fix_stdin(in_stdin(data), data) if fixer else in_stdin(data)
     names = tuple(stdin_name if path == "-" else path for path in paths)
-    return Inputs(tuple(items), names, tuple(unread), any(map(os.path.isdir, paths)))
+    lenient = frozenset(scripts_and_notes(items, counted_kinds) if is_pre_commit_hook else ())
+    return Inputs(tuple(items), names, tuple(unread), any(map(os.path.isdir, paths)), lenient)

@@ -47,7 +47,7 @@ class OtherReleases:
             return False
         at = reported.finding.at
         source = first.source if is_conf else None
-        block = original_span(source.span(0, len(source.data))) if source else _logical_line(at)
+        block = original_span(source.span(0, len(source.data))) if source else logical_line(at)
         known = {other.finding.at.start for other in findings if other.severity is Severity.ERROR}
 
         def is_objection(other: Reported) -> bool:
@@ -85,7 +85,7 @@ class OtherReleases:
         ]
 
 
-def _logical_line(at: Span) -> Span:
+def logical_line(at: Span) -> Span:
     """Returns the line of a place, with the lines that backslashes join to it."""
     source, first, last = at.source, at.line, at.line
     while first > 1 and source.line_bytes(first - 1).rstrip().endswith(b"\\"):

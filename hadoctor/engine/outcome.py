@@ -46,7 +46,8 @@ def outcome_of(
     if is_preview:
         # An empty diff does not mean that a file is clean: some errors have no fix.
         if any(
-            reported.severity is Severity.ERROR or reported.finding.blocks
+            reported.severity is Severity.ERROR
+            or (reported.finding.blocks and not reported.upgrade)
             for reported in report.findings
         ):
             return Outcome.FINDINGS

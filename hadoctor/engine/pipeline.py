@@ -40,6 +40,7 @@ def run(
     settings: Settings = Settings(),  # noqa: B008 an immutable value
     *,
     per_node: bool = False,
+    neighbours: Sequence[Subject] = (),
     on_final_findings: FindingsListener | None = None,
     routes: Mapping[str, SshRoute] | None = None,
     why_arguments: tuple[str, ...] | None = None,
@@ -47,8 +48,9 @@ def run(
     """Checks all inputs.
 
     `targets` are the releases for inputs that do not bring their own. With `per_node`, a finding that
-    several nodes share is reported once for each of them. `on_final_findings` is called with findings as
-    soon as they are final; the report has them too. For `routes` and `why_arguments`, see `with_reasons`."""
+    several nodes share is reported once for each of them. `neighbours` are not checked, but may complete an
+    input. `on_final_findings` is called with findings as soon as they are final; the report has them too. For
+    `routes` and `why_arguments`, see `with_reasons`."""
     items = tuple(with_parts(inputs))
     subjects = tuple(item for item in items if isinstance(item, Subject))
     has_nodes = any(subject.scope == NODE for subject in subjects)
@@ -63,7 +65,8 @@ def run(
 
     runner = RuleRunner(rules, settings, subjects)
     suppressions = Suppressions(subjects, runner.answer_cache)
-    checked = _check_groups(subjects, runner, targets, suppressions, on_final_findings)
+    weigher = Weigher(subjects, rules, targets, settings, neighbours)
+    checked = _check_groups(subjects, runner, weigher, suppressions, on_final_findings)
     groups, results = checked.groups, checked.results
 
     findings, health = results.findings, None
@@ -116,13 +119,12 @@ class _CheckedGroups(NamedTuple):
 def _check_groups(
     subjects: Sequence[Subject],
     runner: RuleRunner,
-    targets: Targets,
+    weigher: Weigher,
     suppressions: Suppressions,
     on_final_findings: FindingsListener | None,
 ) -> _CheckedGroups:
     """Runs the rules and weighs their findings group by group, so that the first ones can be printed
     early."""
-    weigher = Weigher(subjects, runner.rules, targets, runner.settings)
     total, groups, duplicate_inputs, for_other_release = Results(), [], [], []
     for group in group_subjects(subjects, runner.settings.platform):
         if isinstance(group, Input):

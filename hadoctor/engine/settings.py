@@ -36,6 +36,9 @@ class Settings(NamedTuple):
     """The codes whose fixes may be applied; empty for all."""
     unfixable: tuple[str, ...] = ()
     """The codes whose fixes must not be applied."""
+    only_local_errors: bool = False
+    """Whether a mistake in a fragment or example is only a warning if it depends on the text around it.
+    Pipelines that fail only on errors have passed with those."""
 
     def ignored_codes(self, path: str) -> tuple[str, ...]:
         """Returns the codes and prefixes that are ignored for a file."""
@@ -80,13 +83,13 @@ class Settings(NamedTuple):
     def severity_of(self, reported: Reported) -> Severity:
         """Returns the severity that the user has set for the rule or for its group of related rules,
         otherwise that of the profile."""
-        chosen = self._chosen_severity(reported)
+        chosen = self.chosen_severity(reported)
         if chosen or self.profile == "default":
             return chosen or reported.severity
 
         return profile_severity(self.profile, reported)
 
-    def _chosen_severity(self, reported: Reported) -> Severity | None:
+    def chosen_severity(self, reported: Reported) -> Severity | None:
         return self.severity.get(reported.code) or self.severity.get(reported.group)
 
     def apply_to(self, reported: Reported) -> Reported:
@@ -97,7 +100,7 @@ class Settings(NamedTuple):
         allowed = reported.within(self.fixable or ("",)) and not reported.within(self.unfixable)
         if finding.fix and not allowed:
             finding = finding._replace(fix=guided(finding.fix.title))
-        if self._chosen_severity(reported) is Severity.ERROR:
+        if self.chosen_severity(reported) is Severity.ERROR:
             finding = finding._replace(kind=FindingKind.MISTAKE)
         return reported._replace(finding=finding).with_severity(self.severity_of(reported))
 

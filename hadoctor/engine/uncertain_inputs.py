@@ -9,20 +9,19 @@ from typing import NamedTuple
 from hadoctor.defect import ForOlderRelease
 from hadoctor.engine.duplicates import deduplicate
 from hadoctor.engine.other_releases import OtherReleases
+from hadoctor.engine.partial_texts import PartialTexts, is_local, paths_of
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.groups import Group
+from hadoctor.facts.pacemaker_file import UndefinedName
 from hadoctor.facts.subject import Certainty, Subject
-from hadoctor.finding import Finding, Occurrence, Reach, Reported, Severity, guided
-from hadoctor.source import Span
+from hadoctor.finding import Finding, FindingKind, Occurrence, Reported, Severity, guided
 from hadoctor.target import Targets
 
 _TRANSIENT_STATE_RULES = frozenset({"CON002", "PCM004", "PCM005", "RES007", "RES022"})
 """The rules about leftovers and unfinished work. A guide shows such states on purpose, and so does a script
 that only operates a cluster."""
-_UNDEFINED_ID_RULES = frozenset({"CON001", "PCM012"})
-_SYNTAX_RULES = frozenset({"COR002", "COR003", "COR004", "COR019", "COR038", "PCM001"})
-_IF_USED_AS_IS = "if this text is complete and used as it is"
+_NOT_DEFINED_HERE = "another file or the cluster may define it"
 _UNLESS_OTHER_RELEASE = "unless it is for another release"
 
 
@@ -34,7 +33,7 @@ class Weighed(NamedTuple):
 
 
 class Weigher:
-    """Weighs findings by the certainty of their inputs."""
+    """Weighs findings by the certainty of their inputs. `neighbours` are the files of another run."""
 
     def __init__(
         self,
@@ -42,7 +41,9 @@ class Weigher:
         rules: RuleSelection,
         targets: Targets,
         settings: Settings,
+        neighbours: Sequence[Subject] = (),
     ) -> None:
+        self._texts = PartialTexts((*subjects, *neighbours))
         self._settings = settings
         self._other_releases = OtherReleases(rules, targets, settings)
         self._uncertain = {
@@ -52,8 +53,8 @@ class Weigher:
         }
 
     def weigh(self, findings: list[Reported], group: Group) -> Weighed:
-        """Drops the findings of a group that its text may show on purpose, and lowers uncertain errors to
-        warnings."""
+        """Drops the findings of a group that its text may show on purpose, and lowers those that may not
+        hold."""
         if not self._uncertain:
             return Weighed(findings, [])
         kept, accepted = [], []
@@ -67,38 +68,45 @@ class Weigher:
                 reported, findings, subject, group
             ):
                 accepted.append(reported)
-            elif assumption := self._assumption(reported, findings, subject, group):
-                kept.append(self._as_warning(reported, assumption))
             else:
-                kept.append(reported)
+                kept.append(self._weighed(reported, findings, subject, group))
         return Weighed(kept, accepted)
 
     def _least_certain_input(self, finding: Finding) -> Subject | None:
         """Returns None if all inputs of the finding are used as they are."""
-        paths = sorted(_paths(finding))
+        paths = sorted(paths_of(finding))
         subjects = (self._uncertain[path] for path in paths if path in self._uncertain)
         return min(subjects, key=lambda subject: subject.certainty, default=None)
 
-    def _assumption(
+    def _weighed(
         self, reported: Reported, findings: list[Reported], subject: Subject, group: Group
-    ) -> str:
-        """Returns the assumption on which an error depends; empty for certain errors and other findings."""
-        if reported.severity is not Severity.ERROR:
-            return ""
-        if len(_paths(reported.finding)) > 1 or not _is_certain(reported, subject.certainty):
-            return _IF_USED_AS_IS
-        is_example = subject.certainty is Certainty.EXAMPLE
-        if not is_example and self._other_releases.accept(reported, findings, subject, group):
-            return _UNLESS_OTHER_RELEASE
-        return ""
-
-    def _as_warning(self, reported: Reported, assumption: str) -> Reported:
-        """Returns the finding as a warning that names the assumption. A severity that the user has chosen
-        stays."""
-        chosen = not {reported.code, reported.group}.isdisjoint(self._settings.severity)
-        finding = reported.finding._replace(message=f"{reported.finding.message} ({assumption})")
-        severity = reported.severity if chosen else Severity.WARNING
-        return reported._replace(severity=severity, finding=finding, guessed=True)
+    ) -> Reported:
+        """Returns a mistake that may not hold as advice, and an error that may not hold as a warning."""
+        is_error = reported.severity is Severity.ERROR
+        holds = reported.kind is FindingKind.MISTAKE and self._texts.holds(
+            reported, subject.certainty, group
+        )
+        stays_error = is_local(reported, subject.certainty) or (
+            holds and not self._settings.only_local_errors
+        )
+        remark = ""
+        if (
+            (holds or (is_error and stays_error))
+            and subject.certainty is not Certainty.EXAMPLE
+            and self._other_releases.accept(reported, findings, subject, group)
+        ):
+            holds, stays_error, remark = False, False, _UNLESS_OTHER_RELEASE
+        elif not holds and isinstance(reported.finding.data, UndefinedName):
+            remark = _NOT_DEFINED_HERE
+        finding = reported.finding
+        if remark:
+            finding = finding._replace(message=f"{finding.message} ({remark})")
+        chosen = self._settings.chosen_severity(reported)
+        if not holds and chosen is not Severity.ERROR:
+            finding = finding._replace(kind=FindingKind.ADVICE)
+        if not is_error or stays_error:
+            return reported._replace(finding=finding)
+        return reported._replace(severity=chosen or Severity.WARNING, finding=finding, guessed=True)
 
 
 def release_notices(accepted_by_other_release: Iterable[Reported]) -> Iterator[Reported]:
@@ -115,7 +123,7 @@ def release_notices(accepted_by_other_release: Iterable[Reported]) -> Iterator[R
             blocks=None,
             data=None,
         )
-        yield first._replace(severity=Severity.INFO, finding=finding, upgrade=False)
+        yield first._replace(finding=finding, upgrade=False).with_severity(Severity.INFO)
 
 
 def _is_intended(reported: Reported, subject: Subject) -> bool:
@@ -137,37 +145,5 @@ def _may_be_for_other_release(reported: Reported, subject: Subject) -> bool:
     return (
         (subject.certainty is Certainty.EXAMPLE or is_known_as_old)
         and reported.severity > Severity.INFO
-        and len(_paths(reported.finding)) == 1
+        and len(paths_of(reported.finding)) == 1
     )
-
-
-def _is_certain(reported: Reported, certainty: Certainty) -> bool:
-    """Returns whether an error holds whatever else is added to a fragment or left out of an example."""
-    finding = reported.finding
-    if finding.reach is Reach.FILE or reported.code in _UNDEFINED_ID_RULES:
-        return False
-    if certainty is Certainty.FRAGMENT:
-        return finding.reach is Reach.WORD or not _spans_commands(finding)
-    # An example may be abridged and have values to replace. That explains neither a wrong word with a known
-    # correction, nor statements in one block that contradict each other.
-    if finding.reach is Reach.WORD:
-        return finding.fix is not None and reported.code not in _SYNTAX_RULES
-    is_conflict = finding.reach is Reach.REPORTED_STATEMENTS and bool(finding.notes)
-    return is_conflict and not _spans_commands(finding)
-
-
-def _places(finding: Finding) -> tuple[Span, ...]:
-    return finding.at, *(note.at for note in finding.notes)
-
-
-def _paths(finding: Finding) -> set[str]:
-    return {at.source.name for at in _places(finding)}
-
-
-def _spans_commands(finding: Finding) -> bool:
-    """Returns whether another command or block begins between the places of a finding."""
-    starts = [at.start for at in _places(finding)]
-    # The text extends far enough to include a command at the last place. Its first character is skipped, so
-    # that the command at the first place does not match.
-    between = finding.at.source.text[min(starts) : max(starts) + len("pcs ")]
-    return re.search(r"\b(?:pcs|crm)[ \t(]|```", between[1:]) is not None

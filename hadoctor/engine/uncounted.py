@@ -5,7 +5,6 @@ other file."""
 from __future__ import annotations
 
 from hadoctor.engine.results import Report, Skipped
-from hadoctor.finding import Reported, Severity
 
 
 def with_uncounted_files(report: Report, uncounted: Report) -> Report:
@@ -40,36 +39,4 @@ def with_uncounted_files(report: Report, uncounted: Report) -> Report:
         ),
         suppressed=report.suppressed + uncounted.suppressed,
         unused=unused,
-    )
-
-
-def with_all_errors_counted(report: Report) -> Report:
-    """Returns the report of a hook, in which errors count in every file. The other findings of uncounted
-    files stay apart. These include the errors that are not certain, as a search lowers them to warnings."""
-
-    def is_certain(reported: Reported) -> bool:
-        # A template may have the name of the file that it becomes. Its tags are then reported as not filled
-        # in, although a tool probably fills them in.
-        source, start, _ = reported.finding.at
-        is_tag = source.data.startswith((b"{{", b"{%", b"<%"), start)
-        return reported.severity is Severity.ERROR and not is_tag
-
-    if (uncounted := report.uncounted) is None:
-        return report
-    errors = tuple(filter(is_certain, uncounted.findings))
-    others = tuple(reported for reported in uncounted.findings if not is_certain(reported))
-    with_errors, with_others = (
-        {reported.finding.at.source.name for reported in findings} for findings in (errors, others)
-    )
-    still_uncounted = with_others - with_errors
-    inputs = tuple(item for item in uncounted.inputs if item.path in with_others)
-    return report._replace(
-        findings=(*report.findings, *errors),
-        inputs=(
-            *report.inputs,
-            *(item for item in uncounted.inputs if item.path not in still_uncounted),
-        ),
-        releases=tuple(dict.fromkeys((*report.releases, *uncounted.releases))),
-        targets=report.targets if report.inputs else uncounted.targets,
-        uncounted=uncounted._replace(findings=others, inputs=inputs) if others else None,
     )

@@ -18,6 +18,14 @@ if TYPE_CHECKING:
     from hadoctor.model.pcs.cib_copies import UndoneCommand
 
 
+class UndefinedName(NamedTuple):
+    """A name that a text uses but does not define: a value for `Finding.data`."""
+
+    text: str
+    is_misspelt: bool
+    """Whether the text defines a name of which it is a misspelling."""
+
+
 class PacemakerFile(NamedTuple):
     """The text of crm commands or a CIB, with every reason why the crm shell or the schema rejects
     it."""
@@ -74,7 +82,7 @@ class PacemakerFile(NamedTuple):
                     refusal.at,
                     refusal.notes,
                     blocks=Blocks.LOAD if refusal.rejects_configuration else None,
-                    data=ForOlderRelease("pacemaker") if refusal.is_valid_in_pacemaker_1 else None,
+                    data=_data_of(refusal),
                 )
 
     def rejected_span_predicate(self) -> Callable[[Span], bool]:
@@ -98,3 +106,11 @@ class PacemakerFile(NamedTuple):
             return earlier > 0 and furthest_ends[earlier - 1] > at.start
 
         return overlaps
+
+
+def _data_of(refusal: ConfigRefusal) -> ForOlderRelease | UndefinedName | None:
+    if refusal.is_valid_in_pacemaker_1:
+        return ForOlderRelease("pacemaker")
+    if refusal.is_undefined_name:
+        return UndefinedName(refusal.at.text, is_misspelt=not refusal.may_exist_in_cluster)
+    return None

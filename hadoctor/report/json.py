@@ -404,6 +404,7 @@ def finding_object(reported: Reported) -> dict[str, Any]:
         "name": reported.name,
         **({"since": rule.since} if rule and rule.since else {}),
         "severity": reported.severity.word,
+        "kind": reported.kind.value,
         "message": finding.message,
         "why": finding.why or None,
         **_about_field(finding),

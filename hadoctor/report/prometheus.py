@@ -93,7 +93,7 @@ def render_prometheus(
     gauge("rule_findings", "Findings by rule.", by_rule)
     if report.uncounted:
         number = len(report.uncounted.findings)
-        gauge("uncounted_findings", "Findings in files that do not count.", {"": number})
+        gauge("uncounted_findings", "Findings without effect on the exit code.", {"": number})
     if report.causes:
         first = report.causes[0]
         trigger = first.incident.trigger.value if first.incident else ""

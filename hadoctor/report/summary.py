@@ -9,8 +9,10 @@ from typing import TYPE_CHECKING
 from hadoctor.collect.inputs.notations import NOTATIONS
 from hadoctor.command import sh
 from hadoctor.engine import Baselined
+from hadoctor.engine.hook import is_mistake
 from hadoctor.finding import Applicability, Severity
 from hadoctor.report.entry import fix_applicability, is_blocking
+from hadoctor.report.fold import fold
 from hadoctor.report.gaps import truncated_rule_gaps
 from hadoctor.report.text import HANG, Piece, plural, printable
 from hadoctor.target import dotted
@@ -60,8 +62,8 @@ def summary(
     if report.inputs or not report.uncounted:
         yield _counts(report, shown, hidden, has_uncounted=bool(uncounted))
     if report.uncounted:
-        yield _uncounted_line(
-            report.uncounted, uncounted, omits_upgrade_findings=omits_upgrade_findings
+        yield from _uncounted_lines(
+            report, report.uncounted, uncounted, omits_upgrade_findings=omits_upgrade_findings
         )
     fixes = _describe_fixes(shown, fixable_files(report))
     if fixes:
@@ -110,7 +112,9 @@ def _describe_files_read(report: Report) -> str:
     several."""
     uncounted = report.uncounted.inputs if report.uncounted else ()
     read = [
-        item for item in (*report.inputs, *uncounted) if not item.error and item.kind in NOTATIONS
+        item
+        for item in dict.fromkeys((*report.inputs, *uncounted))
+        if not item.error and item.kind in NOTATIONS
     ]
     paths = fixable_files(report) | {item.path for item in uncounted}
     kinds = Counter(item.kind for item in read if item.path in paths)
@@ -119,18 +123,40 @@ def _describe_files_read(report: Report) -> str:
     return numbers and f"read {files}: {numbers}"
 
 
-def _uncounted_line(
-    report: Report, shown: Sequence[ShownFinding], *, omits_upgrade_findings: bool
-) -> list[Piece]:
-    if omits_upgrade_findings and not shown:
-        return [
-            ("plain", f"not counted: no other errors or warnings in {_describe_inputs(report)}")
-        ]
-    hidden = sum(reported.severity is Severity.INFO for reported in report.findings)
-    # The last piece names the target releases, which this line leaves out.
-    *counts, _target = _counts(report._replace(clusters=()), shown, hidden)
-    how = "; to make them count, name the file or use --count all" if shown else ""
-    return [("plain", "not counted: "), *counts, ("plain", how)]
+def _uncounted_lines(
+    report: Report,
+    uncounted: Report,
+    shown: Sequence[ShownFinding],
+    *,
+    omits_upgrade_findings: bool,
+) -> Iterator[list[Piece]]:
+    if shown:
+        mistakes = sum(is_mistake(entry.reported) for entry in shown)
+        kinds = _kinds(mistakes, len(shown) - mistakes)
+        files = plural(len({entry.file for entry in shown}), "file")
+        yield [HANG, ("plain", f"{kinds} in {files} (to fail on these: --count all)")]
+    elif paths := fixable_files(uncounted) - fixable_files(report):
+        other = "other " if omits_upgrade_findings else ""
+        files = plural(len(paths), "further file" if report.inputs else "file")
+        yield [HANG, ("plain", f"no {other}errors or warnings in {files}")]
+
+
+def commit_lines(report: Report, fail_on: Severity) -> Iterator[str]:
+    """Yields the last line of a hook, if findings fail it."""
+    failing = [reported for reported in report.findings if reported.severity >= fail_on]
+    mistakes = len(fold(filter(is_mistake, failing)))
+    number = max(mistakes, len(fold(failing)))
+    verb = "stops" if number == 1 else "stop"
+    if number:
+        yield f"{_kinds(mistakes, number - mistakes)} {verb} the commit\n"
+
+
+def _kinds(mistakes: int, advice: int) -> str:
+    """Returns text such as `1 mistake and 2 pieces of advice`."""
+    parts = [plural(mistakes, "mistake")] if mistakes else []
+    if advice:
+        parts.append(f"{plural(advice, 'piece')} of advice")
+    return " and ".join(parts)
 
 
 def failed_actions(report: Report) -> Iterator[str]:
@@ -172,7 +198,7 @@ def _counts(
         return [("plain", "nothing was checked")]
     if has_uncounted and checked and not words:
         # Findings are shown above this line, so it has to say which files it is about.
-        checked = f"the {checked} that {'counts' if checked in ('1 file', '1 node') else 'count'}"
+        checked = f"the other {checked.removeprefix('1 ')}"
     no = "no new" if report.baseline and report.baseline.hidden else "no"
     totals = ", ".join(words) or f"{no} {'errors or warnings' if hidden else 'problems found'}"
     if report.cut_off and not words:

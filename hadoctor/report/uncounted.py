@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
+from hadoctor.engine.hook import is_mistake
 from hadoctor.finding import Severity
 from hadoctor.report.text import plural
 
@@ -15,9 +16,9 @@ if TYPE_CHECKING:
 
 
 def uncounted_message(reported: Reported) -> str:
-    """Returns the message with a note that it does not count, for formats that must not show it as an error
-    or warning."""
-    return f"{reported.finding.message} ({reported.severity.word} that does not count)"
+    """Returns the message with its kind, for formats that must not show it as an error or warning."""
+    kind = "a mistake that fails the hook" if is_mistake(reported) else "advice"
+    return f"{reported.finding.message} ({kind})"
 
 
 def uncounted_as_infos(report: Report) -> Iterator[Reported]:
@@ -40,9 +41,9 @@ def uncounted_lines(report: Report) -> Iterator[str]:
 
 
 def uncounted_total(report: Report) -> str:
-    """Returns `N findings not counted` for the uncounted errors and warnings, or an empty string."""
+    """Returns `N findings in other files` for the uncounted errors and warnings, or an empty string."""
     number = sum(
         uncounted_finding.severity > Severity.INFO
         for uncounted_finding in report.uncounted_findings
     )
-    return f"{plural(number, 'finding')} not counted" if number else ""
+    return f"{plural(number, 'finding')} in other files" if number else ""

@@ -3,7 +3,7 @@
 import pytest
 
 import hadoctor
-from hadoctor.finding import Severity
+from hadoctor.finding import FindingKind, Severity
 from tests.cli.test_counting import GOOD
 from tests.cli.test_doubts import CYCLE, DATA, OFF, TYPO, VIP, guide
 from tests.cli.test_guesses import errors, found
@@ -12,49 +12,33 @@ IGNORE = "pcs property set no-quorum-policy=ignore\n"
 REMOVED = "pcs property set default-resource-stickiness=100\n"
 UDPU = GOOD.replace("totem {", "totem {\n    transport: udpu")
 NODES = "nodelist {\n node {\n  nodeid: 1\n }\n node {\n  nodeid: 1\n }\n}"
-AS_IT_IS = "(if this text is complete and used as it is)"
 RELEASE = "(unless it is for another release)"
 
 
 @pytest.mark.parametrize(
-    ("name", "text", "code", "condition"),
+    ("name", "text", "code", "is_for_other_release"),
     [
-        ("a.md", guide(OFF, IGNORE), "FEN027", AS_IT_IS),
-        ("a.md", guide(OFF, DATA), "FEN001", AS_IT_IS),
-        (
-            "a.md",
-            guide(GOOD.replace("totem {", "totem {\n token: milliseconds")),
-            "COR006",
-            AS_IT_IS,
-        ),
-        ("a.sh", CYCLE, "CON005", AS_IT_IS),
-        (
-            "a.sh",
-            f"{VIP} ip=192.0.2.5\n{VIP.replace('vip', 'b')} ip=192.0.2.5\n",
-            "RES011",
-            AS_IT_IS,
-        ),
-        ("a.sh", f"cat >/etc/corosync/corosync.conf <<END\n{UDPU}END\n", "TOT005", AS_IT_IS),
-        ("web", "primitive a ocf:heartbeat:Dummy\n" * 2, "PCM011", AS_IT_IS),
-        ("corosync.conf_template_1", UDPU, "TOT005", AS_IT_IS),
-        (
-            "corosync.conf.udpu.templ",
-            "totem {\n version: 2\n}\nnodelist {\n}\n",
-            "COR008",
-            AS_IT_IS,
-        ),
-        ("a.sh", OFF + IGNORE, "FEN027", AS_IT_IS),
-        ("a.yml", f"- command: {OFF}- command: {DATA}", "FEN001", AS_IT_IS),
-        ("a.sh", "crm configure property default-resource-stickiness=100\n", "PCM022", RELEASE),
-        ("a.sh", "crm configure property fencing-enabled=true\n", "PCM021", RELEASE),
-        ("a.sh", REMOVED, "PCM022", RELEASE),
-        ("a.sh", "pcs property set fencing-timeout=120\n", "PCM021", RELEASE),
+        ("a.md", guide(OFF, IGNORE), "FEN027", False),
+        ("a.md", guide(OFF, DATA), "FEN001", False),
+        ("a.md", guide(GOOD.replace("totem {", "totem {\n token: milliseconds")), "COR006", False),
+        ("a.md", guide(CYCLE), "CON005", False),
+        ("a.sh", f"cat >/etc/corosync/corosync.conf <<END\n{UDPU}END\n", "TOT005", True),
+        ("web", "primitive a ocf:heartbeat:Dummy\n" * 2, "PCM011", False),
+        ("corosync.conf_template_1", UDPU, "TOT005", True),
+        ("corosync.conf.udpu.templ", "totem {\n version: 2\n}\nnodelist {\n}\n", "COR008", False),
+        ("a.sh", OFF + IGNORE, "FEN027", False),
+        ("a.yml", f"- command: {OFF}- command: {DATA}", "FEN001", False),
+        ("a.sh", "crm configure property default-resource-stickiness=100\n", "PCM022", True),
+        ("a.sh", "crm configure property fencing-enabled=true\n", "PCM021", True),
+        ("a.sh", REMOVED, "PCM022", True),
+        ("a.sh", "pcs property set fencing-timeout=120\n", "PCM021", True),
     ],
 )
-def test_what_rests_on_an_assumption_names_it(name, text, code, condition, write):
+def test_what_rests_on_an_assumption_is_advice(name, text, code, is_for_other_release, write):
     folder = write({name: text})
     (one,) = (one for one in found(folder) if one.code == code)
-    assert (one.severity, one.finding.message.endswith(condition)) == (Severity.WARNING, True)
+    assert (one.severity, one.kind) == (Severity.WARNING, FindingKind.ADVICE)
+    assert one.finding.message.endswith(RELEASE) == is_for_other_release
     assert (code in errors(folder / name)) == (not name.endswith(".md"))
 
 
@@ -67,6 +51,8 @@ def test_what_rests_on_an_assumption_names_it(name, text, code, condition, write
         ("a.md", guide(NODES), "COR023"),
         ("a.sh", "pcs resource craete vip IPaddr2 ip=192.0.2.5\n", "PCM270"),
         ("a.sh", f"{VIP} ip=192.0.2.500\n", "RES005"),
+        ("a.sh", CYCLE, "CON005"),
+        ("a.sh", f"{VIP} ip=192.0.2.5\n{VIP.replace('vip', 'b')} ip=192.0.2.5\n", "RES011"),
         ("corosync.conf", UDPU, "TOT005"),
         ("a.crm", "property default-resource-stickiness=100\n", "PCM022"),
     ],

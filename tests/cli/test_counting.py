@@ -61,7 +61,7 @@ def test_the_summary_agrees_with_the_findings_that_do_not_count(tmp_path):
     out = check(tmp_path, ".").stdout
     assert ": warning PCM270" in out
     assert "blocking" not in out
-    assert " in the 1 file that counts (" in out
+    assert " in the other file (" in out
 
 
 def test_no_format_fails_and_nothing_is_changed(folder, tmp_path_factory):
@@ -72,7 +72,7 @@ def test_no_format_fails_and_nothing_is_changed(folder, tmp_path_factory):
     done = check(folder, ".", "--fix", "--unsafe-fixes", *also)
     assert done.returncode == 0
     assert "read 6 files: corosync.conf (3), pcs commands (3)" in done.stdout
-    assert "these findings do not count:" in done.stdout
+    assert "mistakes that only fail the hook:" in done.stdout
     assert "not read: ./broken.yml" in done.stdout
     assert all((folder / name).read_text() == text for name, text in FURTHER.values())
     report = json.loads((out / "json").read_text())
@@ -88,7 +88,7 @@ def test_no_format_fails_and_nothing_is_changed(folder, tmp_path_factory):
     ):
         text = (out / name).read_text()
         assert failure not in text
-        assert "not count" in text
+        assert ("in other files" if name == "nagios" else "fails the hook") in text
     assert check(folder, ".", "--count", "all").returncode == 1
 
 

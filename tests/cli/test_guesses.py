@@ -26,6 +26,7 @@ GUIDE = """```
 pcs resource create Web ocf:heartbeat:apache
 pcs resource create Address ocf:heartbeat:IPadrr2 ip=192.0.2.5
 pcs constraint order Address then web
+pcs resource create Disk ocf:heartbeat:Filesystem fstype=xfs
 ```
 """
 
@@ -58,7 +59,7 @@ def test_an_excerpt_gets_one_warning_and_still_fails(write):
     folder = write({"corosync.conf": "...\nquorum {\n    provider: corosync_votequorum\n}\n"})
     (gap,) = found(folder)
     assert gap.severity is Severity.WARNING
-    assert gap.finding.message.endswith("(if this text is complete and used as it is)")
+    assert gap.guessed
     done = check(folder, ".")
     assert done.returncode == 1
     assert "rejects this file" not in done.stdout
@@ -74,11 +75,9 @@ def test_notes_are_weighed_like_a_guide(heading, certain, write):
 
 def test_a_guide_need_not_be_complete(write):
     folder = write({"README.md": GUIDE})
-    assert errors(folder) == {"RES001"}
-    (name,) = (one for one in found(folder) if one.guessed)
-    assert name.finding.message.endswith("(if this text is complete and used as it is)")
-    assert errors(folder / "README.md") == {"RES001"}
-    assert name.code in errors(folder, settings={"severity": {name.code: "error"}})
+    assert errors(folder) == errors(folder / "README.md") == {"RES001", "CON001"}
+    assert [one.code for one in found(folder) if one.guessed] == ["RES002"]
+    assert "RES002" in errors(folder, settings={"severity": {"RES002": "error"}})
 
 
 @pytest.mark.parametrize(

@@ -88,7 +88,7 @@ def test_every_commit_checks_all_clusters(tmp_path: Path) -> None:
         # Only the unchanged cluster.crm shows that this is a mistake.
         change(tmp_path / name / "corosync.conf", f"name: {name}3", f"name: {name}4")
     report = run("hadoctor", "check", "--full", ".", cwd=tmp_path, code=1)
-    counted, _, others = report.partition("these findings do not count:")
+    counted, _, others = report.partition("advice:")
     assert {place.partition("/")[0] for place, _ in findings(others)} == {"roles", "salt"}
     assert {place.partition("/")[0] for place, _ in findings(counted)} == set(CLUSTERS)
     expected = findings(report)
@@ -101,7 +101,7 @@ def test_every_commit_checks_all_clusters(tmp_path: Path) -> None:
         assert findings(git("commit", "--message", "x", name, cwd=tmp_path, code=1)) == expected
 
 
-def test_scripts_fail_a_commit_only_with_errors(tmp_path: Path) -> None:
+def test_scripts_fail_a_commit_only_with_mistakes(tmp_path: Path) -> None:
     def commit(code: int) -> str:
         git("add", "--all", cwd=tmp_path)
         return git("commit", "--message", "x", cwd=tmp_path, code=code)
@@ -112,7 +112,7 @@ def test_scripts_fail_a_commit_only_with_errors(tmp_path: Path) -> None:
     run(*PRE_COMMIT, "install", cwd=tmp_path)
     assert "nothing was checked" in commit(0)
     script = tmp_path / "setup.sh"
-    script.write_text("#!/bin/sh\npcs resource create a IPaddr2 ip=::2 meta resource-stickness=1\n")
+    script.write_text("#!/bin/sh\npcs resource create a IPaddr2 ip=::2 meta is-managed=false\n")
     assert "warning" in commit(0)
     change(script, "IPaddr2", "ocf:heartbeat:IPadr2")
     assert ("setup.sh:2", "RES001") in findings(commit(1))

@@ -6,10 +6,12 @@ for that with `--count`."""
 
 from __future__ import annotations
 
+import os
 import re
 
-from hadoctor.collect.inputs.notations import CIB, CONF, CRM, FACTS
-from hadoctor.facts.subject import Subject
+from hadoctor.collect.inputs.embedded import is_script
+from hadoctor.collect.inputs.notations import CIB, CONF, CRM, FACTS, notation_by_name
+from hadoctor.facts.subject import Certainty, Subject
 
 SCRIPTS = "scripts"
 PLAYBOOKS = "playbooks"
@@ -43,6 +45,21 @@ def was_read_by_0_1(name: str, kind: str, head: bytes) -> bool:
         return False
     may_be_pcs = any(sign in head for sign in (b"pcs ", b"(class=", b"Cluster ", b" Constraints:"))
     return kind in (CIB, FACTS) or not (may_be_pcs and re.search(_SKIPPED_BY_0_1, head))
+
+
+def optional_kind_of(subject: Subject) -> str:
+    """Returns SCRIPTS or DOCUMENTS for a file that release 0.1 read, such as a `.sh` or `.txt` file with crm
+    commands. Returns nothing for a corosync.conf, a crm file or a CIB."""
+    name, source = os.path.basename(subject.input.path), subject.source
+    if source is None or (notation_by_name(name) and not name.endswith(".sh")):
+        return ""
+    if is_script(source.file):
+        return SCRIPTS
+    has_commands = re.search(r"(?m)^[^#\n=]{0,80}\bcrm(?: -\S+)* conf|\bcrm\(\w", source.file.text)
+    is_embedded = source.file is not source
+    return (
+        DOCUMENTS if subject.certainty is Certainty.EXAMPLE or has_commands or is_embedded else ""
+    )
 
 
 def notations_in(subject: Subject) -> frozenset[str]:

@@ -15,6 +15,7 @@ from hadoctor.collect.inputs.counting import (
     SCRIPTS,
     TEMPLATE_FILES,
     notations_in,
+    optional_kind_of,
     uncounted_notations,
 )
 from hadoctor.collect.inputs.file_content import os_error_text
@@ -107,6 +108,20 @@ def search_path(
         yield Input(path, "folder", f"no cluster configuration in this folder{which}")
 
 
+def scripts_and_notes(
+    items: Iterable[Subject | Input], counted_kinds: Collection[str]
+) -> Iterator[str]:
+    """Yields the paths of the scripts and notes that count only because release 0.1 read them."""
+    for item in items:
+        if isinstance(item, Input) or item.search_root is None:
+            continue
+        kind = optional_kind_of(item)
+        if kind and kind not in counted_kinds:
+            chosen = classify_file(item.input.path)
+            if isinstance(chosen, ChosenFile) and not chosen.optional_kind:
+                yield item.input.path
+
+
 def _is_configuration(subject: Subject | Input) -> bool:
     return (subject.input if isinstance(subject, Subject) else subject).kind != "uidgid.d"
 
@@ -137,7 +152,7 @@ def _read_selected(
     nothing_read = True
     # A folder that passed with hadoctor 0.1 must still pass. So further kinds of files affect the exit code
     # without `--count` only if that release would not have read any file here. In a hook they never
-    # count in full: only their errors fail a commit.
+    # count in full: only their mistakes fail a commit.
     has_no_file_of_release_0_1 = not search.is_pre_commit_hook
     for file in files:
         chosen = classify_file(file) if isinstance(file, str) else file

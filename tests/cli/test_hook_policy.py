@@ -1,0 +1,197 @@
+"""A mistake fails the hook in any file, and advice only in a corosync.conf, crm file or CIB."""
+
+import json
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+import hadoctor
+from hadoctor.collect.inputs import folder_search
+from tests.cli.test_counting import GOOD, check
+from tests.cli.test_doubts import guide
+from tests.generated import rounds
+
+SETUP = """\
+pcs cluster setup mail --start m1 m2 m3
+pcs stonith create pdu fence_apc ip=192.0.2.5 username=a password_script=/bin/pw pcmk_host_list=m1,m2,m3
+pcs property set stonith-enabled=true
+"""
+RESOURCES = """\
+pcs resource create mail-ip1 ocf:heartbeat:IPaddr2 ip=192.0.2.20 cidr_netmask=24
+pcs resource create smtp systemd:postfix
+pcs constraint colocation add smtp with mail-ip1
+pcs constraint order mail-ip1 then smtp
+"""
+WHOLE = f"#!/bin/sh\n{SETUP}{RESOURCES}"
+MISSPELT = "pcs constraint order mial-ip1 then smtp\n"
+SIBLING = "pcs constraint order mail-ip2 then smtp\n"
+REVERSED = "pcs constraint order smtp then mail-ip1\n"
+ADDRESS = "pcs resource create one ocf:heartbeat:IPaddr2 ip=192.0.2.30"
+SAME_ADDRESS = ADDRESS.replace("one", "two")
+NO_MONITOR = "primitive addr ocf:example:floating params address=192.0.2.20\n"
+CRM_COMMAND = f"sudo crm configure {NO_MONITOR}"
+TWO_IN_ONE = """\
+- name: fence device
+  command: |
+    pcs stonith create disk fence_sbd devices=/dev/disk/by-id/wwn-0x5001 op monitor interval=60s
+    pcs property set stonith-enabled=true
+"""
+CLONE_AND_GROUP = "pcs resource create a ocf:heartbeat:Dummy clone clone-max=2 --group g"
+DRBD = """\
+pcs resource create data ocf:linbit:drbd drbd_resource=r0
+pcs resource promotable data promoted-max=1 clone-max=2
+"""
+
+
+@pytest.fixture(autouse=True, scope="module")
+def _every_file_is_tracked():
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(folder_search, "tracked_files", folder_search.walk)
+        yield
+
+
+def playbook(commands):
+    return "".join(f"- command: {line}\n" for line in commands.splitlines())
+
+
+def run(folder, *arguments):
+    """Returns the exit code, and all findings with whether each affects it."""
+    done = check(folder, *arguments, "--format=json")
+    report = json.loads(done.stdout)
+    others = report.get("uncounted", {}).get("findings", ())
+    return done.returncode, report["findings"], others
+
+
+def stoppers(folder, *arguments):
+    code, findings, _ = run(folder, "--pre-commit", *arguments)
+    codes = {finding["code"] for finding in findings if finding["severity"] != "info"}
+    assert code == bool(codes)
+    return codes
+
+
+@pytest.mark.parametrize(
+    ("files", "code"),
+    [
+        ({"setup.sh": WHOLE + MISSPELT}, "CON001"),
+        ({"setup.sh": WHOLE + SIBLING}, "CON001"),
+        ({"setup.sh": WHOLE + SIBLING, "other/setup.sh": WHOLE}, "CON001"),
+        ({"setup.sh": WHOLE + REVERSED, "README.md": guide(RESOURCES)}, "CON005"),
+        ({"add.sh": RESOURCES + REVERSED}, "CON005"),
+        ({"site.yml": playbook(RESOURCES + REVERSED)}, "CON005"),
+        ({"site.yml": playbook(ADDRESS) + playbook(SAME_ADDRESS)}, "RES011"),
+        ({"site.yml": playbook(RESOURCES + MISSPELT)}, "CON001"),
+        ({"README.md": guide(RESOURCES, MISSPELT)}, "CON001"),
+        ({"README.md": guide(CLONE_AND_GROUP)}, "PCM270"),
+        ({"tasks/fencing.yml": TWO_IN_ONE}, "PCM270"),
+        ({"a/drbd.yml": playbook(DRBD), "b/mail.yml": playbook(RESOURCES)}, "RES026"),
+        ({"corosync.conf.j2": GOOD.replace("secauth: on", "tokn: {{ token }}")}, "COR005"),
+        ({"notes.txt": "crm configure primitive ip IPaddr2 params ip=192.0.2.900\n"}, "RES005"),
+        ({"cluster.crm": NO_MONITOR}, "OPS001"),
+        ({"dump.txt": f"node 1: a\n{NO_MONITOR}property stonith-enabled=false\n"}, "OPS001"),
+    ],
+)
+def test_what_stops_a_commit(files, code, write):
+    assert code in stoppers(write(files))
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"setup.sh": WHOLE},
+        {"setup.sh": f"{WHOLE}pcs property set stonith-enabled=false\n"},
+        {"add.sh": RESOURCES + SIBLING},
+        {"setup.sh": WHOLE + SIBLING, "more/ip.yml": playbook(RESOURCES.replace("ip1", "ip2"))},
+        {"add.sh": RESOURCES + MISSPELT, "more/ip.sh": RESOURCES.replace("mail", "mial")},
+        {"a/drbd.yml": playbook(DRBD), "b/x.sh": "pcs resource meta data-clone notify=true\n"},
+        {"README.md": guide(RESOURCES, REVERSED)},
+        {"README.md": guide("pcs resource create resource_id type [option=value] clone --group g")},
+        {"README.md": guide("pcs resource create fs ocf:heartbeat:Filesystem fstype=xfs")},
+        {"add.sh": "pcs property set default-resource-stickiness=100\n"},
+        {"corosync.conf": GOOD.replace("secauth: on", "token: {{ token }}")},
+        {"notes.txt": CRM_COMMAND},
+        {"notes.txt": f"{RESOURCES}pcs resource create\n"},
+        {"add.sh": f"{RESOURCES}pcs resource delete smtp\n{RESOURCES.splitlines()[1]}\n{REVERSED}"},
+        {"site.yml": playbook(ADDRESS) + "  when: a\n" + playbook(SAME_ADDRESS) + "  when: b\n"},
+        {"add.sh": f"#!/bin/sh\n{CRM_COMMAND}"},
+    ],
+)
+def test_what_does_not_stop_a_commit(files, write):
+    assert stoppers(write(files)) == set()
+
+
+def test_advice_stops_a_commit_on_request(write):
+    folder = write({"add.sh": f"#!/bin/sh\n{CRM_COMMAND}"})
+    assert stoppers(folder, "--count=all") == stoppers(folder, "--count=scripts") == {"OPS001"}
+    assert stoppers(folder, "--count=documents") == set()
+    assert check(folder, ".").returncode == 1
+
+
+@pytest.mark.parametrize(
+    ("text", "severity", "code"),
+    [(CRM_COMMAND, 'OPS001 = "error"', 1), (WHOLE + SIBLING, 'CON001 = "warning"', 0)],
+)
+def test_a_chosen_severity_decides(text, severity, code, write, cli):
+    write({"add.sh": text, "hadoctor.toml": f"[severity]\n{severity}\n"})
+    assert cli("check --pre-commit")[0] == code
+
+
+def test_a_plain_search_keeps_its_exit_codes(write):
+    folder = write({"setup.sh": WHOLE + SIBLING})
+    assert check(folder, ".", "--fail-on=error").returncode == 0
+    assert check(folder, "--pre-commit", "--fail-on=error").returncode == 1
+    write({"db/corosync.conf": GOOD})
+    assert (check(folder, ".").returncode, stoppers(folder)) == (0, {"CON001"})
+
+
+def test_the_report_says_what_stops_the_commit(write):
+    folder = write({"setup.sh": WHOLE + MISSPELT, "notes.txt": CRM_COMMAND})
+    out = check(folder, "--pre-commit").stdout
+    mistakes, _, advice = out.partition("advice:\n")
+    assert ("error CON001" in mistakes, "OPS001" in advice) == (True, True), out
+    assert out.endswith("1 mistake stops the commit\n")
+
+
+FURTHER_COMMANDS = (
+    MISSPELT,
+    SIBLING,
+    REVERSED,
+    DRBD,
+    "pcs resource create fs ocf:heartbeat:Filesystem fstype=xfs\n",
+    "pcs resource create ip ocf:heartbeat:IPaddr2 ip=192.0.2.21 cidr_netmaks=24\n",
+    "pcs constraint location smtp prefers m1\n",
+    "pcs property set no-quorum-policy=ignore\n",
+    "pcs property set stonith-enabled=false\n",
+)
+WRAPPERS = {"setup.sh": "#!/bin/sh\n{}".format, "site.yml": playbook, "README.md": guide}
+
+
+@settings(max_examples=rounds(20), deadline=None)
+@given(
+    st.sampled_from(sorted(WRAPPERS)),
+    st.lists(st.sampled_from(FURTHER_COMMANDS), max_size=2, unique=True),
+)
+def test_all_callers_agree(name, commands):
+    def described(*lists):
+        fields = "code", "line", "severity", "kind", "message"
+        return sorted(tuple(map(item.get, fields)) for findings in lists for item in findings)
+
+    def mistakes(*lists):
+        return [finding for finding in described(*lists) if finding[3] == "mistake"]
+
+    with TemporaryDirectory() as path:
+        folder = Path(path)
+        (folder / name).write_text(WRAPPERS[name](SETUP + RESOURCES + "".join(commands)))
+        code, stopping, advice = run(folder, "--pre-commit")
+        _, *searched = run(folder, ".")
+        _, *named = run(folder, name)
+        report = hadoctor.check(path)
+    assert (code, described(stopping)) == (bool(stopping), mistakes(stopping, advice))
+    assert described(stopping, advice) == described(*searched)
+    assert described(*searched) == sorted(
+        (item.code, item.finding.at.line, item.severity.word, item.kind.value, item.finding.message)
+        for item in (*report.findings, *report.uncounted_findings)
+    )
+    assert mistakes(stopping) == mistakes(*named)
