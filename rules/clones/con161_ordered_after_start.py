@@ -57,7 +57,7 @@ from hadoctor.model.pacemaker.resource_pairs import (
     order_pairs,
 )
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.storage import DRBD_AGENT, needs_storage, storage_needs
+from hadoctor.model.pacemaker.storage import DRBD_AGENT, storage_needs
 from hadoctor.model.pacemaker.values import INFINITY
 from hadoctor.rule import Findings, rule
 
@@ -99,9 +99,7 @@ def _check_orders_after_start(pacemaker: Pacemaker, understood: Understood) -> I
                 pair.leader_member.at,
                 why="it can start before there is a primary on its node",
                 fix=fix(f"promote '{clone.id}', then start '{follower.id}'", edit),
-                kind=FindingKind.MISTAKE
-                if needs_storage(pacemaker, follower, clone)
-                else FindingKind.ADVICE,
+                kind=FindingKind.MISTAKE if _needs_order(follower, clone) else FindingKind.ADVICE,
             )
 
 

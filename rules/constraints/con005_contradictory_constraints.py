@@ -46,7 +46,7 @@ crm_simulate of Pacemaker 2.1.5: "An invalid transition was produced"; crm_verif
 from collections.abc import Iterator
 
 from hadoctor.defect import Minor
-from hadoctor.finding import Finding, Note, Occurrence, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Note, Occurrence, Reach, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraint_graphs import (
     ConstraintGraphs,
@@ -100,7 +100,7 @@ def contradictory_constraints(pacemaker: Pacemaker) -> Findings:
                 why = "a symmetrical order also applies to stops, in reverse: these resources can never move"
                 yield _cycle_finding(
                     cycle, f"circular order of stops: {text}", why, Severity.WARNING
-                )
+                )._replace(kind=FindingKind.MISTAKE)
     for cycle in pacemaker.cached(ConstraintGraphs).mandatory_colocations.cycles():
         if not self_referring & {constraint.id for constraint in cycle.constraints}:
             text = " with ".join(_cycle_names(cycle))
@@ -129,6 +129,7 @@ def _check_self_reference(constraint: Order | Colocation) -> Finding | None:
                 if is_order
                 else "it has no effect",
                 severity=None if is_order else Severity.WARNING,
+                kind=FindingKind.MISTAKE,
                 about=resources(first.name),
             )
     return None
@@ -217,6 +218,7 @@ def _conflict_finding(
         () if other is None else (Note(other.span, "keeps them together"),),
         why=why,
         severity=None if never_runs else Severity.WARNING,
+        kind=FindingKind.MISTAKE,
         about=resources(dependent.name),
     )
 

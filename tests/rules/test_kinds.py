@@ -22,10 +22,10 @@ DRBD = """primitive drbd ocf:linbit:drbd params drbd_resource=r0
 clone disk drbd meta promotable=true notify=true
 primitive fs Filesystem params device=/dev/drbd0 directory=/srv fstype=ext4
 """
-DATABASE = """primitive db ocf:heartbeat:pgsql
+ADDRESS = "primitive ip IPaddr2 params ip=10.0.0.5\n"
+DATABASE = f"""primitive db ocf:heartbeat:pgsql
 clone dbs db meta promotable=true notify=true
-primitive ip IPaddr2 params ip=10.0.0.5
-"""
+{ADDRESS}"""
 VOLUME = """primitive vg LVM-activate params vgname=data vg_access_mode=system_id
 primitive fs Filesystem params device=/dev/data/srv directory=/srv fstype=ext4
 """
@@ -64,7 +64,12 @@ def findings_of(code, text):
         (
             "CON161",
             f"{DRBD}colocation c inf: fs disk:Promoted\norder o disk fs",
+            f"{DRBD}{ADDRESS}colocation c inf: ip disk:Promoted\norder o disk ip",
+        ),
+        (
+            "CON161",
             f"{DATABASE}colocation c inf: ip dbs:Promoted\norder o dbs ip",
+            f"{DRBD}{ADDRESS}colocation c inf: ip disk:Promoted\norder o disk ip",
         ),
         (
             "CON181",
