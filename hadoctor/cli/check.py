@@ -55,9 +55,6 @@ from hadoctor.target import Targets
 if TYPE_CHECKING:
     from hadoctor.engine.fix_files import Fixer
 
-VERDICT_FORMATS = ("human", "html", "json", "json-lines")
-"""The formats that can show the result of `--verdict`."""
-
 
 def check(
     paths: Annotated[
@@ -127,8 +124,8 @@ def check(
         bool,
         typer.Option(
             "--verdict",
-            help="Ask Pacemaker's scheduler (crm_simulate) whether the cluster survives the loss"
-            " of each node.",
+            help="Ask Pacemaker's scheduler (crm_simulate) whether everything starts, and"
+            " survives the loss of each node.",
         ),
     ] = False,
     stdin_name: Annotated[
@@ -200,7 +197,7 @@ def run_check(options: Options) -> NoReturn:
         options = options._replace(paths=(".",))
     try:
         destinations = parse_outputs(options)
-        _refuse_clashes(options, destinations)
+        _refuse_clashes(options)
         config, rules = load_config_and_rules(options)
         targets = targets_for_files(options.target, config.targets)
         baseline = _open_baseline(options, config)
@@ -327,14 +324,13 @@ def _refuse_overwriting(options: Options, destinations: list[Destination]) -> No
             fail(f"--output would overwrite the input {destination.file}", Exit.USAGE)
 
 
-def _refuse_clashes(options: Options, destinations: list[Destination]) -> None:
+def _refuse_clashes(options: Options) -> None:
     """Ends the program if options contradict each other, and names those without effect."""
     if options.ask and not (options.fix or options.diff):
         fail("--ask asks for each fix: it needs --fix or --diff", Exit.USAGE)
     if options.ask and "-" in options.paths:
         fail("--ask reads the answers from standard input, so '-' cannot be a file", Exit.USAGE)
     has_stdin_name = options.stdin_name != DEFAULT_OPTIONS.stdin_name
-    formats = {options.format, *(destination.format for destination in destinations)}
     warn_ineffective(
         {
             "--unsafe-fixes without --fix or --diff": options.unsafe_fixes
@@ -346,8 +342,6 @@ def _refuse_clashes(options: Options, destinations: list[Destination]) -> None:
             "--fix with --show-files": options.fix and options.show_files,
             "--stdin-name without - as a file": has_stdin_name and "-" not in options.paths,
             "--fail-on with --exit-zero": options.fail_on == "error" and options.exit_zero,
-            f"--verdict with --format {options.format}": options.verdict
-            and formats.isdisjoint(VERDICT_FORMATS),
         }
     )
 

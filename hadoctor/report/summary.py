@@ -200,7 +200,15 @@ def _counts(
         # Findings are shown above this line, so it has to say which files it is about.
         checked = f"the other {checked.removeprefix('1 ')}"
     no = "no new" if report.baseline and report.baseline.hidden else "no"
-    totals = ", ".join(words) or f"{no} {'errors or warnings' if hidden else 'problems found'}"
+    # The verdict below lists these, also if they are intended or their findings are ignored.
+    has_outage = any(
+        verdict.always_down
+        or not verdict.settles
+        or any(loss.has_outage or not loss.settles for loss in verdict.losses)
+        for verdict in report.verdicts or ()
+    )
+    absent = "errors or warnings" if hidden or has_outage else "problems found"
+    totals = ", ".join(words) or f"{no} {absent}"
     if report.cut_off and not words:
         return [HANG, ("warning", f"the check of {checked} is incomplete")]
     if report.dropped and not words:

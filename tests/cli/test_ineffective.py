@@ -17,7 +17,6 @@ TUTORIAL = GOOD.parents[2] / "tutorial"
         ("check FILE --unsafe-fixes", "--unsafe-fixes has no effect without --fix or --diff"),
         ("check FILE --stdin-name a", "--stdin-name has no effect without - as a file"),
         ("check FILE --exit-zero --fail-on error", "--fail-on has no effect with --exit-zero"),
-        ("check FILE --verdict --format brief", "--verdict has no effect with --format brief"),
         ("convert FILE --to cmap --stdin-name a", "--stdin-name has no effect without -"),
         ("rule --all COR006", "CODE has no effect with --all"),
         ("generate --from FOLDER --describe -o a", "--into has no effect with --describe"),
@@ -30,7 +29,6 @@ def test_it_is_named(command: str, said: str) -> None:
     assert done.stdout
 
 
-def test_a_verdict_for_another_output_has_an_effect(tmp_path: object) -> None:
-    output = f"json={tmp_path}/report"
-    done = hadoctor("check", GOOD, "--verdict", "--format", "brief", "--output", output)
+def test_a_verdict_has_an_effect_in_every_format() -> None:
+    done = hadoctor("check", GOOD, "--verdict", "--format", "brief")
     assert b"no effect" not in done.stderr

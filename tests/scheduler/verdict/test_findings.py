@@ -148,6 +148,7 @@ def test_it_can_be_accepted(check):
     ):
         assert done.returncode == 0
         assert "never starts: app: colocation" in done.stdout
+        assert "problems found" not in done.stdout
     assert "gone" not in check(CLUSTER + TORN, "--baseline=known.json").stdout
 
 
