@@ -42,6 +42,8 @@ class RefusalTopic(Enum):
     """The members of groups, clones and bundles."""
     FIT = "fit"
     """Other statements that do not fit together."""
+    REPEAT = "repeat"
+    """A pcs command that creates something for the second time."""
     SCHEMA = "schema"
     """Elements, attributes and values that the schema does not allow."""
 

@@ -10,6 +10,7 @@ from itertools import islice
 from hadoctor.collect.inputs.embedded import is_script
 from hadoctor.collect.inputs.notations import CIB, CRM, NOTATIONS, PCS, PCS_CONFIG
 from hadoctor.collect.inputs.partial_configs import as_fragment
+from hadoctor.collect.inputs.repeated_commands import refusals_of
 from hadoctor.facts import Facts
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import PACEMAKER, Input, Subject, allow_no_edit
@@ -192,12 +193,13 @@ _OTHER_LINE = rb"(?m)(?<!\\\n)(?<!\\\r\n)^[ \t]*(?:#[ \t]*pcs\s|(?!pcs\s)[^#\s])
 
 def from_commands(source: Source, targets: Targets) -> ReadResult:
     loaded = load_pcs_commands(source, targets)
+    refusals = (*loaded.refusals, *refusals_of(loaded.repeats, source.file))
     file = PacemakerFile(
         source,
         PCS,
-        loaded.refusals,
+        refusals,
         loaded.targets,
-        accepted=not any(refusal.rejects_configuration for refusal in loaded.refusals),
+        accepted=not any(refusal.rejects_configuration for refusal in refusals),
         not_understood=loaded.not_understood,
         written_confs=tuple((conf.text(), conf.corosync_2) for conf in loaded.corosync_confs),
         conf_excerpt=loaded.corosync_excerpt.text() if loaded.corosync_excerpt else None,

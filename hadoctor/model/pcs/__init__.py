@@ -1,7 +1,7 @@
 """A model of pcs: the configuration that its commands store.
 
 * `load` runs the commands in order. `cib_copies` tracks the files that `-f FILE` changes, and
-  `releases` chooses the release of pcs.
+  `releases` chooses the release of pcs. `repeats` finds the commands that create something twice.
 * `catalogue` checks a command against its forms in `forms.txt`, with `form_automaton`, and finds its
   handler. `commands/` holds the handlers, and `arguments` parses their words.
 * `cib` and `corosync_conf` hold what the commands change.

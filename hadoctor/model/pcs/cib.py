@@ -99,6 +99,8 @@ class Cib:
         self.notices = Notices([], [], [], [])
         self.corosync_confs = CorosyncConfs(self.notices.unchecked)
         """The corosync.conf files that the same commands change."""
+        self.replaced: list[tuple[str, Element, Element]] = []
+        """The resources that were created again: their description, the new element and the old one."""
         self.configuration = Element("configuration", source, 0, 0)
         self._budget = SizeBudget(source)
         """Limits the number of elements, and raises TooLargeError beyond it."""

@@ -16,6 +16,7 @@ from hadoctor.model.pcs.cib_copies import UndoneCommand, find_undone, pushes_of_
 from hadoctor.model.pcs.commands.properties import ensure_node
 from hadoctor.model.pcs.corosync_conf import CorosyncConf
 from hadoctor.model.pcs.releases import match_releases, rejected_forms, targets_accepting
+from hadoctor.model.pcs.repeats import Repeat, find_repeats
 from hadoctor.model.refusal import MAX_REFUSALS, ConfigRefusal, RefusalStage
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element
@@ -50,6 +51,8 @@ class LoadedPcs(NamedTuple):
     overwritten_commands: tuple[UndoneCommand, ...]
     unread_commands: tuple[Span, ...]
     """The commands that were not run, as hadoctor or pcs does not understand them."""
+    repeats: tuple[Repeat, ...]
+    """The commands that pcs rejects, unless they are alternatives to an earlier one."""
 
     @property
     def is_fully_parsed(self) -> bool:
@@ -132,6 +135,7 @@ def _run_commands(
         targets,
         tuple(overwritten),
         tuple(unread),
+        tuple(islice(find_repeats(cib, invocations), MAX_REFUSALS)),
     )
 
 

@@ -118,8 +118,8 @@ def new_primitive(
     A finding about the primitive marks the command up to the word at `head`. The operations that pcs adds by
     itself get the position of that word.
 
-    A second definition of an id is an alternative in a guide, or another branch of a script. It replaces
-    the first definition and keeps its position in a group."""
+    A second definition of an id may be an alternative in a guide. It replaces the first definition and
+    keeps its position in a group."""
     parent = parent or cib.section("resources")
     index = None
     if old := cib.find(name.text, "primitive"):
@@ -133,6 +133,8 @@ def new_primitive(
     primitive = cib.add(
         parent, "primitive", invocation.at, attributes, head_end=head.end, index=index
     )
+    if old:
+        cib.replaced.append((f"'{name.text}'", primitive, old))
     for tag, values in ((PARAMETERS, requested.parameters), (META, requested.meta)):
         cib.set_list(primitive, tag, sorted_by_name(values), keep_empty=True)
     names = {operation.name.text for operation in requested.operations}
@@ -290,12 +292,15 @@ def new_clone(
         cib.refuse("promotable is given as both a keyword and an option", at, RefusalTopic.SYNTAX)
     if kind != "clone" and tag == "clone":
         meta = [*meta, implied_setting("promotable", "true", keyword.at)]
-    if cib.parent(resource).tag in CLONES:
+    parent = cib.parent(resource)
+    if parent.tag in CLONES:
         move(cib, resource, cib.section("resources"))
     if name and (old := cib.find(name.text, *CLONES)):
         cib.remove(old)
     id_ = name or cib.new_id(f"{resource.id}-{'master' if kind == 'master' else 'clone'}")
     clone = cib.add(cib.section("resources"), tag, at, {"id": id_})
+    if parent.tag in CLONES:
+        cib.replaced.append((f"a clone of '{resource.id}'", clone, parent))
     move(cib, resource, clone)
     cib.set_list(clone, META, sorted_by_name(meta))
     return clone
