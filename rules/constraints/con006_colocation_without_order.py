@@ -1,6 +1,6 @@
 """# CON006 colocation-without-order
 
-A resource is not ordered after the disk or file system that it needs, or not colocated with it.
+A resource is not ordered after the disk, file system or other resource that it needs, or not colocated with it.
 
 ## Why
 
@@ -10,6 +10,10 @@ node. With only an order, both may run on different nodes. Groups, sets and chai
 
 A resource needs a disk (DRBD or a volume) or a file system if one of its paths is on it. A file system on
 `/dev/...`, a volume or a virtual machine also needs the disk that a constraint ties it to.
+
+The pairs of agents that CON180 lists count too. A service that listens on an address of the cluster, and the
+probe of Azure's load balancer, need only a colocation with the address. A colocation of -INFINITY that
+keeps such a pair apart is reported in any part of a configuration.
 
 ## When to ignore it
 
@@ -43,80 +47,131 @@ property stonith-enabled=true
 * DRBD user's guide, "Integrating DRBD with Pacemaker clusters"
 """
 
-from hadoctor.finding import Finding, FindingKind, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Note, Reach, Severity
 from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.completeness import has_all_constraints
 from hadoctor.model.pacemaker.constraint_graphs import is_ordered_before
-from hadoctor.model.pacemaker.constraints import Location
+from hadoctor.model.pacemaker.constraints import INFINITY, Location
 from hadoctor.model.pacemaker.edits import fix
+from hadoctor.model.pacemaker.needs import STORAGE, Need, needs
 from hadoctor.model.pacemaker.node_attributes import placed_by_service_state
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.resource_pairs import ColocatedResources, constrained_resources
-from hadoctor.model.pacemaker.storage import storage_needs
+from hadoctor.model.pacemaker.resource_pairs import (
+    ColocatedResources,
+    ConstraintPair,
+    colocation_pairs,
+    constrained_resources,
+)
+from hadoctor.model.pacemaker.resources import PROMOTED_ROLES
 from hadoctor.rule import Findings, rule
 
 
 @rule("CON006", severity=Severity.WARNING, depends_only_on=Reach.REPORTED_STATEMENTS)
 def colocation_without_order(pacemaker: Pacemaker) -> Findings:
-    if not has_all_constraints(pacemaker):
+    is_complete = has_all_constraints(pacemaker)
+    bans = {
+        frozenset((pair.follower.outermost, pair.leader.outermost)): pair
+        for pair in pacemaker.cached(colocation_pairs)
+        if _keeps_apart(pair)
+    }
+    if not is_complete and not bans:
         return
     located, placed_by_state = (
         constrained_resources(pacemaker, Location),
         placed_by_service_state(pacemaker),
     )
     reported = set()
-    for user, storage, path, constraint in pacemaker.cached(storage_needs):
-        outer_user_id, outer_storage_id = user.outermost.id, storage.outermost.id
-        roles = pacemaker.cached(ColocatedResources).roles(user, storage)
+    for need in pacemaker.cached(needs):
+        user, provider, what, needs_order, path, constraint = need
+        outer_user_id, outer_provider_id = user.outermost.id, provider.outermost.id
+        if (outer_user_id, outer_provider_id) in reported:
+            continue
+        roles = pacemaker.cached(ColocatedResources).roles(user, provider)
         if (
-            not roles
+            is_complete
+            and not roles
             and path.startswith("/dev/drbd")
             and is_agent(user, "ocf:heartbeat:Filesystem")
         ):
             continue  # RES037 reports this.
+        ban = bans.get(frozenset((user.outermost, provider.outermost)))
+        # CON005 reports a pair that is also kept together.
+        if ban and need.is_shown_by_settings and roles <= {"unpromoted"}:
+            reported.add((outer_user_id, outer_provider_id))
+            yield _ban_finding(need, ban)
+            continue
+        if not is_complete:
+            continue
         # If the two are ordered the wrong way round, CON180 reports that.
         is_unordered = (
-            is_ordered_before(pacemaker, storage, user) is False
-            and is_ordered_before(pacemaker, user, storage) is False
+            needs_order
+            and is_ordered_before(pacemaker, provider, user) is False
+            and is_ordered_before(pacemaker, user, provider) is False
         )
         # Nothing has to place the two together if either runs everywhere, or if locations place them.
         is_apart = not (
             roles
             or user.clone
-            or (storage.clone and not storage.promotable)
+            or (provider.clone and not provider.promotable)
             or len(pacemaker.nodes) == 1
             or (
                 not constraint
                 and (
-                    located.issuperset((outer_user_id, outer_storage_id))
+                    located.issuperset((outer_user_id, outer_provider_id))
                     or outer_user_id in placed_by_state
                 )
             )
         )
-        if (outer_user_id, outer_storage_id) in reported or not (is_unordered or is_apart):
+        if not (is_unordered or is_apart):
             continue
-        reported.add((outer_user_id, outer_storage_id))
+        reported.add((outer_user_id, outer_provider_id))
         if is_unordered and is_apart:
             fault = (
-                f"needs '{outer_storage_id}' but is neither colocated with it nor ordered after it"
+                f"needs '{outer_provider_id}' but is neither colocated with it nor ordered after it"
             )
+        elif not needs_order:
+            fault = f"needs '{outer_provider_id}' but is not colocated with it"
         elif is_apart:
-            fault = f"is ordered after '{outer_storage_id}' but not colocated with it"
+            fault = f"is ordered after '{outer_provider_id}' but not colocated with it"
         elif constraint:
-            fault = f"is colocated with '{outer_storage_id}' but not ordered after it"
+            fault = f"is colocated with '{outer_provider_id}' but not ordered after it"
         else:
-            fault = f"needs '{outer_storage_id}' for '{path}' but is not ordered after it"
+            purpose = f"for '{path}'" if path else f"as its {what}"
+            fault = f"needs '{outer_provider_id}' {purpose} but is not ordered after it"
+        missing = "disk" if what == STORAGE else what
         remedies = []
         if is_apart:
-            remedies.append(f"a colocation of '{user.id}' with '{outer_storage_id}'")
+            remedies.append(f"a colocation of '{user.id}' with '{outer_provider_id}'")
         if is_unordered:
-            remedies.append(f"an order constraint: '{outer_storage_id}', then '{user.id}'")
+            remedies.append(f"an order constraint: '{outer_provider_id}', then '{user.id}'")
         yield Finding(
             f"'{user.id}' {fault}",
             constraint.span if constraint else user.id_at,
-            why=f"'{user.id}' can start on a node without its disk"
+            why=f"'{user.id}' can start on a node without its {missing}"
             if is_apart
-            else f"'{user.id}' can start before its disk is available, and fail",
+            else f"'{user.id}' can start before its {missing} is available, and fail",
             fix=fix(f"add {', and '.join(remedies)}"),
             kind=FindingKind.MISTAKE if pacemaker.is_complete else FindingKind.ADVICE,
         )
+
+
+def _keeps_apart(pair: ConstraintPair) -> bool:
+    """Returns whether a colocation forbids two resources to be active on one node. To avoid an unpromoted
+    instance is to run with the promoted one."""
+    roles = {
+        (member.role or "started").lower() for member in (pair.follower_member, pair.leader_member)
+    }
+    is_ban = pair.score == -INFINITY and not pair.constraint.sets
+    return is_ban and roles <= {"started", *PROMOTED_ROLES}
+
+
+def _ban_finding(need: Need, ban: ConstraintPair) -> Finding:
+    user, provider = need.user, need.provider.outermost
+    return Finding(
+        f"'{user.id}' needs '{provider.id}' on its node, but a colocation keeps them apart",
+        need.constraint.span if need.constraint else user.id_at,
+        (Note(ban.constraint.span, "its score is -INFINITY"),),
+        why=f"'{user.id}' can only run on a node without its {need.what}",
+        fix=fix("change the score of the colocation to INFINITY"),
+        kind=FindingKind.MISTAKE,
+    )

@@ -34,22 +34,18 @@ group service vip db
 * crm_simulate of Pacemaker 2.1.5 and 3.0.0
 """
 
-import re
-from collections.abc import Iterator
-
 from hadoctor.finding import Finding, FindingKind, Note, Reach, Severity
 from hadoctor.model.pacemaker.agent_info import is_address, is_agent
 from hadoctor.model.pacemaker.constraint_graphs import is_ordered_before
 from hadoctor.model.pacemaker.edits import fix
-from hadoctor.model.pacemaker.floating_addresses import FloatingAddress, floating_addresses
+from hadoctor.model.pacemaker.floating_addresses import FloatingAddress
+from hadoctor.model.pacemaker.needs import listening_services
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
-LISTEN_PATTERN = r"(?i)bind|listen|statusurl|pghost|ldaps?://"
-"""Matches the name or value of a parameter that holds the address on which the service listens."""
 CLOUD_ADDRESS_AGENTS = ("ocf:heartbeat:aws-vpc-move-ip", "ocf:heartbeat:aliyun-vpc-move-ip")
 """Agents that also add their address to an interface."""
 SAP_AGENTS = ("SAPInstance", "SAPStartSrv")
@@ -66,17 +62,11 @@ SERVER_AGENTS = frozenset(
     depends_only_on=Reach.REPORTED_STATEMENTS,
 )
 def address_after_service(pacemaker: Pacemaker) -> Findings:
-    by_ip = {
-        address.text: address.resource
-        for address in floating_addresses(pacemaker)
-        if not address.is_lvs_real_server
-    }
     reported = set()
-    if by_ip:
-        for service, address in _services_with_addresses(pacemaker, by_ip):
-            if is_ordered_before(pacemaker, service, address):
-                reported.add(address)
-                yield _late_address_finding(service, address, certain=True)
+    for service, address in listening_services(pacemaker):
+        if is_ordered_before(pacemaker, service, address):
+            reported.add(address)
+            yield _late_address_finding(service, address, certain=True)
     for group in pacemaker.resources.values():
         first_address = next(filter(_is_floating_ip, group.children), None)
         if first_address is None or first_address in reported:
@@ -104,22 +94,6 @@ def _is_sap_server(service: Resource) -> bool:
 
 def _agent_type(service: Resource) -> str:
     return service.agent.type.removesuffix(".service") if service.agent else ""
-
-
-def _services_with_addresses(
-    pacemaker: Pacemaker, by_ip: dict[str, Resource]
-) -> Iterator[tuple[Resource, Resource]]:
-    """Yields each service with every IP address resource that its parameters say it listens on."""
-    for service in pacemaker.services:
-        if is_address(service):
-            continue
-        for setting in service.own_params.all:
-            text = setting_text(setting)
-            # An IPv4 address has three dots.
-            if text.count(".") >= 3 and re.search(LISTEN_PATTERN, f"{setting.name} {text}"):
-                yield from (
-                    (service, by_ip[word]) for word in re.findall(r"[0-9.]+", text) if word in by_ip
-                )
 
 
 def _late_address_finding(service: Resource, address: Resource, *, certain: bool) -> Finding:

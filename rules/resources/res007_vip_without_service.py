@@ -39,8 +39,8 @@ property no-quorum-policy=stop
 
 from hadoctor.finding import Finding, Occurrence, Severity
 from hadoctor.model.pacemaker.agent_info import is_address, is_passive
-from hadoctor.model.pacemaker.completeness import is_complete_configuration
-from hadoctor.model.pacemaker.constraints import Colocation
+from hadoctor.model.pacemaker.completeness import is_complete_configuration, is_self_contained
+from hadoctor.model.pacemaker.constraints import Colocation, Order
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.floating_addresses import FloatingAddress
 from hadoctor.model.pacemaker.node_attributes import placed_by_service_state
@@ -52,13 +52,17 @@ from hadoctor.rule import Findings, rule
 
 @rule("RES007", severity=Severity.WARNING)
 def vip_without_service(pacemaker: Pacemaker) -> Findings:
-    if not is_complete_configuration(pacemaker):
+    is_complete = is_complete_configuration(pacemaker)
+    if not is_complete and not is_self_contained(pacemaker):
         return
+    # A part of a configuration that orders an address would also have its colocation.
+    ordered = constrained_resources(pacemaker, Order)
     tied = constrained_resources(pacemaker, Colocation) | placed_by_service_state(pacemaker)
     lone_vips = [
         service
         for service in pacemaker.services
         if is_address(service)
+        and (is_complete or service.outermost.id in ordered)
         and service.clone is None
         and service.outermost.id not in tied
         and all(is_address(other) for other in sibling_primitives(service))

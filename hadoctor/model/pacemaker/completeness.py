@@ -38,11 +38,18 @@ def has_all_constraints(pacemaker: Pacemaker) -> bool:
 
     For a part of a configuration, that is assumed if it sets properties, has such constraints, and defines
     all resources that they name. It then sets up a service from beginning to end."""
-    constraints: tuple[Constraint, ...] = (*pacemaker.colocations, *pacemaker.orders)
     return pacemaker.is_complete or (
+        has_properties(pacemaker.configuration) and is_self_contained(pacemaker)
+    )
+
+
+def is_self_contained(pacemaker: Pacemaker) -> bool:
+    """Returns whether a text has colocations or orders, defines all resources that they name, and shows no
+    sign of being one of several."""
+    constraints: tuple[Constraint, ...] = (*pacemaker.colocations, *pacemaker.orders)
+    return (
         pacemaker.is_fully_parsed
         and HiddenParts.STATEMENTS not in pacemaker.hidden_parts
-        and has_properties(pacemaker.configuration)
         and bool(constraints)
         and not is_numbered_step(pacemaker.source.file.name)
         and not re.search(_LOADS_MORE, pacemaker.source.data)
