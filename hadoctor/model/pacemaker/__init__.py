@@ -9,7 +9,8 @@
   `misspellings` and `clone_requirements`. `python -m tests.agents` generates the tables in
   `metadata/`.
 * What resources do: `agent_info`, `services`, `floating_addresses`, `sap_hana`, `resource_paths`,
-  `storage` and `double_mounts`.
+  `storage` and `double_mounts`. `needs` says which of them need each other, and `identities` which
+  manage the same thing.
 * Where and in which order they run: `bans`, `resource_pairs`, `constraint_graphs`, `resource_graph`
   and `dependencies`.
 * Their times: `timing`, `short_timeouts` and `failure_limits`.

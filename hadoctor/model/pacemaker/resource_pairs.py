@@ -136,10 +136,14 @@ class ColocatedResources:
             self._parents[place] = place = self._parents.get(parent, parent)
         return place
 
+    def place(self, resource: Resource) -> _ResourceInRole:
+        """Returns a value that is the same for all resources that are tied to one node."""
+        return self._root((resource.outermost, ""))
+
     def roles(self, resource: Resource, other: Resource) -> set[str]:
         """Returns the roles of `other` that `resource` is placed with: `promoted`, `unpromoted`, or the empty
         string for no particular role. The set is empty if nothing places them together."""
-        root = self._root((resource.outermost, ""))
+        root = self.place(resource)
         places = ((other.outermost, role) for role in ("", "promoted", "unpromoted"))
         return {
             place[1]

@@ -30,40 +30,19 @@ primitive fs2 Filesystem params device=/dev/vg/b directory=/srv/b fstype=ext4
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_info import is_passive
+from hadoctor.model.pacemaker.identities import LOCAL_DEVICE, shared_things
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.settings import setting_text
-from hadoctor.model.pacemaker.storage import LOCAL_FILE_SYSTEMS
 from hadoctor.rule import Findings, rule
-
-from . import file_systems, fstype_of, mount_options
 
 
 @rule("RES035", severity=Severity.ERROR)
 def device_mounted_twice(pacemaker: Pacemaker) -> Findings:
-    by_device: dict[str, Resource] = {}
-    for resource in file_systems(pacemaker):
-        device = resource.param("device")
-        name = setting_text(device)
-        if (
-            not name.startswith("/dev/")
-            or fstype_of(resource) not in LOCAL_FILE_SYSTEMS
-            or resource.clone
-            or is_passive(resource)
-        ):
-            continue
-        if mount_options(resource) & {"bind", "ro"} or any(
-            "subvol" in word for word in mount_options(resource)
-        ):
-            continue
-        other = by_device.setdefault(name, resource)
-        if other is resource or other.outermost.id == resource.outermost.id or device is None:
-            continue
-        other_device = other.param("device")
-        yield Finding(
-            f"'{other.id}' and '{resource.id}' mount the same device '{name}'",
-            device.at,
-            () if other_device is None else (Note(other_device.at, f"'{other.id}'"),),
-            why="two nodes can mount it at the same time, which corrupts it",
-        )
+    for identity, ((first, first_device), *others) in pacemaker.cached(shared_things):
+        for resource, device in others:
+            if identity is LOCAL_DEVICE and resource.outermost is not first.outermost:
+                yield Finding(
+                    f"'{first.id}' and '{resource.id}' mount the same device '{device.value}'",
+                    device.at,
+                    (Note(first_device.at, f"'{first.id}'"),),
+                    why="two nodes can mount it at the same time, which corrupts it",
+                )
