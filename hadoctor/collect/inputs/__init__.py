@@ -16,6 +16,7 @@
 * `templates/` reads a text with placeholders.
 * `configuration` reads a text in a known notation, using `corosync` or `pacemaker`. `companions`,
   `cib_names` and `git_ignore` add what its folder shows, and `partial_configs` marks what is
-  incomplete. `other_scripts` reads the scripts near an input.
+  incomplete. `other_scripts` reads the scripts near an input. `repeated_commands` says which
+  duplicate pcs commands are not alternatives.
 * `snapshot` holds everything known about one node. `node_subjects` prepares it for the rules,
   `snapshot_secrets` masks it, and `saved_facts` saves and loads it."""
