@@ -99,11 +99,12 @@ def merge_across_files(
     whether a finding fails the run; such a finding is never merged into one that does not."""
     entries = tuple(shown)
 
-    def gravity(number: int) -> tuple[bool, int, int, int]:
-        entry = entries[number]
-        codes = {reported.code for reported in entry.findings}
-        topics = entry.reported.finding.about
-        return fails(entry.reported), entry.reported.severity, len(codes), len(topics)
+    def gravity(number: int) -> tuple[int, ...]:
+        reported = entries[number].reported
+        codes = {part.code for part in entries[number].findings}
+        is_mistake = reported.kind is FindingKind.MISTAKE
+        topics = reported.finding.about
+        return fails(reported), reported.severity, is_mistake, len(codes), len(topics)
 
     kept_by_key: dict[object, list[int]] = {}
     repeats: dict[int, list[Reported]] = {}
@@ -138,7 +139,7 @@ def _merge_keys(entry: ShownFinding) -> Iterator[object]:
 def _repeats(entry: ShownFinding, first: ShownFinding) -> bool:
     """Returns whether `entry` adds only its place to `first`."""
     reported, shown = entry.reported, first.reported
-    if reported.severity > shown.severity:
+    if reported.severity > shown.severity or _is_mistake_under_advice(reported, shown):
         return False
     if not reported.upgrade and _is_same_decision(entry, first):
         return True
@@ -155,6 +156,10 @@ def _repeats(entry: ShownFinding, first: ShownFinding) -> bool:
     )
     says_same = reported.finding.message == shown.finding.message or is_part
     return reported.code == shown.code and says_same and codes <= shown_codes
+
+
+def _is_mistake_under_advice(reported: Reported, shown: Reported) -> bool:
+    return reported.kind is FindingKind.MISTAKE and shown.kind is FindingKind.ADVICE
 
 
 def _is_same_decision(entry: ShownFinding, first: ShownFinding) -> bool:
@@ -256,7 +261,8 @@ def _repetition_key(reported: Reported) -> tuple[object, ...]:
     if _is_decision(reported):
         return reported.code, finding.at.source.name, finding.about, finding.why
     fix_title = finding.fix and finding.fix.title
-    return reported.code, finding.at.source.name, finding.message, finding.why, fix_title
+    texts = finding.message, finding.why, fix_title
+    return reported.code, reported.kind, finding.at.source.name, *texts
 
 
 class _CandidateIndex:

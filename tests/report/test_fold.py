@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.defect import Obsolete
-from hadoctor.finding import Blocks, Finding, Note, Reported, Severity
+from hadoctor.finding import Blocks, Finding, FindingKind, Note, Reported, Severity
 from hadoctor.report import fold as module
-from hadoctor.report.fold import fold
+from hadoctor.report.fold import fold, merge_across_files
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Source, Span
 from hadoctor.thing import Thing, option, resources
@@ -115,6 +115,15 @@ def test_settings_that_corosync_2_ignored_too_do_not_make_a_file_for_it() -> Non
     first, second = (found("A", n, data=Obsolete(f"key{n}", "2")) for n in (1, 2))
     (together,) = fold([first, second])
     assert not together.is_for_corosync_2
+
+
+def test_a_mistake_is_not_merged_under_advice() -> None:
+    advice = found("A1", severity=Severity.WARNING)
+    other = found("A1", source=TWO, severity=Severity.WARNING)
+    mistake = other._replace(finding=other.finding._replace(kind=FindingKind.MISTAKE))
+    (shown,) = merge_across_files(fold([advice, mistake]))
+    assert (shown.reported, shown.repeats) == (mistake, (advice,))
+    assert len(merge_across_files(fold([advice, mistake]), lambda first: first is advice)) == 2
 
 
 def test_thousands_of_findings_are_quick() -> None:
