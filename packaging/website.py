@@ -65,7 +65,11 @@ def _rules() -> Iterator[Page]:
         rule = registry.load(file)
         severity = f'<span class="badge {rule.severity.word}">{rule.severity.word}</span>'
         yield _rule(
-            file.family, file.code, rule.page, severity, f"<p>Reports: {rule.reports.value}. Since hadoctor {rule.since}.</p>"
+            file.family,
+            file.code,
+            rule.page,
+            severity,
+            f"<p>Reports: {rule.reports.value}. Since hadoctor {rule.since}.</p>",
         )
     for group, family in {file.group: file.family for file in files if file.group}.items():
         members = _list("Rules", (f"{f.code} {f.name}" for f in files if f.group == group))
