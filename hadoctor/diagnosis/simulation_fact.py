@@ -30,7 +30,7 @@ def simulation_fact(
         return Unknown(f"crm_simulate cannot start resources of the class '{min(others)}'")
     return Simulation(
         verdict.never_started,
-        tuple(_unsettled(verdict)),
+        tuple(_unsettled(verdict, pacemaker)),
         tuple(_outages(verdict)) if verdict.nodes[1:] else (),
         tuple(_single_instances(verdict, pacemaker)) if verdict.usable_nodes > 1 else (),
     )
@@ -47,20 +47,31 @@ def with_simulation(subject: Subject, facts: Mapping[int, Simulation | Unknown])
     )
 
 
-def _unsettled(verdict: Verdict) -> Iterator[Unsettled]:
+def _unsettled(verdict: Verdict, pacemaker: Pacemaker) -> Iterator[Unsettled]:
     if not verdict.settles:
         # Each loss starts from this state, so it would only repeat the result.
-        certain = [entry.resource for entry in verdict.never_started if not entry.doubt]
-        if certain or not verdict.always_down:
-            yield Unsettled("", certain[0] if certain else "")
-        else:
-            name = verdict.always_down[0].resource
-            yield Unsettled("", name, f"that may only be because '{name}' is down")
+        yield _unsettled_at_start(verdict, pacemaker)
         return
     for loss in verdict.losses:
         if not loss.settles:
             affected = (*loss.down, *loss.moves)
             yield Unsettled(loss.node, affected[0].resource if affected else "")
+
+
+def _unsettled_at_start(verdict: Verdict, pacemaker: Pacemaker) -> Unsettled:
+    """An action can wait forever for a resource that is disabled, or only down in the simulation."""
+    if certain := [entry.resource for entry in verdict.never_started if not entry.doubt]:
+        return Unsettled("", certain[0])
+    down = [
+        primitive
+        for entry in verdict.always_down
+        for primitive in pacemaker.resources[entry.resource].primitives()
+    ]
+    suspects = [entry.resource for entry in verdict.never_started]
+    suspects += (primitive.id for primitive in down if primitive.is_left_inactive)
+    if suspects:
+        return Unsettled("", suspects[0], f"that may only be because '{suspects[0]}' is down")
+    return Unsettled("", down[0].id if down else "")
 
 
 def _outages(verdict: Verdict) -> Iterator[Outage]:

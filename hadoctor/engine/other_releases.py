@@ -8,7 +8,7 @@ from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.run import RuleRunner
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.groups import Group, group_subjects
-from hadoctor.facts.subject import COROSYNC, Subject
+from hadoctor.facts.subject import COROSYNC, VERDICT, Subject
 from hadoctor.finding import Reported, Severity
 from hadoctor.source import Span
 from hadoctor.syntax.derived import original_span
@@ -34,6 +34,8 @@ class OtherReleases:
     ) -> bool:
         """Returns whether the user has not chosen a release, and a known one has neither this finding nor a
         further error in the same command or corosync.conf."""
+        if group.scope == VERDICT:
+            return False  # Only the installed scheduler can be asked.
         first, targets = group.members[0], self._targets
         is_conf = first.scope == COROSYNC
         programs = ("corosync",) if is_conf else ("pacemaker", "crmsh", "pcs")

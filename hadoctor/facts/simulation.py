@@ -15,6 +15,8 @@ class NeverStarted(NamedTuple):
     """If true, the resource runs, but no instance is promoted."""
     doubt: str = ""
     """Why the real cluster may start it nevertheless; empty if the configuration alone decides."""
+    banned_member: str = ""
+    """If a whole group is down because one of its members is banned: that member."""
 
 
 class Outage(NamedTuple):

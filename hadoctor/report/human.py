@@ -165,7 +165,7 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
     if report.verdicts is not None:
         displayed = (
             reported
-            for entry in (*current_entries, *shown)
+            for entry in (*current_entries, *shown, *visible_uncounted)
             for reported in (entry.reported, *entry.covered)
         )
         yield from verdict_lines(report.verdicts, options.verbose, displayed)

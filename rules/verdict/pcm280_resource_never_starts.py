@@ -71,7 +71,7 @@ from hadoctor.thing import resources
     advice="change or remove one of the constraints or settings that keep it down",
 )
 def resource_never_starts(pacemaker: Pacemaker, simulation: Simulation) -> Findings:
-    for name, why, promoted, doubt in simulation.never_started:
+    for name, why, promoted, doubt, banned_member in simulation.never_started:
         at = pacemaker.resources[name].id_at
         claim = f"'{name}' {'is never promoted' if promoted else 'never starts'}"
         if doubt:
@@ -81,6 +81,6 @@ def resource_never_starts(pacemaker: Pacemaker, simulation: Simulation) -> Findi
                 f"{claim}: {why}",
                 at,
                 why="the scheduler finds no place for it, even with all nodes online",
-                about=resources(name),
+                about=resources(banned_member or name),
                 data=Outage("", (name,), why),
             )

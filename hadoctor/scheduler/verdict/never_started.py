@@ -37,7 +37,19 @@ def find_never_started(
         if not (is_switched_off or resource.is_fencing):
             doubt = next(_doubts(resource, answer, pacemaker), "")
             name, why = down_by_id[resource.id]
-            yield NeverStarted(name, why, question.promoted, doubt)
+            member = _banned_member(pacemaker.resources[name], answer, pacemaker)
+            yield NeverStarted(name, why, question.promoted, doubt, member)
+
+
+def _banned_member(group: Resource, answer: SchedulerAnswer, pacemaker: Pacemaker) -> str:
+    """Returns the member of a group that all locations in the reasons name; empty if there is none."""
+    banned = {
+        resource
+        for location in pacemaker.locations
+        if any(location.id in reason.element_ids for reason in answer.reasons)
+        for resource in pacemaker.resources_in(location)
+    }
+    return next((member.id for member in group.children if banned == {member}), "")
 
 
 def _doubts(resource: Resource, answer: SchedulerAnswer, pacemaker: Pacemaker) -> Iterator[str]:

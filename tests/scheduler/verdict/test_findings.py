@@ -19,6 +19,18 @@ DB = APP.replace("app", "db")
 CLUSTER = THREE + FENCED + "rsc_defaults resource-stickiness=100\n"
 ONLY_ON_ALICE = "location home app rule -inf: #uname ne alice\n"
 TORN = f"{APP}{DB}colocation with-db inf: app db\n{ONLY_ON_ALICE}location away db -inf: alice\n"
+SCRIPT = """\
+#!/bin/sh
+pcs cluster setup c a addr=192.0.2.1 b addr=192.0.2.2
+pcs property set stonith-enabled=false
+pcs resource create queue ocf:heartbeat:Dummy
+pcs resource create cache ocf:heartbeat:Dummy
+pcs resource create app ocf:heartbeat:Dummy
+pcs constraint location queue prefers a
+pcs constraint location cache prefers b
+pcs constraint colocation add app with queue
+pcs constraint colocation add app with cache
+"""
 
 
 def with_property(setting):
@@ -118,13 +130,22 @@ def test_the_reason_is_given_once(check):
 
 
 @pytest.mark.real
-def test_a_finding_that_explains_it_comes_first(check):
+@pytest.mark.parametrize("group", ["", DB + "group both app db\n"], ids=["alone", "in a group"])
+def test_a_finding_that_explains_it_comes_first(check, group):
     require()
     bans = "".join(f"location no-{node} app -inf: {node}\n" for node in ("alice", "bob", "carol"))
-    shown = check(CLUSTER + APP + bans, "--verdict", "--select=PCM28,CON004").stdout
+    shown = check(CLUSTER + APP + group + bans, "--verdict", "--select=PCM28,CON004").stdout
     assert "error CON004" in shown
     assert "also: PCM280" in shown
     assert "error PCM280" not in shown
+
+
+@pytest.mark.real
+def test_a_circle_within_a_group_never_settles(check):
+    findings, _ = simulated(
+        check, f"{CLUSTER}{APP}{DB}group both app db\norder o Mandatory: db app\n"
+    )
+    assert [finding["code"] for finding in findings] == ["PCM281"]
 
 
 @pytest.mark.real
@@ -163,13 +184,13 @@ def test_the_limits_of_the_simulator_are_not_mistakes(name):
 
 
 @pytest.mark.real
-@pytest.mark.parametrize("name", ["a.crm", "cluster.txt"])
+@pytest.mark.parametrize("name", ["a.crm", "cluster.txt", "setup.sh"])
 def test_it_stops_a_commit(tmp_path, name):
     require()
-    (tmp_path / name).write_text(CLUSTER + TORN)
+    (tmp_path / name).write_text(SCRIPT if name == "setup.sh" else CLUSTER + TORN)
     subprocess.run("git init --quiet && git add .", shell=True, check=True, cwd=tmp_path)
     done = hadoctor("check", "--pre-commit", "--verdict", "--select=PCM28", cwd=tmp_path)
-    assert (done.returncode, "error PCM280" in done.stdout) == (1, True), done.stdout
+    assert (done.returncode, "PCM280 'app' never starts" in done.stdout) == (1, True), done.stdout
 
 
 def test_without_the_option_nothing_is_skipped_or_unused(check):
