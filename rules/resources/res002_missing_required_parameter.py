@@ -5,7 +5,7 @@ A resource lacks a parameter that its agent requires.
 ## Why
 
 The agent reports "not configured", and Pacemaker then does not run the resource on any node. The shell only
-warns, and not if the commit is forced.
+warns, and not if the commit is forced. For a fence device, only the address and the user name are checked.
 
 ## When to ignore it
 
@@ -49,7 +49,7 @@ from hadoctor.thing import resources
 )
 def missing_required_parameter(pacemaker: PacemakerResources, understood: Understood) -> Findings:
     yield from understood.unchecked()
-    for resource in filter(understood.covers, pacemaker.services):
+    for resource in filter(understood.covers, pacemaker.primitives):
         agent = resource.agent
         if agent is None or resource.agent_metadata is None:
             continue
@@ -75,7 +75,7 @@ def _has_parameter(resource: Resource, agent: str, name: str) -> bool:
     """Returns whether the resource, or one that contains it, sets the parameter under its current or its
     former name."""
     former = agent_history.FORMER_NAMES.get((agent, name), name)
+    names = (name, *agent_history.FENCE_LOGIN[name]) if resource.is_fencing else (name, former)
     return any(
-        name in holder.own_params or former in holder.own_params
-        for holder in resource.self_and_ancestors
+        known in holder.own_params for holder in resource.self_and_ancestors for known in names
     )

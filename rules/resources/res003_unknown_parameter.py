@@ -5,7 +5,8 @@ The agent does not have this parameter.
 ## Why
 
 Pacemaker passes on every parameter, and the agent ignores those that it does not know. So the intended
-parameter keeps its default. The shell warns, but stores it.
+parameter keeps its default. The crm shell warns, but stores it. pcs rejects the command, unless it has
+`--force`.
 
 ## When to ignore it
 
@@ -36,10 +37,13 @@ from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.edits import fix, rename
 from hadoctor.model.pacemaker.meta_attributes import as_meta_attribute
 from hadoctor.model.pacemaker.misspellings import is_modified_copy, suggest_parameter
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import configured_parameters
 from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.phrase import did_you_mean
 from hadoctor.rule import Findings, rule
+from hadoctor.source import Span
+from hadoctor.syntax.pcs import parse_commands
 
 INTERNAL_PREFIXES = ("CRM_meta_", "OCF_", "trace_", "$")
 """Parameters with these prefixes are not expected in the meta-data of an agent."""
@@ -70,8 +74,22 @@ def unknown_parameter(pacemaker: PacemakerResources) -> Findings:
         yield Finding(
             f"'{resource.id}': unknown parameter '{name}'{did_you_mean(meant)}",
             setting.name_at,
-            why=f"{agent.label} ignores it",
+            why="pcs rejects the command"
+            if _is_checked_by_pcs(pacemaker, setting.name_at)
+            else f"{agent.label} ignores it",
             fix=fix(f"rename it to {meant}", rename(setting, meant))
             if meant and not already_set
             else None,
         )
+
+
+def _is_checked_by_pcs(pacemaker: Pacemaker, at: Span) -> bool:
+    """Returns whether a place is in a pcs command without `--force`."""
+    return pacemaker.notation == "pcs" and not any(
+        command.start <= at.start < command.end for command in pacemaker.cached(_forced_commands)
+    )
+
+
+def _forced_commands(pacemaker: Pacemaker) -> list[Span]:
+    commands = parse_commands(pacemaker.source)
+    return [command.at for command in commands if "--force" in command.options]

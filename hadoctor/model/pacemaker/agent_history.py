@@ -91,6 +91,10 @@ FORMER_NAMES = {("aws-vpc-move-ip", "ip"): "address"}
 """The older name under which an agent also accepts a required parameter, by agent type and parameter. Rule
 RES002 does not report the parameter as missing if that name is set."""
 
+FENCE_LOGIN = {"ip": ("ipaddr", "hostname"), "username": ("login", "userid")}
+"""The parameters with which a fence agent reaches its device, with their older names. Other parameters that
+fence agents declare as required may come from the fencer or the environment, or differ between releases."""
+
 
 def accepts_parameter(agent: Agent, parameter: str) -> bool:
     """Returns whether any release of the agent declares or reads this parameter."""
@@ -111,6 +115,7 @@ def required_parameters(cls: str, provider: str, type: str) -> tuple[str, ...]:
             for parameter in agent.parameters.values()
             if parameter.required
             and not parameter.default
+            and (cls != "stonith" or parameter.name in FENCE_LOGIN)
             and (type, parameter.name) not in _NOT_ALWAYS_REQUIRED
         )
     )

@@ -14,7 +14,8 @@ FORMS = [
     f'{{% from "map.jinja" import ha with context %}}\n{{% set a = {{\n "b": 1 }} %}}\n{STATE}',
     f"{{# a: b #}}\n{{% load_yaml as a %}}\n- b\n{{% endload %}}\n{{{{ states(a) }}}}\n{STATE}",
     "{% for n in nodes %}\n{{ n }}-vip:\n  cmd.run:\n    - name: COMMAND\n{% endfor %}\n",
-    f"vip:\n  cmd.run:\n  {{% if a %}}\n    - name: {GOOD}\n  {{% else %}}\n    - name: COMMAND\n{{% endif %}}\n",
+    f"vip:\n  cmd.run:\n  {{% if a %}}\n    - name: {GOOD}\n  {{% else %}}\n"
+    "    - name: COMMAND\n{% endif %}\n",
     "vip:\n  cmd.run:\n    - names:\n      - pcs status\n      - COMMAND\n",
     "COMMAND:\n  cmd.run:\n    - unless: {{ test }}\n",
     "COMMAND:\n  cmd.run\n",
@@ -47,5 +48,5 @@ def test_invalid_yaml_is_named_with_its_line_in_the_file():
 
 
 def test_a_comment_suppresses_a_finding_in_the_state_below_it():
-    state = "{% if a %}\nvip:\n  cmd.run:\n    # hadoctor: ignore[RES001] an agent of the site\n    - name: COMMAND\n{% endif %}\n"
-    assert marked(state.replace("COMMAND", BAD)) == []
+    state = f"vip:\n  cmd.run:\n    # hadoctor: ignore[RES001] our own agent\n    - name: {BAD}\n"
+    assert marked(f"{{% if a %}}\n{state}{{% endif %}}\n") == []
