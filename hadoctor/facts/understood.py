@@ -40,10 +40,8 @@ class Understood(NamedTuple):
         pacemaker, file = facts.get(Pacemaker), facts.get(PacemakerFile)
         if isinstance(pacemaker, Unknown):
             return pacemaker
-        if pacemaker.is_fully_parsed:
-            return _EVERYTHING
         if isinstance(file, Unknown) or not file.unread_statements:
-            return NOT_FULLY_PARSED
+            return _EVERYTHING if pacemaker.is_fully_parsed else NOT_FULLY_PARSED
         text = "\n".join(statement.text for statement in file.unread_statements)
         if re.search(_MAY_CHANGE_ANY_RESOURCE, text):
             return NOT_FULLY_PARSED

@@ -13,6 +13,7 @@ from hadoctor.model.crm.session import KEYWORDS
 from hadoctor.model.refusal import ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.spelling import suggest
 from hadoctor.syntax.crm import Statement
+from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.element import Element
 
 _NODE_KEYWORDS = ("attributes", "utilization")
@@ -28,7 +29,7 @@ def misread_keywords(element: Element, statement: Statement) -> Iterator[ConfigR
     source = statement.source
     for before, word in pairwise(statement.words[:-1]):
         is_joined = word.text in _STATEMENT_KEYWORDS and re.search(
-            r"\\\s*\n", source.text[before.end : word.start]
+            r"\\\s*\n", original_span(source.span(before.end - 1, word.end)).text
         )
         is_bare = element.tag == "node" and word.text.isalpha() and word.text not in _NODE_KEYWORDS
         meant = suggest(word.text, _NODE_KEYWORDS) if is_bare else None

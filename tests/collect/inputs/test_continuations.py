@@ -84,3 +84,9 @@ def test_an_option_with_the_name_of_a_keyword_is_accepted():
     assert not [
         item for item in hadoctor.check(text=text, name="a.crm").findings if item.code == "PCM001"
     ]
+
+
+def test_a_stray_backslash_is_found_in_a_here_document():
+    statements = f"primitive a Dummy {MONITOR} \\\nprimitive b Dummy\n"
+    text = f"#!/bin/sh\ncrm configure <<EOF\n{statements}EOF\n"
+    assert lines_with("statement is lost", "a.sh", text) == ["primitive b Dummy"]

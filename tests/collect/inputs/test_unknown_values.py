@@ -29,6 +29,8 @@ PCS_COMMANDS = [
     "pcs resource enable VALUE",
     "pcs cluster cib VALUE",
     "pcs resource update other state=VALUE",
+    "pcs resource update other VALUE",
+    "pcs alert create path=/bin/notify VALUE",
     "pcs resource create probe azure-lb port=VALUE",
     "pcs constraint location other prefers VALUE",
     "pcs constraint location other prefers a=VALUE",
@@ -76,6 +78,15 @@ def test_an_unrelated_command_removes_no_finding(write, lines, additions):
     assert {"FEN027", "RES007"} & {code for code, _ in before}
     lost = {line: before - findings(*write([*lines, line])) for line in additions}
     assert not {line: gone for line, gone in lost.items() if gone}
+
+
+def test_unknown_options_hide_only_what_their_resource_lacks():
+    lines = [PCS[0], "pcs resource create vip IPaddr2", "pcs resource create data Filesystem"]
+    before, after = (
+        findings(*script([*lines, *more])) for more in ([], ["pcs resource update vip $1"])
+    )
+    assert {("RES002", 4), ("RES002", 5)} <= before
+    assert {line for code, line in after if code == "RES002"} == {5}
 
 
 @pytest.mark.parametrize(

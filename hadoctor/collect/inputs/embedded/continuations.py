@@ -59,7 +59,7 @@ def program_continued_by(command: str, following: str) -> str:
         return ""
     # Assignments are valid on their own, unless their indentation or a backslash shows what they are for.
     if re.fullmatch(r"(?:\w+=\S* ?)+", arguments):
-        is_indented = re.match(rf"{indent[0]}[ \t]", following)
+        is_indented = re.match(rf"{indent[0]}[ \t>]", following)
         if not is_indented and not (arguments[0].islower() and "\\\n" in command + following):
             return ""
     return words[start.end() :][: len("pcs")]
@@ -82,4 +82,4 @@ def stray_backslashes(text: Source, *, has_hash_comments: bool) -> Iterator[tupl
 
 def _plain(line: str) -> str:
     """Returns a logical line with single blanks, and with `x` for its quoted strings and placeholders."""
-    return " ".join(re.sub(_OPAQUE, "x", re.sub(r"\\[ \t\r]*\n", " ", line)).split())
+    return " ".join(re.sub(_OPAQUE, "x", re.sub(r"\\[ \t\r]*\n(?:> )?|\A> ", " ", line)).split())

@@ -20,6 +20,7 @@ _TOPICS = {
         (rf"constraint location (?:add \S+ )?{_NAME} (?<! add )", Topic.LOCATIONS),
         (r"constraint |tag |resource (?:group|ungroup|clone|promotable|master) ", Topic.RELATIONS),
         (r"\S+ (?:op )?defaults ", _RESOURCES | Topic.FENCE_DEVICES),
+        (r"alert ", Topic(0)),
         (r"stonith (?!sbd )", Topic.FENCE_DEVICES),
         (r"resource (?:enable|disable|manage|unmanage) ", Topic.SWITCHES),
         (rf"resource create (?:\S+ {_UNKNOWN}|.* --(?:after|before) {_UNKNOWN})", _RESOURCES),
@@ -33,6 +34,7 @@ _TOPICS = {
             r"(?:(?:col?)?location|order|(?:mod)?group|clone|ms|master|tag|rsc_ticket) ",
             Topic.RELATIONS,
         ),
+        (r"alert ", Topic(0)),
         (r"primitive \S+ stonith:|fencing_topology ", Topic.FENCE_DEVICES),
         (rf"primitive \S+ (?:ocf|systemd|lsb|service):{_UNKNOWN}", _RESOURCES),
         (rf"primitive \S+ {_UNKNOWN}|(?:rsc|op)_defaults ", _RESOURCES | Topic.FENCE_DEVICES),
@@ -62,6 +64,17 @@ def doubt_about(statement: str, kind: str) -> Doubt | None:
             resource = match.groupdict().get("resource")
             return Doubt(topics, frozenset([resource] if resource else []))
     return ANYTHING
+
+
+def is_loss_limited(statement: str, kind: str) -> bool:
+    """Returns whether `doubt_about` covers all that is missing if a statement with a placeholder cannot be
+    read. That is not so if it defines a resource, which other statements depend on."""
+    only_changes = r"alert |constraint location |(?:resource|stonith) (?:update|meta|op add) "
+    return (
+        kind == PCS
+        and PLACEHOLDER_MARK in statement
+        and re.match(only_changes, _without_program(statement, kind)) is not None
+    )
 
 
 def only_operates(statement: str, kind: str) -> bool:

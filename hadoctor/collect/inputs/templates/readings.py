@@ -16,7 +16,7 @@ from hadoctor.collect.inputs.templates.branches import (
     parse_blocks,
     selected_blocks,
 )
-from hadoctor.collect.inputs.templates.doubts import ANYTHING, doubt_about
+from hadoctor.collect.inputs.templates.doubts import ANYTHING, doubt_about, is_loss_limited
 from hadoctor.collect.inputs.templates.placeholders import (
     CONTROL_MARK,
     PLACEHOLDER_MARK,
@@ -79,6 +79,7 @@ def subject_of_template(
         parsed = read(filled)
         if isinstance(parsed, Input):
             return parsed
+        parsed = _without_limited_losses(parsed, filled, text)
         has_nodes = any(word.role is Role.NODES for word in text.placeholder_words)
         if kind != CONF and (has_nodes or text.has_unknown_lines):
             from hadoctor.collect.inputs.partial_configs import as_partial
@@ -90,6 +91,29 @@ def subject_of_template(
         included = [(block.start, block.end) for block, _ in chosen]
         readings.append(Reading(parsed, filled, included, stand_ins.names))
     return _template_subject(text, targets, readings, read, blocks or [])
+
+
+def _without_limited_losses(subject: Subject, filled: DerivedSource, text: TemplateText) -> Subject:
+    """Returns a reading as fully parsed if the doubts of the template cover all its unread statements."""
+    if text.kind == CONF:
+        return subject
+    from hadoctor.facts.pacemaker_file import PacemakerFile
+    from hadoctor.model.pacemaker.pacemaker import Pacemaker
+
+    file, pacemaker = subject.facts.get(PacemakerFile), subject.facts.get(Pacemaker)
+    if isinstance(file, Unknown) or isinstance(pacemaker, Unknown) or not file.unread_statements:
+        return subject
+    places = map(filled.place_in_base, file.unread_statements)
+    if not all(at and is_loss_limited(text.statement_at(at.start), text.kind) for at in places):
+        return subject
+    parsed = Pacemaker(
+        pacemaker.configuration,
+        pacemaker.target,
+        notation=pacemaker.notation,
+        is_partial=pacemaker.is_partial,
+        hidden_parts=pacemaker.hidden_parts,
+    )
+    return subject._replace(facts=subject.facts.with_({Pacemaker: parsed}))
 
 
 def _template_subject(
@@ -191,8 +215,9 @@ def _find_uncertainties(
         ):
             # A stand-in that does not fit makes its statement fail, so what that defines is missing.
             if PLACEHOLDER_MARK in text.masked_text[at.start : min(at.end, at.start + 1000)]:
-                doubt = doubt_about(text.statement_at(at.start), text.kind)
-                may_have_more |= doubt is not None and doubt.topics is not Topic.LOCATIONS
+                statement = text.statement_at(at.start)
+                doubt = doubt_about(statement, text.kind)
+                may_have_more |= doubt is not None and not is_loss_limited(statement, text.kind)
                 doubts.add(doubt)
         names = (
             *file.undefined_names,
