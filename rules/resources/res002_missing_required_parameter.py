@@ -5,7 +5,8 @@ A resource lacks a parameter that its agent requires.
 ## Why
 
 The agent reports "not configured", and Pacemaker then does not run the resource on any node. The shell only
-warns, and not if the commit is forced. For a fence device, only the address and the user name are checked.
+warns, and not if the commit is forced. For a fence device, only the address and the user name are checked, and
+only if it has any parameter of its agent.
 
 ## When to ignore it
 
@@ -55,6 +56,10 @@ def missing_required_parameter(pacemaker: PacemakerResources, understood: Unders
             continue
         # The meta-data of a known agent do not apply to a site's own, changed copy of it.
         if is_modified_copy(resource.agent_metadata, resource.own_params.names()):
+            continue
+        # Examples often leave out all that a fence device needs to log in.
+        names = resource.own_params.names()
+        if resource.is_fencing and all(name.startswith("pcmk_") for name in names):
             continue
         needed = agent_history.required_parameters(agent.class_, agent.provider or "", agent.type)
         missing = [name for name in needed if not _has_parameter(resource, agent.type, name)]

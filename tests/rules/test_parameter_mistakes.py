@@ -26,7 +26,8 @@ def test_pcs_stores_an_unknown_parameter_only_with_force(option, why):
         ("fence_vmware_rest ip=10.0.0.1", ["'username'"]),
         ("fence_apc ipaddr=10.0.0.1 login=a", []),
         ("fence_apc ip=10.0.0.1 username=a", []),
-        ("fence_sbd", []),
+        ("fence_sbd delay=5", []),
+        ("fence_apc", []),
     ],
 )
 def test_a_fence_device_needs_its_address_and_user(device, missing):
