@@ -15,7 +15,7 @@ from hadoctor.syntax.derived import original_span
 
 _RESOURCES = Topic.LOCATIONS | Topic.RELATIONS | Topic.SETTINGS
 _TOPICS_BY_RULES = {
-    **dict.fromkeys(("COR", "TOT", "FEN001", "FEN027", "PCM010"), Topic(0)),
+    **dict.fromkeys(("COR", "TOT"), Topic(0)),
     **dict.fromkeys(("CON", "NET", "PCM", "RES", "SAP"), _RESOURCES),
     **dict.fromkeys(("PCM004", "RES022"), _RESOURCES | Topic.SWITCHES | Topic.FENCE_DEVICES),
     **dict.fromkeys(("OPS", "SEC"), Topic.SETTINGS),

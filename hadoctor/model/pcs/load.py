@@ -10,7 +10,7 @@ from hadoctor.finding import Note, Unchecked
 from hadoctor.model.cib.releases import newest_schema, schema_version_text
 from hadoctor.model.cib.schema import validate
 from hadoctor.model.pcs.arguments import InvalidCommandError, NotUnderstoodError
-from hadoctor.model.pcs.catalogue import run_command
+from hadoctor.model.pcs.catalogue import is_ignored, run_command
 from hadoctor.model.pcs.cib import Cib, OldForm, explain_later_definitions
 from hadoctor.model.pcs.cib_copies import UndoneCommand, find_undone, pushes_of_unknown_files
 from hadoctor.model.pcs.commands.properties import ensure_node
@@ -102,7 +102,11 @@ def _run_commands(
             unreadable.append(
                 refusal._replace(suggestion=error.suggestion, is_valid_in_early_pcs=is_early)
             )
-            unread.append(command.at)
+            meant = [
+                error.suggestion if word.at == error.at else word.text for word in command.words
+            ]
+            if not is_ignored(meant):
+                unread.append(command.at)
         except NotUnderstoodError as error:
             unread.append(command.at)
             skipped.append(Unchecked(f"a command was not understood: {error.why}", error.at))

@@ -31,6 +31,7 @@ PCS_COMMANDS = [
     "pcs resource update other state=VALUE",
     "pcs resource update other VALUE",
     "pcs alert create path=/bin/notify VALUE",
+    "pcs node standy a",
     "pcs resource create probe azure-lb port=VALUE",
     "pcs constraint location other prefers VALUE",
     "pcs constraint location other prefers a=VALUE",
