@@ -44,11 +44,6 @@ def codes(*paths):
         ("a.md", guide(f"crm configure {CRM}", "global\n  group  haproxy"), "PCM001"),
         ("a.md", guide(f"# Wrong:\n{TYPO}"), "RES001"),
         ("a.md", guide(f"$ {TYPO}\nError: Agent is not installed"), "RES001"),
-        (
-            "a.md",
-            guide(f"{DISK}\n  device=/dev/vg/a directory=/a fstype=xfs"),
-            "RES002",
-        ),
         ("a.sh", f'{OFF}{DATA}[ "$FENCE" ] || exit\necho "run: {ON}"\n', "FEN001"),
         ("a.md", guide(ON, OFF, DATA), "FEN001"),
         ("a.md", guide("pcs stonith create f fence_xvm", OFF, DATA), "FEN001"),
@@ -62,6 +57,11 @@ def test_unknown_text(name, text, code, write):
     assert not codes(folder) & {code, "PCM001", "PCM270"}
     # A file that the user names is taken as it is, unless it is a document.
     assert (code in codes(folder / name)) == (not name.endswith(".md"))
+
+
+def test_a_wrapped_command_lacks_a_backslash_and_not_its_parameters(write):
+    folder = write({"a.md": guide(f"{DISK}\n  device=/dev/vg/a directory=/a fstype=xfs")})
+    assert codes(folder) == {"PCM270"}
 
 
 def test_unknown_text_is_listed_as_not_checked(write):
