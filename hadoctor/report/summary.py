@@ -12,7 +12,7 @@ from hadoctor.engine import Baselined
 from hadoctor.engine.hook import is_mistake
 from hadoctor.finding import Applicability, Severity
 from hadoctor.report.entry import fix_applicability, is_blocking
-from hadoctor.report.fold import fold
+from hadoctor.report.fold import fold, merge_across_files
 from hadoctor.report.gaps import truncated_rule_gaps
 from hadoctor.report.text import HANG, Piece, plural, printable
 from hadoctor.target import dotted
@@ -144,8 +144,8 @@ def _uncounted_lines(
 def commit_lines(report: Report, fail_on: Severity) -> Iterator[str]:
     """Yields the last line of a hook, if findings fail it."""
     failing = [reported for reported in report.findings if reported.severity >= fail_on]
-    mistakes = len(fold(filter(is_mistake, failing)))
-    number = max(mistakes, len(fold(failing)))
+    mistakes = len(merge_across_files(fold(filter(is_mistake, failing))))
+    number = max(mistakes, len(merge_across_files(fold(failing))))
     verb = "stops" if number == 1 else "stop"
     if number:
         yield f"{_kinds(mistakes, number - mistakes)} {verb} the commit\n"

@@ -30,14 +30,44 @@ location web-on-a web 100: a
 crmsh 4.4.1 and the schema of Pacemaker 2.1.5, which are asked by the tests.
 """
 
-from hadoctor.facts.pacemaker_file import PacemakerFile
-from hadoctor.finding import Reach, Severity, Unchecked
-from hadoctor.model.refusal import RefusalTopic
+from hadoctor.facts import Unknown
+from hadoctor.facts.pacemaker_file import PacemakerFile, UndefinedName
+from hadoctor.finding import Finding, Reach, Severity, Unchecked
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.refusal import ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.rule import Findings, rule
+from hadoctor.spelling import suggest
+
+MAX_SUGGESTIONS = 100
+"""Each search for a similar name takes time."""
 
 
 @rule("CON001", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
-def constraint_unknown_resource(file: PacemakerFile) -> Findings:
+def constraint_unknown_resource(file: PacemakerFile, pacemaker: Pacemaker | Unknown) -> Findings:
     yield from file.findings(RefusalTopic.CONSTRAINT)
-    for at in file.undefined_names:
-        yield Unchecked(f"'{at.text}' is not defined here; it must exist in the cluster", at)
+    defined = _names_in_session(file, pacemaker)
+    for number, at in enumerate(file.undefined_names):
+        similar = suggest(at.text, defined) if number < MAX_SUGGESTIONS else None
+        refusal = ConfigRefusal(
+            RefusalStage.STRUCTURE,
+            f"unknown resource '{at.text}'",
+            at,
+            suggestion=similar or "",
+            is_undefined_name=True,
+        )
+        if refusal.may_exist_in_cluster or at.text in defined:
+            yield Unchecked(f"'{at.text}' is not defined here; it must exist in the cluster", at)
+        else:
+            yield Finding(refusal.text, at, data=UndefinedName(at.text, is_misspelt=True))
+
+
+def _names_in_session(file: PacemakerFile, pacemaker: Pacemaker | Unknown) -> list[str]:
+    """Returns the resources that crm commands define. Their reader refuses no unknown name, not even a
+    misspelt one, as they change an existing cluster."""
+    if isinstance(pacemaker, Unknown) or file.pasted_session_at is None or not file.undefined_names:
+        return []
+    return [
+        element.id
+        for element in pacemaker.configuration.walk()
+        if element.tag in ("primitive", "group", "clone", "master") and element.id
+    ]

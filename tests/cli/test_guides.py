@@ -59,4 +59,4 @@ def test_a_hook_does_not_repeat_a_part_of_an_error(cli):
     subprocess.run("git init --quiet && git add .", shell=True, check=True)
     _, out, _ = cli("check --pre-commit")
     assert ("error FEN027" in out, "warning PCM010" in out) == (True, False), out
-    assert "PCM010" in cli("check --pre-commit --full")[1].partition("advice:")[2]
+    assert "PCM010" in out.partition("also: ")[2]

@@ -89,6 +89,15 @@ def stoppers(folder, *arguments):
         ({"a/drbd.yml": playbook(DRBD), "b/mail.yml": playbook(RESOURCES)}, "RES026"),
         ({"corosync.conf.j2": GOOD.replace("secauth: on", "tokn: {{ token }}")}, "COR005"),
         ({"notes.txt": "crm configure primitive ip IPaddr2 params ip=192.0.2.900\n"}, "RES005"),
+        ({"add.sh": f"{CRM_COMMAND}crm configure location l adr 100: a\n"}, "CON001"),
+        (
+            {
+                "README.md": guide(
+                    f"{ADDRESS} \\\n  nic=eth0\n  op monitor interval=10 \\\n  --group g"
+                )
+            },
+            "PCM270",
+        ),
         ({"cluster.crm": NO_MONITOR}, "OPS001"),
         ({"dump.txt": f"node 1: a\n{NO_MONITOR}property stonith-enabled=false\n"}, "OPS001"),
     ],
@@ -112,6 +121,7 @@ def test_what_stops_a_commit(files, code, write):
         {"add.sh": "pcs property set default-resource-stickiness=100\n"},
         {"corosync.conf": GOOD.replace("secauth: on", "token: {{ token }}")},
         {"notes.txt": CRM_COMMAND},
+        {"add.sh": f"{CRM_COMMAND}crm configure location l addr2 100: a\n"},
         {"notes.txt": f"{RESOURCES}pcs resource create\n"},
         {"add.sh": f"{RESOURCES}pcs resource delete smtp\n{RESOURCES.splitlines()[1]}\n{REVERSED}"},
         {"site.yml": playbook(ADDRESS) + "  when: a\n" + playbook(SAME_ADDRESS) + "  when: b\n"},
@@ -142,7 +152,9 @@ def test_a_plain_search_keeps_its_exit_codes(write):
     folder = write({"setup.sh": WHOLE + SIBLING})
     assert check(folder, ".", "--fail-on=error").returncode == 0
     assert check(folder, "--pre-commit", "--fail-on=error").returncode == 1
-    write({"db/corosync.conf": GOOD})
+    write({"setup.sh": f"{WHOLE}{ADDRESS}\n{SAME_ADDRESS}\n"})
+    assert check(folder, ".", "--fail-on=error").returncode == 0
+    write({"setup.sh": WHOLE + SIBLING, "db/corosync.conf": GOOD})
     assert (check(folder, ".").returncode, stoppers(folder)) == (0, {"CON001"})
 
 
