@@ -8,6 +8,7 @@ from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple, TextIO
 
 from hadoctor.collect.inputs.notations import CONF, NOTATIONS
+from hadoctor.engine.hook import is_mistake
 from hadoctor.engine.registry import rule_files
 from hadoctor.facts.subject import COROSYNC
 from hadoctor.finding import Severity
@@ -84,7 +85,7 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
 
         findings = mark_upgrades(findings, report.targets, min_findings=2)
         uncounted, older_release_line = omit_upgrade_findings(uncounted, report.targets)
-    # A hook counts the errors of a file, but not the warnings that are a part of them.
+    # A hook fails on the mistakes in a file, but not on the advice that is a part of them.
     uncounted = tuple(without_covered(uncounted, findings))
     folded = fold(findings, infos_apart=options.full)
     shown = [entry for entry in folded if infos or not _is_info(entry)]
@@ -127,8 +128,7 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
         else _count_full_entries(visible_uncounted, options.columns, ())
     )
     if visible_uncounted:
-        yield [("warning", "these findings do not count:")]
-        yield from _finding_lines(visible_uncounted, uncounted_in_full, options.columns, ())
+        yield from _uncounted_lines(visible_uncounted, uncounted_in_full, options.columns)
     if older_release_line:
         yield [HANG, ("plain", older_release_line)]
     for broken in report.broken:
@@ -169,6 +169,20 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
             for reported in (entry.reported, *entry.covered)
         )
         yield from verdict_lines(report.verdicts, options.verbose, displayed)
+
+
+def _uncounted_lines(
+    entries: Sequence[ShownFinding], full_count: int, columns: int
+) -> Iterator[list[Piece]]:
+    """Yields the findings that do not affect the exit code: first the mistakes, then the advice."""
+    mistakes = [entry for entry in entries if is_mistake(entry.reported)]
+    advice = [entry for entry in entries if not is_mistake(entry.reported)]
+    if mistakes:
+        yield [("warning", "mistakes that only fail the hook:")]
+        yield from _finding_lines(mistakes, full_count, columns, ())
+    if advice:
+        yield [("warning", "advice:")]
+        yield from _finding_lines(advice, max(0, full_count - len(mistakes)), columns, ())
 
 
 def _without_repeats(
