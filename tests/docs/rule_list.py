@@ -37,7 +37,7 @@ INTRODUCTION = f"""\
 
 ```sh
 hadoctor rule FW001    # why it matters, when to ignore it, and examples
-hadoctor rule --all    # this list, with severities
+hadoctor rule --all    # this list, with severities, and which rules report mistakes
 ```
 
 `--select` and `--ignore` take a code, a prefix such as `FEN`, or a group of rules such as `RUN006`.
