@@ -11,7 +11,7 @@ from hadoctor.source import Span
 from hadoctor.syntax.derived import original_span
 
 _CONTRADICTION_RULES = (
-    "CON005 FEN012 FEN015 FEN044 OPS004 PCM011 PCM018 PCM023 RES011 RES035".split()
+    "CON005 FEN012 FEN015 FEN044 FEN055 OPS004 PCM011 PCM018 PCM023 RES011 RES035".split()
 )
 
 

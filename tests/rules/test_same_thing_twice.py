@@ -163,3 +163,10 @@ def test_only_commands_that_certainly_follow_each_other_count(script, wanted):
 def test_a_document_may_show_alternatives():
     assert not count("PCM273", f"```\n{CREATE}\n```\n\nor\n\n```\n{CREATE}\n```\n", "guide.md")
     assert not count("PCM273", f"{CREATE}\n# or\n{CREATE}\n", "notes.txt")
+
+
+def test_fence_devices_in_two_blocks_may_be_alternatives():
+    first = f"pcs stonith create f1 fence_ilo4 {IP} {A}\n"
+    second = f"pcs stonith create f2 fence_ilo4 {IP} {B}\n"
+    assert count("FEN055", f"```\n{first}{second}```\n", "guide.md") == 1
+    assert not count("FEN055", f"```\n{first}```\n\nor\n\n```\n{second}```\n", "guide.md")
