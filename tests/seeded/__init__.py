@@ -1,0 +1,1 @@
+"""Single mistakes in good configurations, with the real programs as the judge."""
