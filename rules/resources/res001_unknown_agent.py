@@ -1,7 +1,7 @@
 """# RES001 unknown-agent
 
-The agent does not exist, although its name resembles that of an existing one. Or, on a node, the agent is not
-installed.
+The agent does not exist, although its name resembles that of an existing one. Or the id and the agent are
+swapped. Or, on a node, the agent is not installed.
 
 ## Why
 
@@ -82,6 +82,15 @@ def unknown_agent(pacemaker: PacemakerResources, installed: InstalledAgents | Un
         parameters = list(resource.own_params.names())
         meant = correct_agent_name(agent.class_, agent.provider or "", agent.type, parameters)
         meant = meant if meant is None or is_copy or _fits_agent(resource, meant) else None
+        if meant is None and not is_copy and _has_swapped_id_and_agent(resource, agent.class_):
+            yield Finding(
+                f"'{resource.id}': unknown agent '{agent.name}'; the id and the agent are swapped",
+                at,
+                why="the nodes report it as not installed: the resource cannot run",
+                fix=fix(f"write '{agent.type} {resource.id}': the id comes first"),
+                about=resources(resource.id),
+            )
+            continue
         if meant is None and is_installed is False:
             yield _not_installed_finding(resource.id, agent.name, at)
             continue
@@ -118,6 +127,21 @@ def _fits_agent(resource: Resource, meant: str) -> bool:
     return any(
         agent_history.accepts_parameter(agent, name) or suggest_parameter(agent, name)
         for name in names
+    )
+
+
+def _has_swapped_id_and_agent(resource: Resource, class_: str) -> bool:
+    """Returns whether the id is a known agent that has all the parameters. That is no proof if the
+    agent has another provider, or a name such as `mysql-custom` for the id `mysql`."""
+    owner = resource.element
+    provider = "heartbeat" if class_ == "ocf" else ""
+    agent, names = agents.agent(class_, provider, resource.id), list(resource.own_params.names())
+    return (
+        agent is not None
+        and bool(names)
+        and (owner.get("provider") or "") == provider
+        and resource.id.lower() not in (owner.get("type") or resource.id).lower()
+        and all(agent_history.accepts_parameter(agent, name) for name in names)
     )
 
 
