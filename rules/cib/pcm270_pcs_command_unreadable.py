@@ -14,8 +14,9 @@ A script is run as it is. A blank after a backslash ends the command, and pcs ge
 quotes, no-break spaces and the CR of CRLF as parts of its arguments. One finding names each such cause.
 
 Without a target, a command is an error only if no known release accepts it. Early releases of pcs 0.9 ignore
-stray words such as `params`, so these are warnings, unless they are misspelt keywords or a second `then`. Commands
-with placeholders, and others that hadoctor does not understand, are listed as not checked; `-v` says why.
+stray words such as `params`, so these are warnings, unless they are misspelt keywords or a second `then`, or the
+`cluster setup` is for a later release. Commands with placeholders, and others that hadoctor does not understand, are
+listed as not checked; `-v` says why.
 
 ## When to ignore it
 

@@ -24,6 +24,11 @@ REJECTED = [
     "stonith level add 1 n1",
     "stonith create f stonith:fence_xvm",
     "alert create id=x",
+    "resource add g a b",
+    "resource c ocf:pacemaker:Dummy fake=1",
+    "defaults update resource-stickiness=1",
+    "order start a then start b",
+    "create resource c ocf:pacemaker:Dummy",
 ]
 ACCEPTED = [
     "resource create c ocf:pacemaker:Dummy --forc",
@@ -53,6 +58,17 @@ def test_pcs_agrees(host_pcs):
     for command in REJECTED + ACCEPTED:
         ran = host_pcs.run([command], before)
         assert ran.accepted == (command in ACCEPTED), (command, ran.errors)
+
+
+def test_a_missing_word_of_the_name_is_named_but_prose_is_left_alone():
+    assert errors("resource add g a b") == ["unknown command; expected pcs resource group add ..."]
+    assert errors("resource commands are", "set up the cluster") == []
+
+
+@pytest.mark.parametrize(("setup", "may_be_early"), [("--name web", True), ("web", False)])
+def test_the_setup_can_rule_out_early_pcs(setup, may_be_early):
+    (message,) = errors(f"cluster setup {setup} n1 n2", "resource create c Dummy fake=1 stray")
+    assert ("early releases" in message) == may_be_early
 
 
 def test_without_a_target_any_release_may_accept_it():

@@ -121,6 +121,10 @@ def run_command(cib: Cib, command: Invocation) -> None:
             raise NotUnderstoodError("it has a placeholder", error.at) from None
         if not error.suggestion and re.search(_UNCLEAR_END, original_span(command.at).text):
             raise NotUnderstoodError("it is not clear where it ends", error.at) from None
+        # A `cluster setup` in the syntax of pcs 0.10 rules out the earlier releases.
+        confs = cib.corosync_confs.files
+        if confs and not any(conf.corosync_2 for conf in confs):
+            error.is_valid_in_early_pcs = False
         if usage and not error.expected and len(usage.forms[0]) <= _MAX_FORM_LENGTH:
             error.expected = " ".join(("pcs", *name, usage.forms[0])).removesuffix(" []")
         raise
@@ -141,11 +145,28 @@ def find_handler(command: Invocation) -> tuple[commands.Handler, Invocation] | N
         )
     if arguments and arguments[0].text != "help" and (known := _command_tree()[name]):
         error = unexpected_word(arguments[0], sorted(known), "unknown command")
+        meant = _intended_name([word.text for word in command.words], len(name))
         # Only a topic with plain words after it may be prose, such as "pcs resource commands are".
-        if not error.suggestion and len(name) < 2 and not arguments[0].pair():
+        is_plain = len(name) < 2 and not any(word.pair() for word in arguments)
+        if is_plain and not error.suggestion and not meant:
             raise NotUnderstoodError(error.why, error.at)
-        error.expected = f"pcs {' '.join(name)} {'|'.join(sorted(known))} ..."
+        error.expected = f"pcs {' '.join(meant or (*name, '|'.join(sorted(known))))} ..."
         raise error
+    return None
+
+
+def _intended_name(words: list[str], unknown: int) -> CommandName | None:
+    """Returns the name of the command that results if a word is added before the word at the index
+    `unknown`, or if that word is swapped with the next."""
+    before, word, after = words[:unknown], words[unknown], words[unknown + 1 :]
+    swapped = [*before, *after[:1], word, *after[1:]]
+    # The topics `resource` and `stonith` share most commands, and the first is more common.
+    completed = ([*before, added, word, *after] for added in sorted(_command_tree()[tuple(before)]))
+    for candidate in (swapped, *completed):
+        name = _longest_known_name(candidate)
+        arguments, usage = candidate[len(name) :], _usages().get(name)
+        if usage and word in name and parse_form(usage.forms[0]).accepts(arguments):
+            return name
     return None
 
 

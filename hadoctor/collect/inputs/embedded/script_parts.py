@@ -24,8 +24,11 @@ _MAIN = (0, 0)
 _ANSWERS = r"(?i)(?:(?:y|yes|n|no)(?:\\n|\s|\Z))+"
 """Input that only answers questions, as in `echo y | crm …`."""
 _POSSIBLE_STATEMENT = r"[a-z_-]{4,14} (?:[^<\n\\]|\\[\s\S])*"
-_PCS_VERB = r"\S+ (?:create|set|setup|order|colocation|location|clone|meta|(?:group|level) add) "
-"""Matches a pcs command by its second word, even if the first one is misspelt."""
+_PCS_VERB = (
+    r"(?:\S+ )?(?:create|set|setup|order|colocation|location|clone|meta|defaults"
+    r"|(?:group|level) add) "
+)
+"""Matches a pcs command by its second word, even if the first one is misspelt or missing."""
 _PCS_TOPIC = re.compile(
     r"(?:acl|alert|booth|cluster|constraint|host|node|property|quorum|resource|stonith|tag)\b"
     r"|config (?:checkpoint )?restore|cib element|(?:dr|qdevice) (?:set-recovery-site|setup|destroy)"
