@@ -23,7 +23,7 @@ LONGEST = """
     lab/test_repairs lab/test_rolling_update lab/test_generate lab/test_quorum_device
     lab/test_vote_count lab/test_history lab/test_manual lab/test_plan lab/test_faults_ lab/test_lab.py
     generate/test_workloads_real packages/ test_packaging daemon/test_oracle differential/
-    collect/remote/
+    collect/remote/ seeded/
     pcs/test_parity pcs/test_convert pcs/test_resources_ pcs/test_constraints_
     scheduler/why/ report/html/
     test_architecture
