@@ -27,7 +27,7 @@ def simulation_fact(
         return Unknown("the cluster may get other statements than those that were simulated")
     classes = {primitive.agent.class_ for primitive in pacemaker.primitives if primitive.agent}
     if not verdict.settles and (others := classes - _SIMULATED_CLASSES):
-        return Unknown(f"crm_simulate cannot start resources of the class '{min(others)}'")
+        return Unknown(f"resources of the class '{min(others)}' cannot be simulated")
     return Simulation(
         verdict.never_started,
         tuple(_unsettled(verdict, pacemaker)),
@@ -54,8 +54,9 @@ def _unsettled(verdict: Verdict, pacemaker: Pacemaker) -> Iterator[Unsettled]:
         return
     for loss in verdict.losses:
         if not loss.settles:
-            affected = (*loss.down, *loss.moves)
-            yield Unsettled(loss.node, affected[0].resource if affected else "")
+            affected = [down.resource for down in loss.down]
+            affected += (move.resource for move in loss.moves)
+            yield Unsettled(loss.node, affected[0] if affected else "")
 
 
 def _unsettled_at_start(verdict: Verdict, pacemaker: Pacemaker) -> Unsettled:
