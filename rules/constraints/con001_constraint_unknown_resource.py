@@ -30,10 +30,10 @@ location web-on-a web 100: a
 crmsh 4.4.1 and the schema of Pacemaker 2.1.5, which are asked by the tests.
 """
 
-from hadoctor.facts import Unknown
+import re
+
 from hadoctor.facts.pacemaker_file import PacemakerFile, UndefinedName
 from hadoctor.finding import Finding, Reach, Severity, Unchecked
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.refusal import ConfigRefusal, RefusalStage, RefusalTopic
 from hadoctor.rule import Findings, rule
 from hadoctor.spelling import suggest
@@ -43,9 +43,9 @@ MAX_SUGGESTIONS = 100
 
 
 @rule("CON001", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
-def constraint_unknown_resource(file: PacemakerFile, pacemaker: Pacemaker | Unknown) -> Findings:
+def constraint_unknown_resource(file: PacemakerFile) -> Findings:
     yield from file.findings(RefusalTopic.CONSTRAINT)
-    defined = _names_in_session(file, pacemaker)
+    defined = _names_in_session(file)
     for number, at in enumerate(file.undefined_names):
         similar = suggest(at.text, defined) if number < MAX_SUGGESTIONS else None
         refusal = ConfigRefusal(
@@ -61,13 +61,12 @@ def constraint_unknown_resource(file: PacemakerFile, pacemaker: Pacemaker | Unkn
             yield Finding(refusal.text, at, data=UndefinedName(at.text, is_misspelt=True))
 
 
-def _names_in_session(file: PacemakerFile, pacemaker: Pacemaker | Unknown) -> list[str]:
+def _names_in_session(file: PacemakerFile) -> list[str]:
     """Returns the resources that crm commands define. Their reader refuses no unknown name, not even a
     misspelt one, as they change an existing cluster."""
-    if isinstance(pacemaker, Unknown) or file.pasted_session_at is None or not file.undefined_names:
+    if file.pasted_session_at is None or not file.undefined_names:
         return []
-    return [
-        element.id
-        for element in pacemaker.configuration.walk()
-        if element.tag in ("primitive", "group", "clone", "master") and element.id
-    ]
+    # The fact `Pacemaker` would add objects to the findings, and so change their fingerprints.
+    return re.findall(
+        r"(?m)^[ \t]*(?:primitive|group|clone|ms|master)[ \t]+([\w.-]+)", file.source.text
+    )
