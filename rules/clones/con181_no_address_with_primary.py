@@ -46,6 +46,7 @@ from hadoctor.model.pacemaker.node_attributes import placed_by_service_state
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resource_pairs import (
     ColocatedResources,
+    ConstraintPair,
     colocation_pairs,
     order_pairs,
 )
@@ -73,8 +74,11 @@ def no_address_with_primary(pacemaker: Pacemaker) -> Findings:
             or pacemaker.cached(ColocatedResources).roles(address, clone) - {"unpromoted"}
             for address in addresses
         ):
-            # A colocation with a secondary is a choice; an order alone places nothing.
-            is_forgotten = pacemaker.is_complete and isinstance(pair.constraint, Order)
+            # A colocation with a secondary is a choice, unless the address also waits for the primary. An
+            # order alone places nothing.
+            is_forgotten = pacemaker.is_complete and (
+                isinstance(pair.constraint, Order) or _waits_for_promotion(pacemaker, pair)
+            )
             yield Finding(
                 f"'{pair.follower.id}' does not run with the promoted instance of '{clone.id}',"
                 " nor does any other address",
@@ -83,6 +87,15 @@ def no_address_with_primary(pacemaker: Pacemaker) -> Findings:
                 fix=fix(f"colocate '{pair.follower.id}' with the role Promoted of '{clone.id}'"),
                 kind=FindingKind.MISTAKE if is_forgotten else FindingKind.ADVICE,
             )
+
+
+def _waits_for_promotion(pacemaker: Pacemaker, colocation: ConstraintPair) -> bool:
+    return any(
+        order.follower.outermost is colocation.follower.outermost
+        and order.leader.outermost is colocation.leader.outermost
+        and order.actions == ("promote", "start")
+        for order in pacemaker.cached(order_pairs)
+    )
 
 
 def _takes_clients(service: Resource) -> bool:

@@ -37,7 +37,7 @@ property no-quorum-policy=stop
 * Pacemaker Explained: constraints
 """
 
-from hadoctor.finding import Finding, Occurrence, Severity
+from hadoctor.finding import Finding, FindingKind, Occurrence, Severity
 from hadoctor.model.pacemaker.agent_info import is_address, is_passive
 from hadoctor.model.pacemaker.completeness import is_complete_configuration, is_self_contained
 from hadoctor.model.pacemaker.constraints import Colocation, Order
@@ -45,7 +45,12 @@ from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.floating_addresses import FloatingAddress
 from hadoctor.model.pacemaker.node_attributes import placed_by_service_state
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.resource_pairs import constrained_resources, sibling_primitives
+from hadoctor.model.pacemaker.resource_pairs import (
+    constrained_resources,
+    order_pairs,
+    sibling_primitives,
+)
+from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 
@@ -86,4 +91,21 @@ def vip_without_service(pacemaker: Pacemaker) -> Findings:
             if has_services
             else "let the cluster manage the service, too, in one group with the address"
         ),
+        kind=FindingKind.MISTAKE if _starts_with_a_service(pacemaker, lone_vips) else None,
+    )
+
+
+def _starts_with_a_service(pacemaker: Pacemaker, vips: list[Resource]) -> bool:
+    """Returns whether an order shows that one of the addresses belongs to a service that runs on one node.
+    The scheduler spreads resources, so it tends to put the two on different nodes."""
+    addresses = {vip.outermost for vip in vips}
+    return any(
+        address.outermost in addresses
+        and not service.clone
+        and not all(is_address(part) or is_passive(part) for part in service.primitives())
+        for pair in pacemaker.cached(order_pairs)
+        if isinstance(pair.constraint, Order)
+        and pair.constraint.is_mandatory
+        and pair.actions == ("start", "start")
+        for address, service in ((pair.leader, pair.follower), (pair.follower, pair.leader))
     )

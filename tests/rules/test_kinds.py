@@ -77,6 +77,16 @@ def findings_of(code, text):
             f"{WHOLE}{DATABASE}colocation c inf: ip dbs:Unpromoted",
         ),
         (
+            "CON181",
+            f"{WHOLE}{DATABASE}colocation c inf: ip dbs:Unpromoted\norder o dbs:promote ip:start",
+            f"{WHOLE}{DATABASE}colocation c inf: ip dbs:Unpromoted\norder o dbs ip",
+        ),
+        (
+            "RES007",
+            f"{WHOLE}{ADDRESS}primitive web nginx\norder o ip web",
+            f"{WHOLE}{ADDRESS}primitive web nginx\nclone webs web\norder o webs ip",
+        ),
+        (
             "FEN008",
             f"{NODES}property stonith-enabled=true\n{BOARD}\nlocation l board -inf: bravo",
             f"{NODES}property stonith-enabled=true\n{BOARD} meta target-role=Stopped",
