@@ -48,7 +48,6 @@ from hadoctor.engine.baseline_file import BaselineFile
 from hadoctor.engine.config import Config
 from hadoctor.engine.inputs import Inputs, read_arguments
 from hadoctor.facts.subject import Input, Subject
-from hadoctor.finding import Severity
 from hadoctor.report.text import plural, printable
 from hadoctor.target import Targets
 
@@ -220,10 +219,7 @@ def run_check(options: Options) -> NoReturn:
         _show_files(_read_inputs(options, config, targets), config)
 
     fail_on = failing_severity(options)
-    fails_only_on_errors = fail_on is Severity.ERROR or options.diff
-    settings = config.settings(with_fix_limits=True)._replace(
-        only_local_errors=fails_only_on_errors and not options.pre_commit
-    )
+    settings = config.settings(with_fix_limits=True)
     steps = OptionalSteps(
         is_hook=options.pre_commit,
         simulate_node_losses=options.verdict,

@@ -41,7 +41,7 @@ _DELETION = r"\b(?:configure|resource|stonith|constraint(?: \w+)?) (?:delete|rem
 _END_OF_BRANCH = r"(?m);;|^[ \t-]*(?:else|elif|fi|hosts:)(?!\S)"
 
 
-def is_local(reported: Reported, certainty: Certainty) -> bool:
+def _is_local(reported: Reported, certainty: Certainty) -> bool:
     """Returns whether a finding holds whatever else is added to a fragment or left out of an example."""
     finding = reported.finding
     if finding.reach is Reach.FILE or reported.code in _UNDEFINED_ID_RULES:
@@ -80,7 +80,7 @@ class PartialTexts:
         if may_miss_something and self._may_be_completed(finding, subject):
             return False
         is_note = subject.input.path.endswith(".txt") and not _is_whole(subject)
-        if is_local(reported, certainty):
+        if _is_local(reported, certainty):
             return not (is_note and subject.scope == PACEMAKER and _is_reminder(finding))
         own_paths = _own_paths(subject)
         if not paths_of(finding) | {member.input.path for member in group.members} <= own_paths:

@@ -36,9 +36,6 @@ class Settings(NamedTuple):
     """The codes whose fixes may be applied; empty for all."""
     unfixable: tuple[str, ...] = ()
     """The codes whose fixes must not be applied."""
-    only_local_errors: bool = False
-    """Whether a mistake in a fragment or example is only a warning if it depends on the text around it.
-    Pipelines that fail only on errors have passed with those."""
 
     def ignored_codes(self, path: str) -> tuple[str, ...]:
         """Returns the codes and prefixes that are ignored for a file."""

@@ -9,8 +9,8 @@ from typing import NamedTuple
 from hadoctor.defect import ForOlderRelease
 from hadoctor.engine.duplicates import deduplicate
 from hadoctor.engine.other_releases import OtherReleases
-from hadoctor.engine.partial_texts import PartialTexts, is_local, paths_of
-from hadoctor.engine.registry import RuleSelection, rule_of
+from hadoctor.engine.partial_texts import PartialTexts, paths_of
+from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.groups import Group
 from hadoctor.facts.pacemaker_file import UndefinedName
@@ -21,18 +21,6 @@ from hadoctor.target import Targets
 _TRANSIENT_STATE_RULES = frozenset({"CON002", "PCM004", "PCM005", "RES007", "RES022"})
 """The rules about leftovers and unfinished work. A guide shows such states on purpose, and so does a script
 that only operates a cluster."""
-_LOCAL_IN_0_3 = frozenset(
-    """
-    CON001 CON005 CON006 CON007 CON008 CON009 CON012 CON013 CON160 CON161 CON162 CON164 CON180 CON181
-    COR002 COR003 COR004 COR005 COR006 COR007 COR010 COR011 COR012 COR014 COR015 COR018 COR019 COR020
-    COR023 COR025 COR026 COR030 COR038 FEN003 FEN014 FEN039 FEN040 FEN042 NET018 OPS002 OPS004 OPS005
-    OPS007 OPS008 OPS013 OPS160 PCM001 PCM002 PCM003 PCM007 PCM011 PCM012 PCM016 PCM019 PCM021 PCM022
-    PCM023 PCM025 PCM026 PCM270 PCM271 RES001 RES002 RES003 RES004 RES005 RES010 RES012 RES013 RES018
-    RES019 RES034 RES037 RES039 RES040 RES041 SAP001 SAP004 SAP005 SEC009 SEC015
-    """.split()
-)
-"""The built-in rules whose findings could stay errors in release 0.3. This list must not grow, or a pipeline
-that fails only on errors would begin to fail."""
 _NOT_DEFINED_HERE = "another file or the cluster may define it"
 _UNLESS_OTHER_RELEASE = "unless it is for another release"
 
@@ -93,21 +81,17 @@ class Weigher:
     def _weighed(
         self, reported: Reported, findings: list[Reported], subject: Subject, group: Group
     ) -> Reported:
-        """Returns a mistake that may not hold as advice, and an error that may not hold as a warning."""
-        is_error = reported.severity is Severity.ERROR
+        """Returns a mistake that may not hold as advice, and advice as a warning at most."""
         holds = reported.kind is FindingKind.MISTAKE and self._texts.holds(
             reported, subject.certainty, group
         )
-        stays_error = _was_error_in_0_3(reported, subject.certainty) or (
-            holds and not self._settings.only_local_errors
-        )
         remark = ""
         if (
-            (holds or (is_error and stays_error))
+            holds
             and subject.certainty is not Certainty.EXAMPLE
             and self._other_releases.accept(reported, findings, subject, group)
         ):
-            holds, stays_error, remark = False, False, _UNLESS_OTHER_RELEASE
+            holds, remark = False, _UNLESS_OTHER_RELEASE
         elif not holds and isinstance(reported.finding.data, UndefinedName):
             remark = _NOT_DEFINED_HERE
         finding = reported.finding
@@ -116,7 +100,7 @@ class Weigher:
         chosen = self._settings.chosen_severity(reported)
         if not holds and chosen is not Severity.ERROR:
             finding = finding._replace(kind=FindingKind.ADVICE)
-        if not is_error or stays_error:
+        if holds or reported.severity is not Severity.ERROR:
             return reported._replace(finding=finding)
         return reported._replace(severity=chosen or Severity.WARNING, finding=finding, guessed=True)
 
@@ -136,12 +120,6 @@ def release_notices(accepted_by_other_release: Iterable[Reported]) -> Iterator[R
             data=None,
         )
         yield first._replace(finding=finding, upgrade=False).with_severity(Severity.INFO)
-
-
-def _was_error_in_0_3(reported: Reported, certainty: Certainty) -> bool:
-    rule = rule_of(reported.code)
-    is_site_rule = rule is None or not rule.since
-    return (is_site_rule or reported.code in _LOCAL_IN_0_3) and is_local(reported, certainty)
 
 
 def _is_intended(reported: Reported, subject: Subject) -> bool:

@@ -25,6 +25,7 @@ pcs resource create smtp systemd:postfix
 pcs constraint colocation add smtp with mail-ip1
 pcs constraint order mail-ip1 then smtp
 """
+SMTP_WITHOUT_ORDER = "\n".join(RESOURCES.splitlines()[1:3])
 WHOLE = f"#!/bin/sh\n{SETUP}{RESOURCES}"
 MISSPELT = "pcs constraint order mial-ip1 then smtp\n"
 SIBLING = "pcs constraint order mail-ip2 then smtp\n"
@@ -123,7 +124,7 @@ def test_what_stops_a_commit(files, code, write):
         {"notes.txt": CRM_COMMAND},
         {"add.sh": f"{CRM_COMMAND}crm configure location l addr2 100: a\n"},
         {"notes.txt": f"{RESOURCES}pcs resource create\n"},
-        {"add.sh": f"{RESOURCES}pcs resource delete smtp\n{RESOURCES.splitlines()[1]}\n{REVERSED}"},
+        {"add.sh": f"{RESOURCES}pcs resource delete smtp\n{SMTP_WITHOUT_ORDER}\n{REVERSED}"},
         {"site.yml": playbook(ADDRESS) + "  when: a\n" + playbook(SAME_ADDRESS) + "  when: b\n"},
         {"add.sh": f"#!/bin/sh\n{CRM_COMMAND}"},
     ],
@@ -148,13 +149,15 @@ def test_a_chosen_severity_decides(text, severity, code, write, cli):
     assert cli("check --pre-commit")[0] == code
 
 
-def test_a_plain_search_keeps_its_exit_codes(write):
-    folder = write({"setup.sh": WHOLE + SIBLING})
-    assert check(folder, ".", "--fail-on=error").returncode == 0
-    assert check(folder, "--pre-commit", "--fail-on=error").returncode == 1
-    write({"setup.sh": f"{WHOLE}{ADDRESS}\n{SAME_ADDRESS}\n"})
-    assert check(folder, ".", "--fail-on=error").returncode == 0
-    write({"setup.sh": WHOLE + SIBLING, "db/corosync.conf": GOOD})
+@pytest.mark.parametrize("mistake", [SIBLING, f"{ADDRESS}\n{SAME_ADDRESS}\n"])
+def test_a_mistake_has_one_severity_in_every_kind_of_run(mistake, write, cli):
+    write({"setup.sh": WHOLE + mistake})
+    for where in ("setup.sh", ".", "--pre-commit"):
+        assert cli(f"check {where} --fail-on=error")[0] == 1, where
+
+
+def test_a_plain_search_does_not_fail_for_a_script_next_to_a_configuration(write):
+    folder = write({"setup.sh": WHOLE + SIBLING, "db/corosync.conf": GOOD})
     assert (check(folder, ".").returncode, stoppers(folder)) == (0, {"CON001"})
 
 
