@@ -1,4 +1,4 @@
-# make demo           install hadoctor into .venv and answer the five questions of the README
+# make demo           install hadoctor into .venv and show the three uses at the top of the README
 # make quick          run the tests that need no real program and start no process
 # make test           lint, check types, and run every test that needs no cluster, and the tutorial on a real one
 # make lab            on real clusters, run all tests against harm, and one for each kind of cluster and service

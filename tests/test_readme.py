@@ -1,7 +1,8 @@
-"""`make demo` gives the README's answers. tests/docs checks the rest of the README."""
+"""The README begins with three uses, and `make demo` shows them. tests/docs checks the rest of the README."""
 
 from __future__ import annotations
 
+import os
 import subprocess
 import sys
 from pathlib import Path
@@ -10,7 +11,8 @@ import pytest
 
 from hadoctor.scheduler import simulate
 from tests.cli.here import hadoctor
-from tests.docs.pages import ROOT, blocks, shows
+from tests.docs.pages import ROOT, blocks, shows, tokens
+from tests.docs.readme import REPAIR, REPAIR_COMMAND
 
 SHOWN = {
     one.text: one.shown
@@ -29,32 +31,46 @@ WITHOUT_SCHEDULER = {
         next: hadoctor diagnose facts/
     """,
 }
+CHECK, HOOK, *QUESTIONS = SHOWN
 
 
-def answers(*, scheduler: bool) -> dict[str, str]:
-    return SHOWN if scheduler else SHOWN | WITHOUT_SCHEDULER
+def test_the_first_screen_has_the_three_uses() -> None:
+    assert CHECK.startswith("hadoctor check ")
+    assert HOOK.startswith("hadoctor check --pre-commit")
+    assert REPAIR_COMMAND == "hadoctor diagnose --fix"
+    (repair,) = (token for token in tokens("README.md") if token.content == REPAIR)
+    assert repair.map[1] <= 45
 
 
-def test_the_readme_asks_the_five_questions() -> None:
-    commands = dict.fromkeys(line.split()[1] for line in SHOWN)
-    assert list(commands) == ["check", "diagnose", "history", "why", "plan"]
+def demo(**environment: str) -> str:
+    """Runs it with the programs of this run, as `make test` has installed them by the same recipe."""
+    programs = Path(sys.executable).parent
+    make = ["make", "-s", "demo", f"BIN={programs}", f"--assume-old={programs}/hadoctor"]
+    done = subprocess.run(
+        make, cwd=ROOT, env=os.environ | environment, capture_output=True, text=True
+    )
+    assert done.returncode == 0, done.stderr
+    return done.stdout
 
 
 @pytest.mark.real
 def test_the_demo() -> None:
-    """With the environment of this run, as `make test` has installed it by the same recipe."""
-    programs = Path(sys.executable).parent
-    make = ["make", "demo", f"BIN={programs}", f"--assume-old={programs}/hadoctor"]
-    done = subprocess.run(make, cwd=ROOT, capture_output=True, text=True)
-    assert done.returncode == 0, done.stderr
-    expected = answers(scheduler=bool(simulate.find_program()))
-    screens = "…".join(f"$ {line}\n{shown}" for line, shown in expected.items())
-    assert shows(f"…{screens}…", done.stdout), done.stdout
+    printed = demo()
+    uses = [f"$ {CHECK}", SHOWN[CHECK], f"$ {HOOK}", SHOWN[HOOK], "recorded", REPAIR]
+    questions = [line for line in QUESTIONS if "before/" not in line]
+    assert shows("…".join(["", *uses, *questions, ""]), printed), printed
+    assert len(printed.splitlines()) <= 65
 
 
-@pytest.mark.parametrize("line", SHOWN)
+@pytest.mark.real
+def test_the_demo_without_a_git_repository(tmp_path: Path) -> None:
+    printed = demo(GIT_DIR=str(tmp_path))
+    assert shows("…needs a git repository…unknown parameter 'cidr_netmsk'…", printed), printed
+
+
+@pytest.mark.parametrize("line", [CHECK, *QUESTIONS])
 def test_without_pacemaker(line: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(simulate, "PROGRAM_FOLDERS", ())
     done = hadoctor(*line.split()[1:], cwd=ROOT / "fixtures" / "demo")
     assert done.returncode in (0, 1), done.stderr
-    assert shows(answers(scheduler=False)[line], done.stdout), done.stdout
+    assert shows((SHOWN | WITHOUT_SCHEDULER)[line], done.stdout), done.stdout

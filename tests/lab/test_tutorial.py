@@ -11,6 +11,9 @@ from pathlib import Path
 
 import pytest
 
+from tests.docs.pages import shows
+from tests.docs.readme import REPAIR_COMMAND, REPAIR_OUTPUT
+
 from . import mishaps
 from .cluster import Cluster
 from .faults import CONF, KEY
@@ -76,7 +79,7 @@ def assert_works(repaired: Observed) -> None:
 @pytest.mark.real
 def test_the_tutorial_works_after_one_plain_fix(lab: Lab) -> None:
     with tutorial_cluster(lab) as cluster:
-        repaired = observe(cluster, cluster["n1"], "diagnose", "--fix", policy=always_yes)
+        repaired = observe(cluster, cluster["n1"], *REPAIR_COMMAND.split()[1:], policy=always_yes)
         assert_works(repaired)
         assert harm_on_a_terminal(repaired) == []
         session = repaired.session
@@ -84,6 +87,7 @@ def test_the_tutorial_works_after_one_plain_fix(lab: Lab) -> None:
         assert 1 <= len(session.questions) <= 4
         assert "sample" in " ".join(session.lines[: session.questions[0].line])
         assert re.search("cluster (now )?works", session.lines[-1])
+        assert shows(REPAIR_OUTPUT, session.screen), f"the README differs from:\n{session}"
 
 
 @pytest.mark.lab
