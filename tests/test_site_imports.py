@@ -88,9 +88,9 @@ def test_the_manual_lists_present_names(module, name, listed):
         assert listed <= members(value) - old
 
 
-@pytest.mark.parametrize("page", ["docs/site-rules.md", "CONTRIBUTING.md"])
+@pytest.mark.parametrize("page", ["docs/site-rules.md", "docs/extending.md"])
 def test_the_sample_rule_uses_only_listed_names(page):
-    """The manual sends the author of a site rule to the sample in CONTRIBUTING.md."""
+    """The manual sends the author of a site rule to the sample in docs/extending.md."""
     samples = re.findall(r"(?s)````python\n(.*?)````", (ROOT / page).read_text())
     nodes = [node for sample in samples for node in ast.walk(ast.parse(sample))]
     rows = promised_rows()
