@@ -12,6 +12,7 @@ INPUTS = {
     "paste": "pasted/lab-loopback",
     "logs": "incidents/power-loss",
     "why": "why",
+    "demo": "demo",
 }
 """Folders of fixtures/, by the names of their copies."""
 CLUSTER = (
@@ -28,8 +29,13 @@ class Question(NamedTuple):
 
 QUESTIONS = (
     Question("--version", 0, f"hadoctor {__version__}\n"),
+    Question("--help", 0, "Undo a repair."),
+    Question("undo --help", 0, "--list"),
+    Question("drill --help", 0, "--allow-down"),
     Question("check --format brief tutorial", 1, " TOT001 "),
     Question("diagnose paste/paste.txt", 1, "probable cause:\nerror RUN294 "),
+    Question("diagnose demo/facts", 1, "probable cause:\nerror FW001 "),
+    Question("convert --to pcs demo/cluster.crm", 0, "resource create nginx-ip "),
     Question("history logs", 1, "node1 was fenced because it stopped responding"),
     Question("why web why/ban-and-standby.xml", 1, "resource clear web\n  → 'web' runs on alpha"),
     Question("plan standby.sh --against why/ban-and-standby.xml", 1, "stop     fence  on alpha"),

@@ -130,7 +130,7 @@ def test_the_zip_answers_like_the_checkout_without_a_writable_disk(arguments, di
     assert (0, zipped) == (expected.returncode, expected.stdout)
 
 
-def test_the_zip_answers_the_five_questions(dist, tmp_path):
+def test_the_zip_answers_the_questions(dist, tmp_path):
     isolated(script(f"{sys.executable} -I -S {dist}/hadoctor.pyz", tmp_path), tmp_path)
     assert_answered(tmp_path)
 
