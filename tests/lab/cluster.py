@@ -158,7 +158,15 @@ class Cluster:
 
     def sound(self) -> list[str]:
         """Its problems; empty if it is healthy, see `soundness`."""
-        return soundness.problems(self.plan, self.nodes) or services.problems(self)
+        plan = self._plan_of_members()
+        return soundness.problems(plan, self.nodes[: plan.nodes]) or services.problems(self)
+
+    def _plan_of_members(self) -> Plan:
+        """A spare node is a member once the corosync.conf of the first node names it."""
+        first, last = self.nodes[0], self.nodes[-1]
+        if self.plan.spare and last.name not in first.read("/etc/corosync/corosync.conf").split():
+            return self.plan.without_spare
+        return self.plan
 
     def wait_sound(self, limit: float = 60) -> None:
         """Wait until it is healthy; raise an error after `limit` seconds."""
@@ -168,7 +176,8 @@ class Cluster:
             if time.monotonic() > deadline:
                 raise LabError(f"not sound after {limit} s: {'; '.join(problems)}\n{self.logs()}")
             time.sleep(next(pauses))
-            while time.monotonic() < deadline and not soundness.promising(self.plan, self.nodes[0]):
+            plan = self._plan_of_members()
+            while time.monotonic() < deadline and not soundness.promising(plan, self.nodes[0]):
                 time.sleep(next(pauses))
 
     def logs(self, lines: int = 15) -> str:

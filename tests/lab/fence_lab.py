@@ -7,9 +7,12 @@ name=value on standard input. Its interface is that of all fence agents ("FenceA
 
 from __future__ import annotations
 
+import os
 import sys
 
 CONTROL = "/run/lab/control"
+DEAD = "/etc/fence_lab.dead"
+"""While a node has this file, the power switch does not answer that node."""
 LIMIT = 20.0
 METADATA = """<?xml version="1.0" ?>
 <resource-agent name="fence_lab" shortdesc="Power of the nodes of a test lab">
@@ -52,6 +55,9 @@ def main() -> int:
     if action == "metadata":
         sys.stdout.write(METADATA)
         return 0
+    if os.path.exists(DEAD):
+        sys.stderr.write("fence_lab: Unable to connect/login to fencing device\n")
+        return 1
     if action in ("monitor", "list"):
         answer = ask({"action": "state"})
         if action == "list":
