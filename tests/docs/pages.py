@@ -16,6 +16,9 @@ from markdown_it.token import Token
 ROOT = Path(__file__).parents[2]
 PAGES = ("README.md", *sorted(f"docs/{one.name}" for one in (ROOT / "docs").glob("*.md")))
 MARK = "# needs a cluster"
+RECIPE_PAGES = ("docs/monitoring.md", "docs/nodes.md", "docs/on-call.md")
+STEP = re.compile(r"# on (?P<node>every node|n\d)(?:, with (?P<shell>crm|pcs))?\n")
+"""The first line of a block that is a step of a recipe."""
 
 _COMMENT = re.compile(r"<!-- (run|file|output of): (.*?) -->")
 _HADOCTOR = re.compile(r"(sudo )?(\./)?hadoctor(\.pyz)? ")
@@ -38,7 +41,7 @@ class Command(NamedTuple):
 
 
 class Block(NamedTuple):
-    """`kind`: sh, transcript, hidden (from a comment) or inline."""
+    """`kind`: sh, step (of a recipe), transcript, hidden (from a comment) or inline."""
 
     page: str
     line: int
@@ -105,6 +108,8 @@ def _of_fence(place: Block, fence: Token, said: dict[str, str]) -> Iterator[Bloc
     else:
         typed = _STATEMENT.finditer(text if fence.info in ("sh", "bash", "shell") else "")
         kind, commands = "sh", [one for one in map(_command, typed) if one.text]
+        if place.page in RECIPE_PAGES and STEP.match(text):
+            kind = "step"
     if "output of" in said:
         shown = "".join(one.shown for one in commands) if commands else text
         yield place._replace(commands=(Command(said["output of"], shown=shown),))

@@ -18,7 +18,7 @@ def runnable(page: str) -> list[Block]:
         if block.kind == "inline":
             lines = (filled(one.text) for one in typed)
             typed = (Command(line) for line in lines if not is_incomplete(line))
-        if commands := tuple(typed):
+        if block.kind != "step" and (commands := tuple(typed)):
             found.append(block._replace(commands=commands))
     return found
 

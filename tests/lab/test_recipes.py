@@ -1,0 +1,270 @@
+"""The recipes of the manual, typed step by step. The cluster and its clients judge the result.
+
+What a recipe only describes, such as an edit, is done here by hand.
+"""
+
+from __future__ import annotations
+
+import re
+import textwrap
+from collections.abc import Iterator
+from itertools import pairwise
+
+import pytest
+
+from tests.docs.pages import STEP, blocks, text_of, tokens
+
+from . import executed
+from .by_hand import install
+from .client import Client
+from .cluster import Cluster
+from .fence_lab import DEAD
+from .fixtures import lab
+from .judge import NOTICEABLE
+from .lab import Lab
+from .node import Node
+from .polling import until
+from .services import NGINX, options
+from .test_first_cluster import as_debian_installs_it
+
+__all__ = ["lab"]
+pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
+LIMIT = 180.0
+CONF = "/etc/corosync/corosync.conf"
+METRICS = "/var/lib/prometheus/node-exporter/hadoctor.prom"
+IN_THE_LAB = {
+    r"10\.0\.0\.": "10.10.0.",
+    "fence_ipmilan": "fence_lab",
+    r" ip=10\.9\S+ username=\S+ password_script=\S+": "",
+    r"ip --parameter-value 10\.9\S+": "pcmk_reboot_timeout --parameter-value 70s",
+}
+"""The lab has other addresses, and a fence agent without parameters of its own."""
+
+
+def for_the_lab(text: str) -> str:
+    for pattern, replacement in IN_THE_LAB.items():
+        text = re.sub(pattern, replacement, text)
+    return text
+
+
+class Recipe:
+    """The numbered steps below a heading."""
+
+    def __init__(self, cluster: Cluster, page: str, heading: str, shell: str = "crm") -> None:
+        self.cluster, self.page, self.shell = cluster, f"docs/{page}", shell
+        parsed = tokens(self.page)
+        start = next(
+            index
+            for index, (opening, title) in enumerate(pairwise(parsed))
+            if opening.type == "heading_open" and title.content == heading
+        )
+        self.fences: dict[int, list] = {}
+        for token in parsed[start + 1 :]:
+            if token.type == "heading_open":
+                break
+            if token.type == "list_item_open" and token.info:
+                step = self.fences[int(token.info)] = []
+            elif token.type == "fence":
+                step.append(token)
+
+    def type(self, *numbers: int, may_find: bool = False) -> str:
+        """Types these steps, or all, and returns what they print. Each command must succeed."""
+        printed = ""
+        for number in numbers or self.fences:
+            for node, line in self._commands(number):
+                ran = node.run("bash", "-o", "pipefail", "-c", line, timeout=LIMIT)
+                print(f"{number}. {node.name}$ {line}\n{ran.out}{ran.err}", flush=True)
+                assert ran.code in ((0, 1) if may_find else (0,)), f"{line}: {ran}"
+                printed += ran.out
+        return printed
+
+    def _commands(self, number: int) -> Iterator[tuple[Node, str]]:
+        by_line = {block.line: block for block in blocks(self.page) if block.kind == "step"}
+        for fence in self.fences[number]:
+            place = STEP.match(fence.content)
+            if place and place["shell"] in (None, self.shell):
+                for node in self.cluster.nodes:
+                    if place["node"] in (node.name, "every node"):
+                        for command in by_line[fence.map[0] + 1].commands:
+                            yield node, for_the_lab(command.text)
+
+    def shows(self, phrase: str, printed: str) -> bool:
+        """Whether the output has a phrase that the page quotes."""
+        assert phrase in text_of(self.page)
+        return phrase in " ".join(printed.split())
+
+
+def install_package(node: Node) -> None:
+    install(node)
+    node.run("mv", "/usr/local/bin/hadoctor", "/usr/bin/hadoctor", check=True)
+
+
+def status(node: Node) -> str:
+    return node.run("crm_mon", "-1").out
+
+
+def wait_for(text: str, node: Node) -> None:
+    assert text in until(lambda: status(node), lambda out: text in out, LIMIT)
+
+
+@pytest.fixture
+def pair(lab: Lab) -> Cluster:
+    cluster = lab.shared(**options(NGINX))
+    for node in cluster.nodes:
+        install_package(node)
+    return cluster
+
+
+def test_monitoring(pair: Cluster) -> None:
+    first = pair["n1"]
+    folders = "/var/lib/prometheus/node-exporter /etc/nagios/nrpe.d /etc/cron.d"
+    for node in pair.nodes:
+        node.sh(f"useradd --system nagios && mkdir -p {folders}", check=True)
+
+    def metrics_from_cron() -> str:
+        *_, user, command = first.read("/etc/cron.d/hadoctor").split(maxsplit=6)
+        assert user == "root"
+        first.run("rm", METRICS, check=True)
+        as_cron = ("env", "-i", "PATH=/usr/bin:/bin", "HOME=/root", "sh", "-c", command)
+        ran = first.run(*as_cron, timeout=LIMIT)
+        assert ran.out + ran.err == "", "cron would send a mail"
+        return first.run("runuser", "-u", "nobody", "cat", METRICS, check=True).out
+
+    def state_from_the_agent() -> int:
+        command = first.read("/etc/nagios/nrpe.d/hadoctor.cfg").partition("=")[2]
+        return first.run("runuser", "-u", "nagios", "--", "sh", "-c", command, timeout=LIMIT).code
+
+    healthy = 'hadoctor_health{status="healthy"} 1'
+    prometheus = Recipe(pair, "monitoring.md", "Prometheus")
+    assert prometheus.shows(healthy, prometheus.type())
+    assert healthy in metrics_from_cron()
+    nagios = Recipe(pair, "monitoring.md", "Nagios and Icinga")
+    assert nagios.shows("HADOCTOR OK", nagios.type())
+    assert state_from_the_agent() == 0
+    repair = "sudo -u nagios sudo -n /usr/bin/hadoctor diagnose --fix"
+    assert "password is required" in first.sh(repair).err
+
+    pair["n2"].power("off")
+    wait_for("OFFLINE: [ n2 ]", first)
+    # The fencing has switched it on again.
+    pair["n2"].power("off")
+    assert 'hadoctor_node_missing{node="n2"} 1' in metrics_from_cron()
+    assert state_from_the_agent() == 2
+    pair["n2"].power("on")
+    pair["n2"].wait_booted()
+    pair.wait_sound(LIMIT)
+
+
+def test_a_dead_fence_device(pair: Cluster) -> None:
+    lost, survivor = pair.nodes
+    if NGINX.active(pair) is survivor:
+        NGINX.fail_over(pair)
+    survivor.run("touch", DEAD, check=True)
+    lost.power("off")
+    wait_for("Failed Fencing Actions", survivor)
+    assert not NGINX.answers(pair)
+
+    recipe = Recipe(pair, "on-call.md", "If fencing has failed")
+    assert recipe.shows("UNCLEAN (offline)", status(survivor))
+    for report in (recipe.type(1, may_find=True), survivor.hadoctor("why", "nginx").out):
+        assert recipe.shows("this blocks everything", report)
+        assert recipe.shows("stonith_admin --confirm n1", report)
+    assert not NGINX.answers(pair)
+    assert recipe.type(4) == ""
+    assert until(lambda: NGINX.answers(pair), bool, LIMIT)
+    assert re.search(r"services: .* on n2", recipe.type(5, may_find=True))
+
+    afterwards = Recipe(pair, "on-call.md", "Afterwards")
+    survivor.run("rm", DEAD, check=True)
+    assert afterwards.shows("works", afterwards.type(1, 2))
+    lost.power("on")
+    assert afterwards.shows("ready", afterwards.type(4, 5))
+    assert pair.sound() == []
+    assert "Failed" not in status(survivor)
+
+
+def admit_only_members(node: Node) -> None:
+    node.sh(
+        "ufw delete allow 5404:5405/udp && for ip in 10.10.0.1 10.10.0.2;"
+        " do ufw allow from $ip to any port 5405 proto udp; done",
+        timeout=LIMIT,
+        check=True,
+    )
+
+
+def prepare(cluster: Cluster) -> None:
+    new = cluster["n3"]
+    as_debian_installs_it(new)
+    new.sh("systemctl disable --now apache2 && rm -r /var/www/html", timeout=LIMIT, check=True)
+    recipe = Recipe(cluster, "nodes.md", "Prepare the machine")
+    recipe.type(1, may_find=True)
+    recipe.type(3, 4)
+    hosts = "".join(f"{node.address()} {node.name}\n" for node in cluster.nodes)
+    for node in cluster.nodes:
+        node.write("/etc/hosts", f"127.0.0.1 localhost\n{hosts}")
+    recipe.type(5, 6, 7, 8)
+
+
+def add(cluster: Cluster, shell: str) -> None:
+    first = cluster["n1"]
+    recipe = Recipe(cluster, "nodes.md", "Add it to the cluster", shell)
+    recipe.type(1)
+    entry = textwrap.indent(for_the_lab(recipe.fences[2][0].content), "    ")
+    conf = first.read("/root/new.conf").replace("    two_node: 1\n", "")
+    first.write("/root/new.conf", conf.replace("}\n\nquorum", f"{entry}}}\n\nquorum"))
+    assert recipe.shows("A reload applies the change.", recipe.type(3))
+    recipe.type(4, 5, 6, 7)
+    wait_for("Online: [ n1 n2 n3 ]", first)
+    assert recipe.shows("Online: [ n1 n2 n3 ]", recipe.type(8))
+    recipe.type(9, 10, 11)
+
+
+def replace(cluster: Cluster) -> None:
+    recipe = Recipe(cluster, "nodes.md", "Replace a node")
+    recipe.type(1, 2, 3, 4)
+    wait_for("Node n3: standby", cluster["n1"])
+    assert recipe.shows("Node n3: standby", recipe.type(5, 6))
+
+
+def check_the_new_node(cluster: Cluster) -> None:
+    recipe = Recipe(cluster, "nodes.md", "Test the new node")
+    assert recipe.shows("ready", recipe.type(1))
+    assert cluster.sound() == []
+    recipe.type(2, may_find=True)
+    boot = cluster["n3"].pid
+    recipe.type(3, 4, 5)
+    assert cluster["n3"].pid not in (boot, None)
+    assert cluster.sound() == []
+
+
+@pytest.mark.parametrize("shell", ["crm", "pcs"])
+def test_add_and_replace_a_node(lab: Lab, shell: str) -> None:
+    lab.close()
+    layout = options(NGINX) | {"nodes": 3, "spare": True, "links": 1, "firewall": "ufw"}
+    with lab.cluster(**layout) as cluster:
+        first, second, new = cluster.nodes
+        for node in cluster.nodes:
+            install_package(node)
+            admit_only_members(node)
+        logs = executed.logs(cluster)
+        with Client(cluster) as client:
+            prepare(cluster)
+            add(cluster, shell)
+            check_the_new_node(cluster)
+            # The steps of a replacement are the same for both shells.
+            if shell == "crm":
+                wipe = "systemctl stop pacemaker corosync; rm -r /etc/corosync/* /var/lib/*/cib/*"
+                new.sh(wipe, timeout=LIMIT, check=True)
+                prepare(cluster)
+                replace(cluster)
+                check_the_new_node(cluster)
+        actions = executed.actions_between(logs, executed.logs(cluster))
+        assert [action for action in actions if action.subject.startswith("nginx")] == []
+        assert client.rebooted == ["n3"]
+        assert client.without_page < NOTICEABLE
+
+        for old in (first, second):
+            old.run("crm_standby", "--node", old.name, "--update", "on", check=True)
+        first.run("crm_resource", "--wait", timeout=LIMIT, check=True)
+        assert NGINX.active(cluster) is new
+        assert until(lambda: NGINX.answers(cluster), bool)
