@@ -301,4 +301,8 @@ _LATER_CHANGES = (
     "config_version. Copy the new corosync.conf to /etc/corosync on all nodes, and run",
     "`corosync-cfgtool -R` on one of them. To change resources, load the new cluster.crm. Resources that are",
     "no longer in it stay in the cluster until you delete them.",
+    "",
+    "A new node needs more: the firewalls of all nodes must admit it, and it needs the key, a fence device",
+    "and the services' files. The services must be stopped and disabled there before it joins. Follow",
+    '"Add or replace a node" in hadoctor\'s manual (docs/nodes.md), and add the node to cluster.toml too.',
 )

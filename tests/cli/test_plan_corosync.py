@@ -116,3 +116,16 @@ def test_a_pcs_command_that_only_removes_a_node(plan):
     code, part = plan(conf(), "pcs cluster node remove n3\n", name="change.sh")
     assert [step["action"] for step in part["steps"]] == ["stop", "copy", "reload"]
     assert code == 1
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "reminders"),
+    [(conf(**PAIR), conf(), 1), (conf(), conf(**PAIR), 0), (conf(), conf(links=2), 0)],
+    ids=["added", "removed", "only a link"],
+)
+def test_a_new_node_needs_more_than_corosync(plan, old, new, reminders):
+    _, part = plan(old, new)
+    texts = [note["text"] for note in part["notes"] if note["kind"] == "new-node"]
+    assert len(texts) == reminders
+    for text in texts:
+        assert all(words in text for words in ("n3", "firewalls", "disable", "fence device"))

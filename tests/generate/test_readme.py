@@ -65,3 +65,9 @@ def test_the_settings_that_a_platform_needs_on_the_nodes(platform: str) -> None:
     readme = steps(description("s4hana", platform))
     assert ("net.ipv4.tcp_timestamps = 0" in readme) == (platform == "azure")
     assert ("/etc/default/instance_configs.cfg" in readme) == (platform == "gcp")
+
+
+def test_later_changes_say_what_a_new_node_needs() -> None:
+    later = steps(GOOD).partition("## Later changes")[2]
+    needs = ("firewalls of all nodes", "fence device", "disabled", "docs/nodes.md")
+    assert [words for words in needs if words not in later] == []

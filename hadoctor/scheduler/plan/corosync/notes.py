@@ -16,12 +16,20 @@ def plan_notes(
     before: ClusterBeforeChange, new: Corosync, plan: CorosyncPlan, *, proxmox: bool
 ) -> Iterator[CorosyncNote]:
     yield from _config_version_notes(before.file, new, plan, proxmox)
+    new_by_old = match_nodes(before.file, new)
+    added = [node.label for node in new.nodes if node not in new_by_old.values()]
+    if added and new_by_old:
+        text = (
+            "These steps cover only corosync. Before them, admit {0} in the firewalls of all nodes,"
+            " and stop and disable the cluster's services on {0}. Also provide their files, and a"
+            " fence device. The manual has all steps: docs/nodes.md"
+        )
+        yield CorosyncNote("new-node", text, tuple(added))
     if before.stopped:
         yield CorosyncNote(
             "stopped", "Corosync is not running. It uses the new file when it starts."
         )
         return
-    new_by_old = match_nodes(before.file, new)
     if absent := [after.label for node, after in new_by_old.items() if node not in before.members]:
         text = "Not in the cluster now: {}. Copy the file before corosync starts there."
         yield CorosyncNote("absent", text, tuple(absent))
