@@ -19,6 +19,7 @@ from hadoctor.engine.rule_page import parse_page
 from hadoctor.model.options import OPTIONS as COROSYNC
 from hadoctor.model.pacemaker.options import OPTIONS as PACEMAKER
 from hadoctor.report import explain
+from hadoctor.report.rule_page import readable_page
 
 ASSETS = Path(__file__).parent / "site"
 MARKDOWN = MarkdownIt("commonmark", {"html": False}).enable("table")
@@ -67,7 +68,7 @@ def _rules() -> Iterator[Page]:
         yield _rule(
             file.family,
             file.code,
-            rule.page,
+            readable_page(rule),
             severity,
             f"<p>Reports: {rule.reports.value}. Since hadoctor {rule.since}.</p>",
         )

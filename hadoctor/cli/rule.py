@@ -14,6 +14,7 @@ from hadoctor.cli.completion import complete_codes
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import DEFAULT_PATHS, ConfigFile
 from hadoctor.engine.config import Config, ConfigError, discover, load
+from hadoctor.engine.registry import SiteRule
 from hadoctor.engine.site_rules import load_rule_folders, load_site_rules
 from hadoctor.engine.site_trust import trust, trust_list_path, why_unsafe
 from hadoctor.facts.subject import Input
@@ -41,9 +42,8 @@ def rule(
     all_: Annotated[bool, typer.Option("--all", help="List all rules.")] = False,
 ) -> None:
     from hadoctor.cli.exit import warn_ineffective
-    from hadoctor.engine.registry import all_rules, find_group, find_rule
-    from hadoctor.phrase import did_you_mean
-    from hadoctor.spelling import suggest
+    from hadoctor.engine.registry import RuleSelection, all_rules, find_group, find_rule
+    from hadoctor.report.rule_page import readable_page
 
     warn_ineffective({"CODE with --all": all_ and code is not None})
     if code == "test":
@@ -53,7 +53,7 @@ def rule(
     if path is not None:
         fail(f"rule takes one code, not also {path!r}", Exit.USAGE)
     if all_ or code is None:
-        _print_rules((*all_rules(), *site_rules(config)))
+        _print_rules((*all_rules(), *(loaded.rule for loaded in site_rules(config))))
         return
     # `find_group` returns a pair: the group of rules, and its members.
     built_in, group = find_rule(code), find_group(code)
@@ -64,18 +64,31 @@ def rule(
             print(f"{member.code}  {member.name}")
         return
     if built_in is None:
-        for site_rule in site_rules(config):
+        for loaded in site_rules(config):
+            site_rule = loaded.rule
             if code.upper() == site_rule.code or code.lower() == site_rule.name:
-                _print_page(site_rule.page)
+                _print_page(readable_page(site_rule, RuleSelection((), site=[loaded])))
                 print(f"\nreports: {site_rule.reports.value}")
                 print(f"severity: {site_rule.severity.word}, a site rule")
                 return
-        names = [text for known in all_rules() for text in (known.code, known.name)]
-        near = suggest(code.upper(), names) or suggest(code.lower(), names)
-        fail(f"unknown rule {code!r}{did_you_mean(near)}", Exit.USAGE)
-    _print_page(built_in.page)
+        _fail_unknown(code)
+    _print_page(readable_page(built_in))
     print(f"\nreports: {built_in.reports.value}")
     print(f"severity: {built_in.severity.word}, since hadoctor {built_in.since}")
+
+
+def _fail_unknown(word: str) -> NoReturn:
+    from hadoctor.command import sh
+    from hadoctor.engine.registry import all_rules
+    from hadoctor.phrase import did_you_mean
+    from hadoctor.report.explain import explain_text
+    from hadoctor.spelling import suggest
+
+    if explain_text(word):
+        fail(f"{word!r} is not a rule; run: " + sh("hadoctor explain {}", word), Exit.USAGE)
+    names = [text for known in all_rules() for text in (known.code, known.name)]
+    near = suggest(word.upper(), names) or suggest(word.lower(), names)
+    fail(f"unknown rule {word!r}{did_you_mean(near)}", Exit.USAGE)
 
 
 def _print_rules(rules: Sequence[Rule]) -> None:
@@ -114,7 +127,7 @@ def _print_page(page: str) -> None:
     Console().print(Markdown(re.sub(r"(?m)^```\w+.*$", "```text", page.strip())))
 
 
-def site_rules(settings: str | None) -> list[Rule]:
+def site_rules(settings: str | None) -> list[SiteRule]:
     """Returns the site rules. Errors are only printed: broken settings must not keep anybody from reading
     the built-in rules."""
     try:
@@ -129,7 +142,7 @@ def site_rules(settings: str | None) -> list[Rule]:
         if isinstance(loaded, Input):
             say(f"{loaded.path}: {loaded.error}")
         else:
-            rules.append(loaded.rule)
+            rules.append(loaded)
     return rules
 
 

@@ -7,7 +7,7 @@
 * `bundles`, `comparison`, `planned_work`, `uncounted`, `upgrade` and `verdict` add the sections of these
   names, and `summary` ends the report.
 * `repairs`, `rollout`, `distribution`, `jobs` and `job_result` show repairs.
-* `drill`, `explain`, `forecast`, `history` and `why` show the results of other commands.
+* `drill`, `explain`, `forecast`, `history`, `rule_page` and `why` show the results of other commands.
 * `fold` combines findings, and `entry`, `short_entry`, `listing` and `frame` format them. `gaps` says
   what was not checked, and `health` puts the verdict on health into words.
 * `text`, `terminal`, `wrap` and `color` prepare lines for a terminal."""

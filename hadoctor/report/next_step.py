@@ -49,5 +49,5 @@ def with_next_step(
     elif remedy:
         title = f"{remedy.title}: {FIX_COMMAND}"
     else:
-        title = fix.title if fix else f"see the corrected example: hadoctor rule {reported.code}"
+        title = fix.title if fix else f"read more: hadoctor rule {reported.code}"
     return reported._replace(finding=reported.finding._replace(fix=guided(title)))

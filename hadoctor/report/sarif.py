@@ -12,6 +12,7 @@ from hadoctor.engine.fingerprint import fingerprint
 from hadoctor.engine.rule_page import parse_page
 from hadoctor.finding import Severity
 from hadoctor.report.gaps import gaps, unchecked_by_node
+from hadoctor.report.rule_page import readable_page
 from hadoctor.report.rule_urls import page_url
 from hadoctor.report.uncounted import uncounted_message
 from hadoctor.source import Span
@@ -70,12 +71,12 @@ def _rule(code: str) -> dict[str, Any]:
     rule = rule_of(code)
     if rule is None:
         return {"id": code}
-    page = parse_page(rule.page)
+    page, text = parse_page(rule.page), readable_page(rule)
     return {
         "id": code,
         "name": rule.name,
         "shortDescription": {"text": " ".join(page.introduction.split())},
-        "help": {"text": rule.page.strip(), "markdown": rule.page.strip()},
+        "help": {"text": text, "markdown": text},
         **({"helpUri": url} if (url := page_url(code)) else {}),
         "defaultConfiguration": {"level": SARIF_LEVELS[rule.severity]},
     }

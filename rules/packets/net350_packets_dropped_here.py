@@ -21,7 +21,8 @@ Never.
 {
   "RunningMap": {"keys": {"runtime.members.2.status": "left"}},
   "Traffic": {"followed": true, "capture": {"seconds": 2.0,
-    "flows": [{"source": "10.0.0.2", "source_port": 5405, "target": "10.0.0.1", "port": 5405, "packets": 3}]}}
+    "flows": [{"source": "10.0.0.2", "source_port": 5405, "target": "10.0.0.1", "port": 5405, "packets": 3,
+               "interface": "eth0"}]}}
 }
 ```
 
@@ -31,7 +32,8 @@ Never.
 {
   "RunningMap": {"keys": {"runtime.members.2.status": "left"}},
   "Traffic": {"followed": true, "capture": {"seconds": 2.0,
-    "flows": [{"source": "10.0.0.2", "source_port": 5405, "target": "10.0.0.1", "port": 5405, "packets": 3}],
+    "flows": [{"source": "10.0.0.2", "source_port": 5405, "target": "10.0.0.1", "port": 5405, "packets": 3,
+               "interface": "eth0"}],
     "passed": [{"source": "10.0.0.2", "port": 5405, "packets": 3}]}}
 }
 ```

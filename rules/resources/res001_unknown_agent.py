@@ -25,10 +25,7 @@ primitive vip ocf:heartbeat:IPAddr2 params ip=10.0.0.9
 ## Good
 
 ```crm
-primitive vip ocf:heartbeat:IPAddr2 params ip=10.0.0.9
-```
-```facts
-{"InstalledAgents": {"ocf": ["heartbeat:IPAddr2"]}}
+primitive vip ocf:heartbeat:IPaddr2 params ip=10.0.0.9
 ```
 
 ## Sources

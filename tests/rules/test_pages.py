@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -10,6 +11,7 @@ from hadoctor.engine.registry import all_rules
 from hadoctor.engine.rule_page import SECTIONS, parse_page
 from hadoctor.facts import NODE_FACTS_PREFIX
 from hadoctor.finding import FindingKind, Severity
+from hadoctor.report.rule_page import readable_page
 from hadoctor.rule import Rule, When
 from tests.examples import check, codes
 from tests.rules.cases import HERE, examples, parse_examples
@@ -33,6 +35,22 @@ def test_page_is_complete(rule: Rule) -> None:
     assert tuple(page.sections) == SECTIONS
     assert all(page.sections.values())
     assert all(parse_examples(page.sections[heading]) for heading in ("Bad", "Good"))
+
+
+@RULES
+def test_people_see_a_finding_instead_of_facts(rule: Rule) -> None:
+    page = readable_page(rule)
+    assert not re.search(r'```(facts|peers)|"[A-Z]\w+": [{[]|/tmp/tmp|n\d\.json', page)
+    sections = parse_page(page).sections
+    example = sections.get("Bad") or sections["Example"]
+    assert ("Bad" in sections) == ("Good" in sections)
+    assert sections.get("Good") != example.partition("\n\nhadoctor reports:")[0]
+    if re.search("```(facts|peers)", rule.page):
+        assert f" {rule.code} " in example.partition("hadoctor reports:")[2]
+        # An example that leaves out a field gives a finding with a gap.
+        assert not re.search(r"seen: :| , |''", example.partition("hadoctor reports:")[2])
+    else:
+        assert tuple(sections) == SECTIONS
 
 
 def test_pages_show_one_bad_and_one_good_example() -> None:

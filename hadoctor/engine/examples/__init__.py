@@ -44,7 +44,7 @@ FILE_NAMES = {
     "pcs": "example.pcs",
 }
 """The languages of examples, and the names of their files."""
-_FENCE = re.compile(r"^```(\w+)([^\n]*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+FENCE = re.compile(r"^```(\w+)([^\n]*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 _SECTION = re.compile(r"^(\w+) \{\n.*?^\}\n", re.MULTILINE | re.DOTALL)
 
 
@@ -81,7 +81,7 @@ def parse_examples(text: str, known: Mapping[str, Example] | None = None) -> lis
     parsed: list[Example] = []
     # A second `facts` block begins a new example.
     last_has_facts, end = False, 0
-    for match in _FENCE.finditer(text):
+    for match in FENCE.finditer(text):
         language, info, body = match.groups()
         words = [word for word in info.split() if "=" not in word]
         begins_example = not parsed or text[end : match.start()].strip() != ""

@@ -14,13 +14,15 @@ If something else delays the start of corosync.
 ## Bad
 
 ```facts
-{"Services": {"services": [{"name": "corosync", "enabled": true, "after": ["network.target"]}]}}
+{"Services": {"services": [{"name": "corosync", "enabled": true,
+  "origin": "systemctl show corosync", "after": ["network.target"]}]}}
 ```
 
 ## Good
 
 ```facts
-{"Services": {"services": [{"name": "corosync", "enabled": true, "after": ["network-online.target"]}]}}
+{"Services": {"services": [{"name": "corosync", "enabled": true,
+  "origin": "systemctl show corosync", "after": ["network-online.target"]}]}}
 ```
 
 ## Sources

@@ -15,7 +15,7 @@ Never.
 
 ```facts
 {"Services": {"services": [
-  {"name": "corosync", "active": "active", "refused": true,
+  {"name": "corosync", "origin": "systemctl show corosync", "active": "active", "refused": true,
    "drop_ins": ["/etc/systemd/system/corosync.service.d/options.conf"]}
 ]}}
 ```
@@ -24,7 +24,7 @@ Never.
 
 ```facts
 {"Services": {"services": [
-  {"name": "corosync", "active": "active", "refused": false,
+  {"name": "corosync", "origin": "systemctl show corosync", "active": "active", "refused": false,
    "drop_ins": ["/etc/systemd/system/corosync.service.d/options.conf"]}
 ]}}
 ```

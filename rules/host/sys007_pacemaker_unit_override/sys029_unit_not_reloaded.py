@@ -15,7 +15,8 @@ Never: `systemctl daemon-reload` doesn't restart anything.
 
 ```facts
 {"Services": {"services": [
-  {"name": "corosync", "stale": true, "path": "/lib/systemd/system/corosync.service"}
+  {"name": "corosync", "stale": true, "path": "/lib/systemd/system/corosync.service",
+   "drop_ins": ["/etc/systemd/system/corosync.service.d/options.conf"]}
 ]}}
 ```
 
@@ -23,7 +24,8 @@ Never: `systemctl daemon-reload` doesn't restart anything.
 
 ```facts
 {"Services": {"services": [
-  {"name": "corosync", "stale": false, "path": "/lib/systemd/system/corosync.service"}
+  {"name": "corosync", "stale": false, "path": "/lib/systemd/system/corosync.service",
+   "drop_ins": ["/etc/systemd/system/corosync.service.d/options.conf"]}
 ]}}
 ```
 
