@@ -29,6 +29,11 @@ def explain(
 
     page = explain_text(word)
     if not page:
+        from hadoctor.command import sh
+        from hadoctor.engine.registry import find_group, find_rule
+
+        if find_rule(word) or find_group(word):
+            fail(f"{word!r} is a rule; run: " + sh("hadoctor rule {}", word), Exit.USAGE)
         fail(f"unknown option or agent {word!r}{did_you_mean(suggest_word(word))}", Exit.USAGE)
     write_terminal(map(_with_hanging_indent, page.splitlines()), sys.stdout)
 
