@@ -6,10 +6,12 @@
   table of nodes.
 * `bundles`, `comparison`, `planned_work`, `uncounted`, `upgrade` and `verdict` add the sections of these
   names, and `summary` ends the report.
-* `repairs`, `rollout`, `distribution`, `jobs` and `job_result` show repairs.
+* `repairs`, `rollout`, `distribution`, `jobs`, `job_result` and `short_plan` show repairs.
 * `drill`, `explain`, `forecast`, `history`, `rule_page` and `why` show the results of other commands.
 * `fold` combines findings, and `entry`, `short_entry`, `listing` and `frame` format them. `gaps` says
   what was not checked, and `health` puts the verdict on health into words.
+* `cluster_state` describes a cluster in a few words, `node_messages` names the nodes of a finding,
+  `older_releases` marks the findings about files for old releases, and `rule_urls` finds a rule's page.
 * `text`, `terminal`, `wrap` and `color` prepare lines for a terminal."""
 
 from __future__ import annotations
