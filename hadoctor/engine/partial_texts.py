@@ -38,6 +38,7 @@ _CONFIGURES = (
 )
 """A sign that a text changes the configuration, and does not merely operate the cluster."""
 _DELETION = r"\b(?:configure|resource|stonith|constraint(?: \w+)?) (?:delete|remove|erase)\b"
+_WORD = r"[^\W_]+"
 _END_OF_BRANCH = r"(?m);;|^[ \t-]*(?:else|elif|fi|hosts:)(?!\S)"
 
 
@@ -94,7 +95,7 @@ class PartialTexts:
     def _is_defined_nowhere(
         self, name: UndefinedName, subject: Subject, *, is_example: bool
     ) -> bool:
-        if not is_example and _is_whole(subject) and not self._additions_to(subject):
+        if not is_example and _is_whole(subject) and not self._has_additions(subject):
             return True
         # pcs makes up the name of a clone from that of its resource.
         stem = re.sub(r"-(?:clone|master)$", "", name.text)
@@ -103,7 +104,7 @@ class PartialTexts:
         )
         return name.is_misspelt and not any(
             (own if part.input.path == subject.input.path else other).search(_text_of(part))
-            for part in self._pacemaker_texts
+            for part in self._pacemaker_index.candidates_for(stem)
         )
 
     def _may_be_completed(self, finding: Finding, subject: Subject) -> bool:
@@ -111,15 +112,27 @@ class PartialTexts:
         that file has to name one of them."""
         if subject.scope != PACEMAKER:
             return False
-        additions = self._additions_to(subject)
         if not (names := _resource_names(finding)):
-            return bool(additions)
+            return self._has_additions(subject)
         mention = re.compile(rf"(?<![\w-])(?:{'|'.join(map(re.escape, names))})(?![^\W_])")
-        return any(mention.search(_text_of(other)) for other in additions)
-
-    def _additions_to(self, subject: Subject) -> list[Subject]:
         own_paths = _own_paths(subject)
-        return [other for other in self._additions if other.input.path not in own_paths]
+        return any(
+            other.input.path not in own_paths and mention.search(_text_of(other))
+            for name in names
+            for other in self._additions_index.candidates_for(name)
+        )
+
+    def _has_additions(self, subject: Subject) -> bool:
+        own_paths = _own_paths(subject)
+        return any(other.input.path not in own_paths for other in self._additions)
+
+    @cached_property
+    def _additions_index(self) -> _WordIndex:
+        return _WordIndex(self._additions)
+
+    @cached_property
+    def _pacemaker_index(self) -> _WordIndex:
+        return _WordIndex(self._pacemaker_texts)
 
     @cached_property
     def _additions(self) -> list[Subject]:
@@ -140,6 +153,22 @@ class PartialTexts:
             for part in with_parts(self._subjects)
             if isinstance(part, Subject) and part.scope == PACEMAKER
         ]
+
+
+class _WordIndex:
+    """An index of texts by their runs of letters and digits, as a folder can have thousands."""
+
+    def __init__(self, subjects: list[Subject]) -> None:
+        self._subjects = subjects
+        self._by_word: dict[str, list[Subject]] = {}
+        for subject in subjects:
+            for word in set(re.findall(_WORD, _text_of(subject))):
+                self._by_word.setdefault(word, []).append(subject)
+
+    def candidates_for(self, name: str) -> list[Subject]:
+        """Returns the texts that have the rarest word of a name. No other text has the whole name."""
+        lists = (self._by_word.get(word, []) for word in re.findall(_WORD, name))
+        return min(lists, key=len, default=self._subjects)
 
 
 def paths_of(finding: Finding) -> set[str]:
