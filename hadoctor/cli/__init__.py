@@ -21,11 +21,14 @@ from contextlib import suppress
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, NoReturn
 
+from hadoctor import __version__
 from hadoctor.cli.exit import Exit, Failed
 from hadoctor.report.terminal import print_text
 from hadoctor.util.memory import is_out_of_memory
 
 if TYPE_CHECKING:
+    from collections.abc import Container
+
     import typer
 
 COMMANDS = {
@@ -145,19 +148,28 @@ def _exit_at_once(code: int) -> NoReturn:
 
 
 def _run(arguments: list[str]) -> None:
-    """Runs the command that the arguments name, and imports only its module. For the general help and for
-    completion, it loads all commands."""
+    """Runs the command that the arguments name, and imports only its module. Completion loads all
+    commands."""
     import os
 
     if os.environ.get(COMPLETE_VARIABLE) == "complete_bash":
         _complete_for_bash()
-    if arguments and arguments[0] in COMMANDS and COMPLETE_VARIABLE not in os.environ:
+    if COMPLETE_VARIABLE in os.environ:
+        _full_app()(arguments, prog_name="hadoctor")
+    elif arguments == ["--version"]:
+        _print_version()
+    elif arguments and arguments[0] in COMMANDS:
         name, *command_arguments = arguments
         app = _new_app(add_completion=False)
         _add_command(app, name)
         app(command_arguments, prog_name=f"hadoctor {name}")
     else:
-        _full_app()(arguments, prog_name="hadoctor")
+        _full_app(commands_to_load=arguments)(arguments, prog_name="hadoctor")
+
+
+def _print_version() -> NoReturn:
+    print(f"hadoctor {__version__}")
+    sys.exit(Exit.CLEAN)
 
 
 def _complete_for_bash() -> NoReturn:
@@ -196,11 +208,11 @@ def _new_app(**options: Any) -> typer.Typer:
     )
 
 
-def _full_app() -> typer.Typer:
-    """Returns the application with all commands, for the help and for completion."""
+def _full_app(commands_to_load: Container[str] = COMMANDS) -> typer.Typer:
+    """Returns the application with all commands. Those that are not loaded have only their name and
+    description, which is enough for the general help and for the message about a misspelt command."""
     import typer
 
-    from hadoctor import __version__
     from hadoctor.cli.help import GuidedGroup
 
     app = _new_app(
@@ -211,8 +223,7 @@ def _full_app() -> typer.Typer:
 
     def version(value: bool) -> None:
         if value:
-            print(f"hadoctor {__version__}")
-            raise typer.Exit
+            _print_version()
 
     @app.callback()
     def options(
@@ -222,6 +233,9 @@ def _full_app() -> typer.Typer:
     ) -> None:
         pass
 
-    for name in COMMANDS:
-        _add_command(app, name)
+    for name, description in COMMANDS.items():
+        if name in commands_to_load:
+            _add_command(app, name)
+        else:
+            app.command(name, help=description)(lambda: None)
     return app
