@@ -44,11 +44,12 @@ def read_for_its_release(
     for corosync 3, and corosync 2 only decides which of its findings matter."""
     if subject.saved_facts_path or subject.input.kind != CONF:
         return subject
+    facts = _facts_for_corosync_2(subject, is_template=is_template)
+    if facts is None:
+        return subject
     if proven := as_corosync_2(subject, targets):
         return proven
-    if (facts := _facts_for_corosync_2(subject, is_template=is_template)) is not None:
-        return subject._replace(facts=subject.facts.with_({AsCorosync2: AsCorosync2(facts)}))
-    return subject
+    return subject._replace(facts=subject.facts.with_({AsCorosync2: AsCorosync2(facts)}))
 
 
 def as_corosync_2(subject: Subject, targets: Targets) -> Subject | None:

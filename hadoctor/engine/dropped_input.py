@@ -11,7 +11,6 @@ from hadoctor.facts import Facts
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import PACEMAKER, Subject
 from hadoctor.finding import Reported, Severity
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Span
 
 HAS_VARIABLE = "the value of a variable is unknown"
@@ -45,6 +44,8 @@ def _unread_lines(facts: Facts) -> Iterator[Dropped]:
 
 
 def _unexplained_gaps(subject: Subject) -> Iterator[Dropped]:
+    from hadoctor.model.pacemaker.pacemaker import Pacemaker
+
     if not isinstance(pacemaker := subject.facts.get(Pacemaker), Pacemaker):
         return
     if not pacemaker.is_fully_parsed:

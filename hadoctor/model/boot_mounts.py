@@ -7,14 +7,13 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 FSTAB = "/etc/fstab"
-_OCTAL_ESCAPE = re.compile(r"\\([0-7]{3})")
-_HEX_ESCAPE = re.compile(r"\\x([0-9a-fA-F]{2})")
-_DEVICE_TAG = re.compile(
-    r"(?i)(?:-(?=[UL] ))?(UUID|LABEL|PARTUUID|PARTLABEL|U|L)[= ][\"']?([^\"']+)[\"']?"
-)
+# These patterns are compiled on demand: every check imports this module, but few use it.
+_OCTAL_ESCAPE = r"\\([0-7]{3})"
+_HEX_ESCAPE = r"\\x([0-9a-fA-F]{2})"
+_DEVICE_TAG = r"(?i)(?:-(?=[UL] ))?(UUID|LABEL|PARTUUID|PARTLABEL|U|L)[= ][\"']?([^\"']+)[\"']?"
 """Matches a device that is given by a tag: `UUID=…` as in fstab, or `-U …` and `-L …` as for mount(8)."""
-_DISK_SYMLINK = re.compile(r"/dev/disk/by-(uuid|label|partuuid|partlabel)/(.+)")
-_LVM_MAPPER_PATH = re.compile(r"/dev/mapper/((?:[^-]|--)+)-((?:[^-]|--)+)")
+_DISK_SYMLINK = r"/dev/disk/by-(uuid|label|partuuid|partlabel)/(.+)"
+_LVM_MAPPER_PATH = r"/dev/mapper/((?:[^-]|--)+)-((?:[^-]|--)+)"
 """Matches /dev/mapper/GROUP-VOLUME. Hyphens within the two names are doubled."""
 
 
@@ -41,7 +40,7 @@ class BootMount(NamedTuple):
     @property
     def device_path(self) -> str:
         """Returns the path of the block device; empty if there is none, or its name needs escapes."""
-        if tag := _DEVICE_TAG.fullmatch(self.device):
+        if tag := re.fullmatch(_DEVICE_TAG, self.device):
             is_plain = re.fullmatch(r"[\w.-]+", tag[2], re.ASCII)
             return f"/dev/disk/by-{tag[1].lower()}/{tag[2]}" if is_plain else ""
         return self.device if self.device.startswith("/dev/") and self.directory != "/" else ""
@@ -74,7 +73,9 @@ def mount_of_unit(unit: str) -> BootMount:
     """Returns the mount of a unit. The directory follows from its name: see systemd.mount(5) and
     systemd-escape(1)."""
     path = unit.rpartition(".")[0].replace("-", "/")
-    return BootMount("/" + _HEX_ESCAPE.sub(lambda match: chr(int(match[1], 16)), path), unit=unit)
+    return BootMount(
+        "/" + re.sub(_HEX_ESCAPE, lambda match: chr(int(match[1], 16)), path), unit=unit
+    )
 
 
 def add_noauto(text: str, line: int) -> str:
@@ -103,15 +104,15 @@ def is_same_device(device: str, other_device: str) -> bool:
 def _normalize_device(text: str) -> tuple[str, str]:
     """Returns a device name in normal form: its kind (uuid, label, partuuid, partlabel or path), and the
     name."""
-    tag = _DEVICE_TAG.fullmatch(text)
+    tag = re.fullmatch(_DEVICE_TAG, text)
     if tag:
         kind = {"u": "uuid", "l": "label"}.get(tag[1].lower(), tag[1].lower())
         return kind, tag[2].lower() if "uuid" in kind else tag[2]
-    symlink = _DISK_SYMLINK.fullmatch(text)
+    symlink = re.fullmatch(_DISK_SYMLINK, text)
     if symlink:
-        name = _HEX_ESCAPE.sub(lambda match: chr(int(match[1], 16)), symlink[2])
+        name = re.sub(_HEX_ESCAPE, lambda match: chr(int(match[1], 16)), symlink[2])
         return symlink[1], name.lower() if "uuid" in symlink[1] else name
-    mapped = _LVM_MAPPER_PATH.fullmatch(text)
+    mapped = re.fullmatch(_LVM_MAPPER_PATH, text)
     if mapped:
         group, volume = (part.replace("--", "-") for part in mapped.groups())
         return "path", f"/dev/{group}/{volume}"
@@ -119,4 +120,4 @@ def _normalize_device(text: str) -> tuple[str, str]:
 
 
 def _unescape_octal(word: str) -> str:
-    return _OCTAL_ESCAPE.sub(lambda match: chr(int(match[1], 8)), word)
+    return re.sub(_OCTAL_ESCAPE, lambda match: chr(int(match[1], 8)), word)

@@ -317,7 +317,7 @@ class _Loader:
                 )
             )
             return
-        self.stored.append(entry._replace(path=path))
+        self.stored.append(entry if entry.path == path else entry._replace(path=path))
 
     def store_account(self, entry: Entry, key: str) -> None:
         """Stores a uid or gid as a flag under the number of the account. Only the node can look up names,

@@ -1,7 +1,7 @@
 """IP networks.
 
-netaddr does the network arithmetic. It is imported on first use, because the import takes a tenth of a
-check's time."""
+netaddr builds the networks from their prefix lengths. It is imported on first use, because the import takes a
+tenth of a check's time. The comparisons of addresses, which run for every file with two links, do without."""
 
 from __future__ import annotations
 
@@ -27,10 +27,11 @@ class Network(NamedTuple):
 
     def holds(self, literal: object) -> bool:
         """Returns whether `literal` is an address in this network."""
+        host_bits = ADDRESS_BITS[self.family] - self.length
         return (
             isinstance(literal, IpLiteral)
             and literal.family == self.family
-            and network(literal, self.length) == self
+            and literal.value >> host_bits << host_bits == self.value
         )
 
     @property
@@ -65,9 +66,7 @@ def smallest_common_network(literals: Sequence[IpLiteral]) -> Network | None:
     families differ."""
     if len({literal.family for literal in literals}) != 1:
         return None
-    from netaddr import spanning_cidr
-
-    # spanning_cidr needs at least two addresses, and only the lowest and the highest matter.
-    bounds = (min(literals), max(literals))
-    cidr = spanning_cidr([bound.to_netaddr() for bound in bounds])
-    return Network(cidr.version, cidr.first, cidr.prefixlen)
+    (family, lowest), (_, highest) = min(literals), max(literals)
+    # The prefix ends at the first bit in which these two differ.
+    host_bits = (lowest ^ highest).bit_length()
+    return Network(family, lowest >> host_bits << host_bits, ADDRESS_BITS[family] - host_bits)

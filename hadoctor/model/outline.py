@@ -65,9 +65,16 @@ def _walk(root: Section) -> Iterator[TreePosition]:
 
 
 def pairs(document: Document) -> Iterator[tuple[TreePosition, Pair]]:
-    for position in outline(document):
-        if isinstance(position.node, Pair):
-            yield position, position.node
+    return iter(_cached_pairs(document.root))
+
+
+@lru_cache(maxsize=1)
+def _cached_pairs(root: Section) -> tuple[tuple[TreePosition, Pair], ...]:
+    return tuple(
+        (position, position.node)
+        for position in _cached_walk(root)
+        if isinstance(position.node, Pair)
+    )
 
 
 def junk_lines(document: Document) -> Iterator[tuple[TreePosition, Junk]]:

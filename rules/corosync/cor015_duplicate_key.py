@@ -43,7 +43,7 @@ from hadoctor.edit import delete
 from hadoctor.finding import Applicability, Finding, FindingKind, Fix, Occurrence, Reach, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.invalid_values import is_secret_key
-from hadoctor.model.outline import TreePosition, is_known_section, outline
+from hadoctor.model.outline import TreePosition, is_known_section, pairs
 from hadoctor.model.stray_characters import illegal_characters
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.corosync_tree import Junk, Pair, Section
@@ -66,19 +66,19 @@ def duplicate_key(corosync: Corosync) -> Findings:
     occurrences: dict[tuple[int, str], list[Pair]] = {}
     paths: dict[int, str] = {}
     broken: dict[int, bool] = {}
-    for place in outline(corosync.document):
-        if not is_known_section(corosync.schema, place.path) or not isinstance(place.node, Pair):
+    for place, pair in pairs(corosync.document):
+        if not is_known_section(corosync.schema, place.path):
             continue
         if id(place.parent_section) not in broken:
             broken[id(place.parent_section)] = _is_broken_section(place, nesting_ends_node)
         if broken[id(place.parent_section)]:
             continue
-        key = place.node.key
+        key = pair.key
         # Pasted log lines have colons too; other rules report them.
         if illegal_characters(key) or not (place.path or corosync.schema.option("", key)):
             continue
         if key.strip(":") and f"{place.path}.{key}" not in _REPEATABLE_KEYS:
-            occurrences.setdefault((id(place.parent_section), key), []).append(place.node)
+            occurrences.setdefault((id(place.parent_section), key), []).append(pair)
             paths[id(place.parent_section)] = place.path
     for (section, key), duplicates in occurrences.items():
         if len(duplicates) > 1:

@@ -70,4 +70,4 @@ def _is_spare(path: str, kind: str, search_root: str) -> bool:
     if is_variant and os.path.lexists(os.path.join(os.path.dirname(path), CONF)):
         return True
     # The dot makes the name of a folder such as `backup` look like the ending of a copy.
-    return any(COPY_NAME.search(f".{folder}") for folder in parents)
+    return any(re.search(COPY_NAME, f".{folder}") for folder in parents)

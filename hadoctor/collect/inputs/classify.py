@@ -60,11 +60,11 @@ _KIND_BY_CONTAINER = {
 }
 _COPY_REASON = "a copy or an example"
 _MISNAMED_REASON = "only named like a configuration; give it by name to check it"
-_LIKELY_NAME = re.compile(
+# The longer patterns are compiled on demand: a file that is given by name needs none of them.
+_LIKELY_NAME = (
     # corosync.conf.node2, old-corosync.conf, cib-5.raw, cib.txt.gz, pe-input-12.bz2, web.crm.bak
-    r"corosync[\w.-]*\.conf|(?:\b|_)cib\b[\w.-]*\.(?:xml|raw|txt|bz2|gz|xz)\b|\bpe-(?:input|warn|error)-\d"
-    r"|\.crm\b",
-    re.IGNORECASE,
+    r"(?i)corosync[\w.-]*\.conf|(?:\b|_)cib\b[\w.-]*\.(?:xml|raw|txt|bz2|gz|xz)\b|\bpe-(?:input|warn|error)-\d"
+    r"|\.crm\b"
 )
 """A name that suggests a configuration, though it is not the usual one."""
 _PLAIN_COPY = (
@@ -72,7 +72,7 @@ _PLAIN_COPY = (
     r"|[.-]\d{6}[\w.:-]*)$"
 )
 """The names of backup copies, which no release of hadoctor has read."""
-COPY_NAME = re.compile(
+COPY_NAME = (
     rf"{_PLAIN_COPY}|[._-](?:backups?|bak|bc?kp?|old|orig|original)[\d_.-]{{0,20}}(?:\.conf)?$"
     r"|(?<=\.conf)\.(?:example|sample)\.\w+$"
 )
@@ -82,7 +82,7 @@ _TEST_PATH = (
     r"|test/(?:data|features|resources))/|(?:^|/)test/[^/]*(?:test|fake|mock)[^/]*$"
 )
 """The paths of test data. `test` alone does not match: it is often the name of a real environment."""
-_CONFIGURES = re.compile(
+_CONFIGURES = (
     rb"\bcrm (?:-\S+ ){0,5}configure (?!show)\w|\btotem \{"
     rb"|\bpcs (?:-f \S+ )?(?:\w+ create|constraint \w+ \S|property set|cluster setup)"
     rb"|\b(?:pcs|pacemaker)_(?:resource|stonith|constraint_[a-z]+|property):\s"
@@ -156,7 +156,7 @@ def classify_file(file: str) -> ChosenFile | Unread | None:
 def skip_reason(file: str, root: str) -> str:
     """Returns why a file is probably not a configuration in use, by its path below `root`; may be empty."""
     name = os.path.basename(file)
-    if _LIKELY_NAME.search(name) and COPY_NAME.search(name) and not name.endswith(".crm"):
+    if re.search(_LIKELY_NAME, name) and re.search(COPY_NAME, name) and not name.endswith(".crm"):
         return _COPY_REASON
     path = os.path.relpath(file, root).lower()
     is_test = any(word in path for word in ("test", "fixture", "spec")) and re.search(
@@ -176,7 +176,7 @@ def _classify_by_name(file: str, name: str) -> ChosenFile | Unread | None:
         "" if name.startswith(CONF) and name != CONF else notations.notation_by_name(name)
     )
     notation_of_name = notation_of_name if notation_of_name in ALWAYS_COUNTED else ""
-    has_likely_name = not notation_of_name and _LIKELY_NAME.search(name) is not None
+    has_likely_name = not notation_of_name and re.search(_LIKELY_NAME, name) is not None
     if has_likely_name and _HISTORY.match(name):
         return Unread(file, "an earlier state of the cluster")
     if has_likely_name and re.search(_PLAIN_COPY, name):
@@ -214,11 +214,10 @@ def _classify_by_name(file: str, name: str) -> ChosenFile | Unread | None:
 def _classify_named(file: str, kind: str, head: bytes) -> ChosenFile | Unread:
     """Classifies a file with the name of a configuration. This node's corosync.conf is always chosen, as
     the daemon reads it whatever it contains."""
-    if is_local_conf(file):
-        return ChosenFile(file, notation=kind)
-    if notations.is_misnamed(kind, head):
+    if notations.is_misnamed(kind, head) and not is_local_conf(file):
         return Unread(file, _MISNAMED_REASON)
-    return ChosenFile(file, TEMPLATE_FILES if has_template_tags(file, kind, head) else "", kind)
+    is_template = has_template_tags(file, kind, head) and not is_local_conf(file)
+    return ChosenFile(file, TEMPLATE_FILES if is_template else "", kind)
 
 
 def _classify_by_content(
@@ -235,7 +234,7 @@ def _classify_by_content(
         head[:_HEAD_SIZE].decode("latin-1")
     ):
         return None
-    if container in ("document", "playbook") or (container and _CONFIGURES.search(head)):
+    if container in ("document", "playbook") or (container and re.search(_CONFIGURES, head)):
         kind = notations.PCS
     elif not any(sign in head for sign in _SIGNS) and not name.endswith(".txt"):
         return None
@@ -248,7 +247,7 @@ def _classify_by_content(
                 head.decode("latin-1")
             )
             return Unread(file, why) if is_output else None
-    if COPY_NAME.search(name):
+    if re.search(COPY_NAME, name):
         return Unread(file, _COPY_REASON)
     if kind == notations.CIB and embedded.is_script(Source(name, head)):
         return Unread(file, "a script with XML in it; give it by name to check that")
@@ -258,7 +257,7 @@ def _classify_by_content(
         return ChosenFile(file, TEMPLATE_FILES)
     if container:
         category = DOCUMENTS if name.endswith(".html") else _KIND_BY_CONTAINER.get(container)
-        sure = _CONFIGURES.search(head) is not None
+        sure = re.search(_CONFIGURES, head) is not None
         # A long file may instead exceed a limit, which the user has to be told.
         quotes = category in (DOCUMENTS, SCRIPTS) and len(head) < _HEAD_SIZE
         return ChosenFile(

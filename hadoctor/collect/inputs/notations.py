@@ -367,10 +367,10 @@ def _describe_foreign(text: str, notation_of_name: str) -> str:
 def is_misnamed(kind: str, head: bytes) -> bool:
     """Returns whether a file has the name of a configuration, but is in another language: most of its lines
     begin with a word that the notation `kind` does not have. An empty or damaged file is not misnamed."""
-    if unsupported.is_packed(head) or b"\0" in head:
+    if unsupported.is_packed(head) or b"\0" in head or _notation_by_content(_decode(head)):
         return False
     text = _decode(_recognise_unpacked("", head, kind).restored)
-    if _notation_by_content(_decode(head)) or _notation_by_content(text):
+    if _notation_by_content(text):
         return False
     from hadoctor.model.options import OPTIONS
 
