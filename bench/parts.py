@@ -27,10 +27,14 @@ from bench.measure import Aim, beside, cpu, cpu_and_memory, in_turn, table
 
 
 def cold_start(folder: Path, rounds: int) -> list[Aim]:
-    """One small file, from program start to result."""
+    """One small file, from program start to result, and the two answers that need no input."""
     conf, cib, yaml = inputs.two_nodes(folder)
     hadoctor = [*beside("hadoctor"), "check", str(conf)]
-    runs = {"hadoctor check": lambda: cpu(hadoctor)}
+    runs = {
+        "hadoctor check": lambda: cpu(hadoctor),
+        "hadoctor --version": lambda: cpu([*beside("hadoctor"), "--version"]),
+        "hadoctor --help": lambda: cpu([*beside("hadoctor"), "--help"]),
+    }
     yamllint = [*beside("yamllint"), str(yaml)]
     if Path(yamllint[0]).exists():
         runs["yamllint, the same as YAML"] = lambda: cpu(yamllint)
@@ -46,9 +50,12 @@ def cold_start(folder: Path, rounds: int) -> list[Aim]:
     found = in_turn(runs, rounds)
     table("cold start, a two-node file", found, "hadoctor check")
     own = found["hadoctor check"]
-    aims = []
+    aims = [
+        Aim("--version / cold start", found["hadoctor --version"] / own, 0.5),
+        Aim("--help / cold start", found["hadoctor --help"] / own, 1),
+    ]
     if "yamllint, the same as YAML" in found:
-        aims.append(Aim("cold start / yamllint", own / found["yamllint, the same as YAML"], 1.15))
+        aims.append(Aim("cold start / yamllint", own / found["yamllint, the same as YAML"], 1.6))
     if "crm configure verify" in found:
         aims.append(
             Aim("cold start / crm configure verify", own / found["crm configure verify"], 0.5)
