@@ -15,6 +15,7 @@ from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.facts.node.instances import Instances, with_bundles_merged
 from hadoctor.facts.node.requests import Requests, combined_requests
 from hadoctor.facts.node.running_services import RunningServices
+from hadoctor.facts.node.unexamined import unexamined_parts
 from hadoctor.facts.reasons import Reasons, WhyDownQuestion
 from hadoctor.facts.wanted_state import WantedState
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -166,7 +167,7 @@ def _overview_without_status(snapshots: Snapshots) -> ServiceOverview:
     reasons = [
         entry.why
         for member in members
-        for entry in gaps.unexamined_parts("", member.facts)
+        for entry in unexamined_parts("", member.facts)
         if entry.part is gaps.ClusterPart.RESOURCES
     ]
     stopped = (gaps.COROSYNC_DOWN, gaps.PACEMAKER_DOWN)

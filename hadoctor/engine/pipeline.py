@@ -20,7 +20,7 @@ from hadoctor.engine.uncertain_inputs import Weigher, release_notices
 from hadoctor.facts import Facts
 from hadoctor.facts.conf_fleet import Fleet
 from hadoctor.facts.groups import Group, group_subjects
-from hadoctor.facts.node.gaps import Unseen, unexamined_parts
+from hadoctor.facts.node.gaps import Unseen
 from hadoctor.facts.subject import FLEET, NODE, PEERS, VERDICT, Input, Subject
 from hadoctor.facts.subject_streams import with_parts
 from hadoctor.facts.templates import Template
@@ -175,6 +175,8 @@ def _common_targets(subjects: tuple[Subject, ...], targets: Targets) -> Targets:
 def _unexamined_parts(subjects: tuple[Subject, ...]) -> Iterator[Unseen]:
     for subject in subjects:
         if subject.scope == NODE:
+            from hadoctor.facts.node.unexamined import unexamined_parts
+
             yield from unexamined_parts(subject.input.path, subject.facts)
 
 

@@ -26,6 +26,7 @@ from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.requests import Requests
 from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
 from hadoctor.facts.node.sbd import SbdDisks
+from hadoctor.facts.node.unexamined import unexamined_parts
 from hadoctor.facts.node.unstable_links import flapping
 from hadoctor.facts.node.votequorum import Quorate, QuorumState
 from hadoctor.facts.node.wording import ago, evidence
@@ -684,7 +685,7 @@ PACEMAKER_CHECKS = (
 
 
 def _observe(facts: Facts) -> Iterator[Observation]:
-    unseen = list(gaps.unexamined_parts("", facts))
+    unseen = list(unexamined_parts("", facts))
     for check in (*COROSYNC_CHECKS, *PACEMAKER_CHECKS):
         results: list[Breach | Unknown | str]
         if not gaps.is_clustered(facts):
