@@ -12,6 +12,11 @@ from typer.core import TyperCommand, TyperGroup
 
 from hadoctor.cli.help_guides import GUIDES, VARIANTS
 
+_INSTEAD = {
+    "status": "For the state of the cluster, run 'hadoctor diagnose'.",
+    "help": "Run 'hadoctor --help' or 'hadoctor COMMAND --help'.",
+}
+"""What to type instead of the commands that other tools have."""
 UNGROUPED = "Help"
 """The heading of the options that are in no group of `GUIDES`. That should only be --help."""
 _HELP_COLUMN = 26
@@ -119,6 +124,11 @@ class GuidedCommand(TyperCommand):
 
 
 class GuidedGroup(TyperGroup):
+    def resolve_command(self, ctx: Any, args: list[str]) -> Any:
+        if args and args[0] in _INSTEAD and not ctx.resilient_parsing:
+            ctx.fail(f"No such command {args[0]!r}. {_INSTEAD[args[0]]}")
+        return super().resolve_command(ctx, args)
+
     def format_help(self, ctx: Any, formatter: Any) -> None:
         _write_page("", ctx, formatter)
 

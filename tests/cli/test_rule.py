@@ -1,4 +1,4 @@
-"""What `hadoctor rule`, `hadoctor explain` and SARIF show of a rule."""
+"""What `hadoctor rule`, `hadoctor explain` and SARIF show of a rule, and the hints after a wrong command."""
 
 from __future__ import annotations
 
@@ -51,3 +51,13 @@ def test_rule_and_explain_point_to_each_other(cli, command, word, other):
     assert f"hadoctor {other} {word}" in result.err
     assert cli(f"{other} {word}").code == 0
     assert f"hadoctor {other}" not in cli(f"{command} nothing-like-it").err
+
+
+@pytest.mark.parametrize(
+    ("line", "hint"), [("status", "'hadoctor diagnose'"), ("help check", "'hadoctor --help'")]
+)
+def test_commands_of_other_tools_get_a_hint(cli, line, hint):
+    result = cli(line)
+    assert result.code == 2
+    assert hint in result.err
+    assert hint not in cli("chek").err
