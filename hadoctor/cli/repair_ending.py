@@ -78,7 +78,8 @@ def _print_changes(
     has_findings = bool(diagnosis.report.causes)
     if any(result.succeeded or result.resumed for result in outcome.results):
         for cause in repaired_causes(outcome, diagnosis.report):
-            place = f" on {listed(cause.nodes)}" if cause.nodes and dialogue.names_nodes else ""
+            nodes = f"each of {listed(cause.nodes)}" if cause.nodes[1:] else listed(cause.nodes)
+            place = f" on {nodes}" if cause.nodes and dialogue.names_nodes else ""
             dialogue.show(iter([_labelled(f"was wrong{place}", cause.message)]))
         print_undo(outcome, dialogue)
     elif outcome.why_no_changes and outcome.shown:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from hadoctor.diagnosis.graph import compares_nodes
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.engine import Report
@@ -71,7 +72,10 @@ def _causes_before(
         if cause.finding.code in cured
         or (is_current_problem(cause.findings) and cause.finding.code not in remaining)
     ]
-    yield from ((root.code, RepairedCause(root.finding.message, root.on)) for root in roots)
+    for root in roots:
+        # If a comparison blames several nodes, the defect may have been on any one of them.
+        nodes = () if root.on[1:] and compares_nodes(root.code) else root.on
+        yield root.code, RepairedCause(root.finding.message, nodes)
     # An info finding is not a cause, but a job may repair it.
     if not roots and first.job.cures:
         symptom, node = first.job.cures[0], first.job.node

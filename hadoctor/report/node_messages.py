@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterator, Sequence
 
+from hadoctor.diagnosis.graph import compares_nodes
 from hadoctor.engine import Cause
 from hadoctor.finding import Reported
 from hadoctor.phrase import listed
@@ -36,12 +37,16 @@ def _without_repeats(findings: Sequence[Reported]) -> Iterator[Reported]:
 
 
 def finding_with_nodes(reported: Reported, names: Sequence[str]) -> Reported:
-    """Returns the finding with its nodes named in the message, unless it is about exactly these nodes."""
-    if set(reported.finding.about).issuperset(map(node, reported.on)):
+    """Returns the finding with its nodes named in the message, unless it is about exactly these nodes.
+
+    A comparison names the nodes itself. If it blames several, the defect may be on any one of them."""
+    is_open_comparison = len(reported.on) > 1 and compares_nodes(reported.code)
+    if is_open_comparison or set(reported.finding.about).issuperset(map(node, reported.on)):
         return reported
-    return _with_message(
-        reported, f"on {describe_nodes(reported.on, names)}: {reported.finding.message}"
-    )
+    # The message may speak of "this node", which cannot refer to "both nodes".
+    is_everywhere = len(names) > 1 and set(reported.on).issuperset(names)
+    place = "each node" if is_everywhere else describe_nodes(reported.on, names)
+    return _with_message(reported, f"on {place}: {reported.finding.message}")
 
 
 def _with_message(reported: Reported, message: str) -> Reported:

@@ -10,6 +10,7 @@ from hadoctor.cli.diagnose_once import run_diagnose
 from hadoctor.cli.options import Options
 from hadoctor.finding import Severity
 from hadoctor.report.board import BoardInfo, document
+from hadoctor.report.node_messages import finding_with_nodes
 from hadoctor.report.terminal import write_terminal
 from tests.diagnosis.recorded import with_causes
 from tests.diagnosis.test_cause import found
@@ -62,3 +63,19 @@ def test_the_timeline_has_the_names_of_a_pasted_nodelist(tmp_path, capsys):
     assert "told to exit by node ID 2" in timeline(log)
     conf = FIXTURES / "incidents/network-cut/node1/corosync.conf"
     assert "told to exit by node2" in timeline(log, conf)
+
+
+@pytest.mark.parametrize(
+    ("code", "on", "prefix"),
+    [
+        ("RUN445", ("n1", "n2"), ""),
+        ("CLU011", ("n1", "n2"), ""),
+        ("CLU011", ("n2",), "on n2: "),
+        ("RUN002", ("n1", "n2"), "on each node: "),
+        ("RUN002", ("n1",), "on n1: "),
+    ],
+)
+def test_a_finding_is_put_only_on_nodes_that_are_known_to_have_it(code, on, prefix):
+    reported = found(code)._replace(on=on)
+    shown = finding_with_nodes(reported, ("n1", "n2"))
+    assert shown.finding.message == prefix + reported.finding.message
