@@ -388,3 +388,13 @@ def test_a_resource_must_be_managed_before_it_can_be_restarted() -> None:
     (fix,) = (entry.finding.fix for entry in reported if entry.code == "RUN050")
     assert fix
     assert fix.title.startswith("let the cluster manage it again; then restart it")
+
+
+def test_a_stopped_daemon_that_is_disabled_says_so_outside_its_message() -> None:
+    def stopped(*, enabled: bool):
+        services = Services((Service("corosync", enabled, active_state="inactive"),))
+        return next(item.finding for item in found(stack(), services) if item.code == "RUN017")
+
+    assert stopped(enabled=False).message == "corosync is not running"
+    assert [note.text for note in stopped(enabled=False).notes] == ["not enabled at boot"]
+    assert stopped(enabled=True).notes == ()

@@ -69,6 +69,9 @@ def not_running_finding(
         if unit.retest.holds is False:
             # The advice for these lines is about a fault that is gone.
             notes = tuple(note._replace(text="at that time") for note in notes)
+    if unit is not None and unit.active_state and not state and unit.enabled is False:
+        # This is not in the message, which is quoted as repaired once the daemon has been started.
+        notes = (*notes, Note(at, "not enabled at boot"))
     return Finding(
         f"{name} is not running{state}{message_suffix}",
         at=at,
@@ -227,4 +230,4 @@ def _describe_state(unit: Service, *, cause_logged: bool) -> str:
         return f": it exits each time systemd starts it ({result}){drop_ins}"
     if unit.active_state == "activating":
         return ": systemd is still starting it"
-    return ", and is not enabled at boot" if unit.enabled is False else ""
+    return ""
