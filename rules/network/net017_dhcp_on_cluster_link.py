@@ -48,8 +48,8 @@ from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule
 
-CLOUDS = ("amazon", "google", "microsoft", "oracle", "alibaba")
-"""The virtualization types of the clouds that reserve the addresses that they lease."""
+CLOUDS = ("amazon", "google")
+"""The virtualization types that only a cloud has. Facts from old releases do not name the cloud itself."""
 
 
 @rule(
@@ -61,7 +61,9 @@ CLOUDS = ("amazon", "google", "microsoft", "oracle", "alibaba")
 def dhcp_on_cluster_link(
     corosync: Corosync, interfaces: Interfaces, identity: Identity | Unknown
 ) -> Findings:
-    reserved = isinstance(identity, Identity) and identity.virtualization in CLOUDS
+    reserved = isinstance(identity, Identity) and (
+        identity.cloud or identity.virtualization in CLOUDS
+    )
     for node in corosync.nodes:
         for entry in node.addresses.values():
             local = interfaces.find_address(parse(entry.text))
