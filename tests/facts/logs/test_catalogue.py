@@ -78,6 +78,7 @@ def test_kinds_are_complete():
         "pacemaker-controld: info: Transition 37 aborted: Quorum lost | complete=true",
         "lrmd: debug: operation_finished: vip_stop_0:4743:stderr [ -- empty -- ]",
         "chronyd: System clock was stepped by -0.000236 seconds",
+        "pacemakerd: info: Could not connect to Corosync CMAP: CS_ERR_LIBRARY (retrying in 1s)",
     ],
 )
 def test_ordinary_lines_tell_nothing(line):
