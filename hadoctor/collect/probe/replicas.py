@@ -76,6 +76,7 @@ _Verdict = tuple[CopyState, str]
 _FOLLOWS: _Verdict = CopyState.FOLLOWS, ""
 _BEFORE_LOGIN = ("error 2002", "error 1040")
 """The failures that come before a login: the server is down, or has no free connection."""
+_SYNTAX_ERROR = "error 1064"
 _failed_logins: dict[tuple[str, str], str] = {}
 """Why a login to MySQL has failed, by resource and node. Waits and repairs ask again and again, and must not
 repeat such a login."""
@@ -199,6 +200,10 @@ def _ask_mysql(resource: Resource, cluster: ClusterState, node: str, world: Worl
     answer = world.on_node(mysql_replica_status, *login)
     if isinstance(answer, Unknown):
         return _not_asked(resource, node, answer.why)
+    if answer.failure == _SYNTAX_ERROR:
+        return report._replace(
+            text=f"the server no longer has {REPLICA_QUERY}, which its agent uses"
+        )
     if answer.failure:
         failure = f"it did not answer to its agent's login ({answer.failure})"
         if answer.failure not in _BEFORE_LOGIN:

@@ -192,6 +192,14 @@ def test_a_rejected_login_is_not_repeated(node, number, logins):
     assert PASSWORD not in repr(report)
 
 
+def test_a_query_that_the_server_lacks_is_not_a_failed_login(node):
+    n2 = node()
+    n2.answer = CommandResult(1, "", "ERROR 1064 (42000): You have an error in your SQL syntax\n")
+    report = n2.ask()
+    assert report.state == CopyState.UNKNOWN
+    assert "no longer has SHOW SLAVE STATUS" in report.text
+
+
 @pytest.mark.parametrize(
     ("status", "text"),
     [
