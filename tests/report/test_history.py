@@ -1,6 +1,7 @@
 """Incidents on the terminal and in JSON."""
 
 import json
+import re
 from importlib import resources
 
 import jsonschema
@@ -134,3 +135,12 @@ def test_json():
     assert found["repeated"] == [{"incidents": [*range(1, 8)], "pattern": "always near 02:00"}]
     outages = (one["outages"][0] for one in found["incidents"][:2])
     assert [(one["min_seconds"], one["max_seconds"]) for one in outages] == [(None, None), (9, 24)]
+
+
+def test_the_page_lists_an_incident_once_and_marks_outages():
+    outage = fencing(node="node1")._replace(fenced=(), cause="the first cause")
+    harmless = fencing(NIGHT + DAY)._replace(fenced=(), outages=(), cause="the second cause")
+    page = told("html", account(outage, harmless))
+    assert re.sub("<svg.*?</svg>", "", page, flags=re.DOTALL).count("the first cause") == 1
+    assert "with an outage or fencing" in page
+    assert "with an outage or fencing" not in told("html", account(harmless, harmless))

@@ -114,17 +114,18 @@ def _overview(history: History, shown: Sequence[int]) -> Html:
             number,
             words.headline(incident, history),
             f"incident-{number}",
-            "decisive" if incident.fenced else "",
+            "decisive" if incident.fenced or incident.outages else "",
         )
         for number, incident in enumerate(history.incidents, 1)
         if number in shown
     ]
     rows = []
-    for group in reversed(find_series(history)):
+    # Every incident is listed below the picture, so only a series needs a row of its own.
+    for group in (group for group in reversed(find_series(history)) if group.recurrence):
         last = group.numbers[-1]
         text = words.headline(history.incidents[last - 1], history)
         link = tag("a", text, href=f"#incident-{last}") if last in shown else text
-        repeats = tag("b", f" ({group.recurrence})", class_="warning") if group.recurrence else ""
+        repeats = tag("b", f" ({group.recurrence})", class_="warning")
         rows.append(join(_badge(last), tag("span", link, repeats)))
     cut = f"Only the latest {MAX_FULL_INCIDENTS} are shown in full; --incident N adds another one."
     lanes = _lanes(history, marks, ())
@@ -134,7 +135,9 @@ def _overview(history: History, shown: Sequence[int]) -> Html:
         timeline_picture(
             lanes, marks, (), lambda time: words.format_time(time, history)[:-3], chained=False
         ),
-        _legend({"decisive": "with fencing"} if any(mark.style for mark in marks) else {}),
+        _legend(
+            {"decisive": "with an outage or fencing"} if any(mark.style for mark in marks) else {}
+        ),
         tag("p", cut, class_="dim") if len(shown) < len(history.incidents) else "",
     )
 
