@@ -227,6 +227,17 @@ def test_a_resource_that_runs_twice(told):
     assert "'db' was found running on 2 nodes" in found.cause
 
 
+@pytest.mark.parametrize("stops", [("stop db a", "stop db b"), ("stop db b", "stop db a")])
+def test_the_stop_of_a_surplus_copy_is_not_a_move(told, stops):
+    (incident,) = told(
+        schedulerd(0, "ocf resource db might be active on 2 nodes (attempting recovery)"),
+        *plan(0.1, ["Restart db ( a )"], *stops, "start db a"),
+    )
+    (outage,) = incident.outages
+    assert (outage.node_before, outage.node_after) == ("a", "a")
+    assert outage.end - outage.latest_start == pytest.approx(2 - stops.index("stop db a"), abs=0.2)
+
+
 def test_a_remote_node_takes_its_resources_with_it(told):
     fenced = "Operation 'reboot' targeting far by a for pacemaker-controld.8@a: OK (complete)"
     (found,) = told(

@@ -63,6 +63,8 @@ class ServiceTimeline:
         outages: dict[tuple[tuple[str, str], float | None], Outage] = {}
         has_dc_log, undetermined = any(plan.dc_announcement for plan in chain.plans), []
         only_fail_count = any(failure.best_event.kind == "fail-count" for failure in chain.failures)
+        notes = (note for plan in chain.plans for note in plan.notes)
+        ran_twice = {note.get("resource") for note in notes if note.kind == "too-active"}
         for sign in sorted(
             self._interruptions(chain), key=lambda sign: (sign.noticed_at, sign.resource, sign.node)
         ):
@@ -86,6 +88,13 @@ class ServiceTimeline:
                 self._service_key(sign.resource, sign.node),
                 recovery.end_time if recovery else None,
             )
+            # Of several copies, the one that is started again is the service. The others were surplus.
+            if recovery and key in outages and sign.resource in ran_twice:
+                has_own_sign = outages[key].node_before == recovery.node
+                if has_own_sign and sign.node != recovery.node:
+                    continue
+                if not has_own_sign and sign.node == recovery.node:
+                    del outages[key]
             outage = outages.get(key) or Outage(
                 sign.resource,
                 earliest,
