@@ -25,6 +25,7 @@ from hadoctor.generate.host_defaults import (
     service_name,
     service_ports,
     ssh_ports,
+    with_class,
 )
 from hadoctor.generate.questions import Answers, Ask, Assumption, Check, Questions, check_choice
 from hadoctor.generate.reading.addresses import SERVICE_AGENT
@@ -57,7 +58,7 @@ def ask_all(ask: Ask, world: World, answers: Answers, from_options: Mapping[str,
     immediately. `from_options` has the settings from the command line."""
     questions, host = Questions(ask, answers), read_host_defaults(world)
     nodes = _ask_nodes(questions, host, hosts_file_addresses(world))
-    addresses = _ask_floating_ips(questions, host)
+    addresses = _ask_floating_ips(questions, world, host)
     fencing = _ask_fencing(questions, [node["name"] for node in nodes])
     agents = [service["agent"] for address in addresses for service in address["services"]]
     heading = "Nodes: " + " ".join(
@@ -243,7 +244,7 @@ def _parse_nodes(
     return nodes
 
 
-def _ask_floating_ips(questions: Questions, host: HostDefaults) -> list[TomlTable]:
+def _ask_floating_ips(questions: Questions, world: World, host: HostDefaults) -> list[TomlTable]:
     question = "Floating addresses, e.g. 10.0.0.100 or vip=10.0.0.100/24"
     text = questions.ask_once("floating", question, _check_named(_floating_ip_error))
     addresses: list[TomlTable] = []
@@ -255,19 +256,17 @@ def _ask_floating_ips(questions: Questions, host: HostDefaults) -> list[TomlTabl
             entry["prefix"] = int(prefix)
         elif local := _local_address(address, host):
             entry["prefix"] = local.prefix_length
-        addresses.append({**entry, "services": _ask_services(questions, number, address)})
+        addresses.append({**entry, "services": _ask_services(questions, world, number, address)})
     return addresses
 
 
-def _ask_services(questions: Questions, number: int, address: str) -> list[TomlTable]:
+def _ask_services(questions: Questions, world: World, number: int, address: str) -> list[TomlTable]:
     """Asks for the services that move with a floating IP. `number` is the position of that IP, from 1."""
     question = f"Services that move with {address}, e.g. systemd:nginx or web=systemd:nginx"
-    text = questions.ask_once(
-        f"services {number}", question, _check_named(_check_form(SERVICE_AGENT))
-    )
-    return [
-        {"name": name or service_name(agent), "agent": agent} for name, agent in _named_values(text)
-    ]
+    check = _check_named(lambda word: _check_form(SERVICE_AGENT)(with_class(world, word)))
+    text = questions.ask_once(f"services {number}", question, check)
+    agents = ((name, with_class(world, word)) for name, word in _named_values(text))
+    return [{"name": name or service_name(agent), "agent": agent} for name, agent in agents]
 
 
 def _floating_ip_error(text: str) -> str:

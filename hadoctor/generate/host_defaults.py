@@ -78,6 +78,14 @@ def ssh_ports(world: World) -> list[str]:
     return [f"tcp/{port}" for port in re.findall(r"(?mi)^[ \t]*port[ \t=]+(\d+)", text) or ["22"]]
 
 
+def with_class(world: World, agent: str) -> str:
+    """Returns `systemd:nginx` for `nginx` if this host has that unit. Any other text is returned as it is."""
+    unit = agent.removesuffix(".service")
+    paths = (f"{prefix}/systemd/system/{unit}.service" for prefix in ("/etc", "/lib", "/usr/lib"))
+    is_unit = re.fullmatch(r"[\w.@-]+", unit) and any(_read_text(world, path) for path in paths)
+    return f"systemd:{unit}" if is_unit else agent
+
+
 def service_ports(world: World, agent: str) -> list[str]:
     """Returns the ports of a service from the catalogue, or else from its configuration on this host."""
     entry = catalogue_entry(agent)

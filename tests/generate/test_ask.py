@@ -26,6 +26,7 @@ HOST = world(
         "/etc/ssh/sshd_config": "#Port 22\n",
         "/etc/ssh/sshd_config.d/port.conf": "Port 2222\n",
         "/etc/haproxy/haproxy.cfg": "frontend shop\n  bind :8443\n  # bind :81\n",
+        "/lib/systemd/system/haproxy.service": "[Service]\n",
         "/srv/running/corosync.conf": "totem {\n}\n",
     },
     {"ip -j addr": INTERFACES},
@@ -118,6 +119,12 @@ def test_the_ports_of_the_service_are_opened(agent: str, port: str, questions: i
 )
 def test_only_a_new_encrypted_cluster_gets_a_key(change: str, authkey: bool) -> None:
     assert ask_all(cluster(to_accept=[change]), HOST, {}, {}).authkey == authkey
+
+
+@pytest.mark.parametrize("answer", ["haproxy", "haproxy.service", "lb=haproxy"])
+def test_an_installed_unit_needs_no_class(answer: str) -> None:
+    (vip,) = described(cluster(Services=["shop", answer])).floating_ips
+    assert [service.agent for service in vip.services] == ["systemd:haproxy"]
 
 
 def test_what_does_not_fit_is_asked_again() -> None:
