@@ -66,7 +66,9 @@ def service_cannot_start(
             yield obstacle_finding(f"'{name}' would not start again on {here}", unmet_needs, why)
             continue
         finding = obstacle_finding(
-            f"'{name}' cannot start on {here}", unmet_needs, "its start has failed there"
+            f"'{name}' cannot start on {here}",
+            unmet_needs,
+            "the cluster has tried it, and the start failed",
         )
         cleanup = sh("crm_resource --cleanup --resource={} --node={}", name, here)
         yield finding._replace(

@@ -47,7 +47,7 @@ def command_failure(world: World, command: tuple[str, ...], why: str) -> Unknown
 
     The daemons reject other users with many different messages, which rarely mention permissions. So
     without root, any unrecognised failure counts as a lack of permission."""
-    remark = "" if world.root else " (not asked as root)"
+    remark = "" if world.root else " (hadoctor did not run as root)"
     failure = Unknown(f"{sh('{}', command)}: {why}{remark}", _failure_kind(why, root=world.root))
     return note_failure(world, failure)
 
