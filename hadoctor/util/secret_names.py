@@ -70,9 +70,15 @@ def suspect_names(text: bytes) -> Iterator[re.Match[bytes]]:
     while at < len(text):
         last = word.match(text, at + _CHUNK_SIZE)
         end = last.end() if last else at + _CHUNK_SIZE
-        if any(map(_is_suspect, set(text[at:end].translate(_NORMALISE_WORDS).split()))):
+        if _has_suspect(text[at:end]):
             yield from (match for match in word.finditer(text, at, end) if _is_suspect(match[0]))
         at = end
+
+
+@lru_cache(maxsize=1)
+def _has_suspect(chunk: bytes) -> bool:
+    """Returns whether a chunk has a suspect word. Cached, as masking a line asks this three times."""
+    return any(map(_is_suspect, set(chunk.translate(_NORMALISE_WORDS).split())))
 
 
 @lru_cache(maxsize=4096)

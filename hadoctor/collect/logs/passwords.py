@@ -34,6 +34,13 @@ def is_saved_facts(head: bytes) -> bool:
     return b'"hadoctor-facts' in head[:200]
 
 
+def _may_have_shell_text(chunk: bytes) -> bool:
+    """Returns whether a chunk may have crm or pcs text. A file that is one CIB and nothing else has none."""
+    text = chunk.strip()
+    is_one_cib = text.startswith(b"<cib ") and text.partition(b"</cib>")[1:] == (b"</cib>", b"")
+    return not is_one_cib and bool(_SHELL_CONFIGURATION.search(chunk))
+
+
 class NearbyConfigurations:
     """The configurations next to the logs, or pasted among them. An agent may have logged their passwords."""
 
@@ -52,7 +59,7 @@ class NearbyConfigurations:
                 self._add_xml(last_line + chunk)
             # Telling crm and pcs text from a log is too slow for the whole of a large file. Saved facts
             # are JSON, in which no line is such text.
-            if number < 2 and not is_saved and _SHELL_CONFIGURATION.search(chunk):
+            if number < 2 and not is_saved and _may_have_shell_text(chunk):
                 self._add_shell_text(chunk)
             end = chunk.rfind(b"\n")
             last_line = chunk[end:] if end >= 0 else b"\n<>" + (last_line + chunk)[-4096:]

@@ -155,6 +155,19 @@ def is_unrecognised(complaint: Complaint) -> bool:
     return complaint.kind in (UNKNOWN_ERROR, UNKNOWN_AGENT_ERROR)
 
 
+def has_unrecognised_error(records: Sequence[Record]) -> bool:
+    """Returns whether one of the complaints of a log quotes an error that the catalogue does not know."""
+    # Most logs have no line that could be such a quote, which is far quicker to see than their complaints.
+    quotes = (
+        _quote(UNKNOWN_ERROR, record, "")
+        for record in {record.line: record for record in records}.values()
+        if EXIT_REASON in record.line or trouble_in(record.line)
+    )
+    return any(map(is_unrecognised_error, quotes)) and any(
+        map(is_unrecognised_error, find_complaints(records))
+    )
+
+
 def is_unrecognised_error(complaint: Complaint) -> bool:
     """Returns whether a complaint quotes an error that no entry of the catalogue matches, so that it may
     report anything."""

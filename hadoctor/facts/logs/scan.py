@@ -68,7 +68,7 @@ _PREFIX = re.compile(r"[\s>|\ufeff]{0,20}(?:[\w./-]{1,120}:(?:\d{1,9}:)?(?=\w{3}
 """Quoting, and what grep prints before a line."""
 _HEAD_BYTES = 56
 """The number of bytes at the start of a line that hold its time and enough of its host name."""
-_FRACTION = re.compile(rb"(?<=:\d\d)\.\d+")
+_FRACTION = re.compile(rb"\.(?<=:\d\d\.)\d+")
 _NUMERIC_PID = re.compile(r"\[\d+\](?::| \()")
 _BLANKED_PID = re.compile(r"^((?:(?!: ).){0,300}?[\w)])\[(?!\d+\])[\w*#?.<>-]{0,12}\](?=:\s)")
 """Matches a process ID that somebody has blanked, as in `corosync[xxx]: `."""
