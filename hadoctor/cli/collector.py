@@ -200,7 +200,7 @@ class Collector:
             say("paste, then Ctrl-D")
         stdin = read_stdin() if "-" in self.bundles else b""
         with showing_progress("reading the input"):
-            inputs = read_inputs(list(dict.fromkeys(self.bundles)), stdin)
+            inputs = read_inputs(list(dict.fromkeys(self.bundles)), stdin, with_history=True)
         if not inputs.captures and not inputs.parts:
             fail([f"{entry.path}: {entry.error}" for entry in inputs.unreadable], Exit.INPUT)
         return self.diagnose_inputs(inputs)
@@ -220,5 +220,5 @@ class Collector:
                 bundled = snapshots_of_captures(inputs.captures, inputs.unreadable, targets)
         except UnrelatedError as error:
             fail(str(error), Exit.USAGE)
-        diagnosis = self._apply_rules(bundled)
+        diagnosis = self._apply_rules(bundled._replace(archive_logs=inputs.archive_logs))
         return diagnosis._replace(history=diagnosis.report.account.history)

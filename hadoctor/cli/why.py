@@ -191,7 +191,7 @@ def _diagnose(query: WhyArguments, cluster: ClusterInput | Unknown) -> Diagnosis
     if "-" in query.inputs:
         sys.stdin.seek(0)
         stdin = read_stdin()
-    inputs = read_inputs(list(dict.fromkeys(query.inputs)), stdin)
+    inputs = read_inputs(list(dict.fromkeys(query.inputs)), stdin, with_history=True)
     if not (inputs.captures or inputs.parts):
         return None
     options = DEFAULT_OPTIONS._replace(paths=(), target=tuple(query.target))

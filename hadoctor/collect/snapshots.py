@@ -14,6 +14,7 @@ from hadoctor.facts.unreachable import Unreachable
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:
+    from hadoctor.collect.logs.files import ArchiveLogs
     from hadoctor.collect.remote.route import SshRoute
     from hadoctor.collect.remote.survey import NodeResult
 
@@ -106,6 +107,8 @@ class Snapshots(NamedTuple):
     pasted: Pasted | None = None
     cib_paths: tuple[str, ...] = ()
     """For pasted text: the files that contain a CIB."""
+    archive_logs: ArchiveLogs | None = None
+    """For support bundles: the logs that were scanned while they were unpacked."""
 
     @property
     def live(self) -> bool:

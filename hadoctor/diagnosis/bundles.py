@@ -19,6 +19,7 @@ from hadoctor.collect.inputs.notations import saved_facts_in
 from hadoctor.collect.inputs.saved_facts import load_facts
 from hadoctor.collect.inputs.snapshot import NodeSnapshot, installed_targets
 from hadoctor.collect.inputs.snapshot_secrets import cib_masks, mask_messages
+from hadoctor.collect.logs.files import ArchiveLogs
 from hadoctor.collect.snapshots import BundleOrigin, Member, Snapshots, make_member
 from hadoctor.diagnosis.bundle_facts import snapshot_of_bundle, undecided_rules
 from hadoctor.diagnosis.cluster_members import absent_nodes, find_unrelated_pair
@@ -124,10 +125,13 @@ class NodeCapture(NamedTuple):
         return short_name(self.node.name).partition("\n")[0][:64] or "unnamed"
 
 
-def read_bundle(path: str) -> Iterator[NodeCapture | Input]:
-    """Yields the nodes in the bundle at `path`, and an `Input` for each error in reading it."""
+def read_bundle(
+    path: str, archive_logs: ArchiveLogs | None = None
+) -> Iterator[NodeCapture | Input]:
+    """Yields the nodes in the bundle at `path`, and an `Input` for each error in reading it. If it is
+    an archive, `archive_logs` gets its logs."""
     try:
-        tree, problems = load(path)
+        tree, problems = load(path, archive_logs)
         captures = list(_captures_in_tree(tree, path))
     except OSError as error:
         captures, problems = [], [str(error.strerror or error).lower()]

@@ -21,6 +21,7 @@ from hadoctor.collect.inputs.restore import Alteration
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
 from hadoctor.collect.inputs.snapshot_secrets import configuration_masks
 from hadoctor.collect.inputs.unpack import decompress
+from hadoctor.collect.logs.files import ArchiveLogs
 from hadoctor.collect.pasted.large_log import condense_log
 from hadoctor.collect.pasted.lines import FENCE, plain_lines
 from hadoctor.collect.pasted.part import LocatedPart, PastedPart
@@ -61,23 +62,26 @@ class DiagnoseInput(NamedTuple):
     captures: Sequence[NodeCapture]
     parts: Sequence[ParsedPart]
     unreadable: Sequence[Input]
+    archive_logs: ArchiveLogs | None = None
 
 
-def read_inputs(paths: Sequence[str], stdin: bytes) -> DiagnoseInput:
+def read_inputs(paths: Sequence[str], stdin: bytes, *, with_history: bool = False) -> DiagnoseInput:
     """Reads the files at `paths`, where `-` is standard input. If any of them is a bundle, plain text files
-    are ignored, because they may be from another time."""
+    are ignored, because they may be from another time. `with_history` says that the incidents in the logs
+    of the bundles may be needed."""
+    archive_logs = ArchiveLogs(paths) if with_history else None
     inputs = [
         entry
         for path in paths
         for entry in (
             [Input(path, "unknown", bundles.NO_BUNDLE)]
             if path == "-"
-            else bundles.read_bundle(path)
+            else bundles.read_bundle(path, archive_logs)
         )
     ]
     unreadable = [entry for entry in inputs if isinstance(entry, Input)]
     if captures := [entry for entry in inputs if isinstance(entry, NodeCapture)]:
-        return DiagnoseInput(captures, (), unreadable)
+        return DiagnoseInput(captures, (), unreadable, archive_logs)
     results: list[ParsedPart | Input] = []
     for entry in unreadable:
         # NO_BUNDLE only says that the file is not a bundle, so it may be text. Any other error stands.

@@ -38,15 +38,16 @@ def find_history(snapshots: Snapshots) -> History | None:
 
 
 def _bundle_history(snapshots: Snapshots) -> History | None:
-    """Reads the bundles again if their facts show any sign of an incident, because a snapshot keeps too
-    little of the logs to find its cause."""
+    """Returns the history in the logs of the bundles if their facts show any sign of an incident. A snapshot
+    keeps too little of the logs to find its cause."""
     if not any(map(_has_sign_of_incident, snapshots.members)):
         return None
     from hadoctor.collect.logs.files import read_log_files
     from hadoctor.collect.logs.period import ALL_TIME
     from hadoctor.diagnosis.history.period import history_of_period
 
-    return history_of_period(read_log_files(bundle_paths(snapshots)), ALL_TIME, time.time())
+    read_logs = snapshots.archive_logs.logs if snapshots.archive_logs else read_log_files
+    return history_of_period(read_logs(bundle_paths(snapshots)), ALL_TIME, time.time())
 
 
 def _has_sign_of_incident(member: Member) -> bool:

@@ -1,7 +1,8 @@
 """Reads support bundles, so that the probes can run on them as on live nodes. Nothing here queries the
 local machine or runs a program.
 
-* `load` reads the useful files of an archive or folder into a `tree` in memory.
+* `load` reads the useful files of an archive or folder into a `tree` in memory. In the same pass, it
+  hands the logs of an archive to `collect.logs`.
 * `layouts` finds the nodes in the tree. `crm_report`, `sos_report` and `supportconfig` read each into a
   `collected_node`, and `sos_clean` repairs an obfuscated one.
 * `world` answers the queries of probes from a node's data, with `host`, `network` and `units`.

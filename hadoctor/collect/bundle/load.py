@@ -6,9 +6,10 @@ import heapq
 import os
 import re
 import stat
-from collections import Counter
-from collections.abc import Iterator
-from itertools import count
+from collections import Counter, deque
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
+from itertools import chain, count
 
 from hadoctor.collect.bundle import layouts
 from hadoctor.collect.bundle.logs import condense_log
@@ -26,6 +27,7 @@ from hadoctor.collect.inputs.archive import (
 )
 from hadoctor.collect.inputs.compression import MIB, TruncatedError, UnpackError, is_compressed
 from hadoctor.collect.inputs.restore import Alteration
+from hadoctor.collect.logs.files import ArchiveLogs
 from hadoctor.collect.probe.tasks.cib_backups import SCHEDULER_INPUT_NAME
 from hadoctor.collect.probe.world import FileStat
 
@@ -40,6 +42,8 @@ kept."""
 PATH_MAX = 1024
 NESTING_MAX = 2
 """How many levels of archives inside the input are unpacked."""
+_WAITING_CHUNKS_MAX = 64
+"""How many chunks of a file may wait for the scanner of logs. Only a crafted file leaves more than a few."""
 _NODE_FOLDER = re.compile(r"/(?:etc|var|usr|sos_commands)/")
 """Folders with a node's own files. An archive in one of them is not a nested bundle, and is not
 unpacked."""
@@ -49,10 +53,13 @@ _FILES, _LOGS, _SUPPORTCONFIG_FILES = (
     re.compile(f"/(?:{'|'.join(patterns)})$")
     for patterns in (layouts.FILE_PATTERNS, layouts.LOG_PATTERNS, SUPPORTCONFIG_FILES)
 )
+_Condenser = Callable[[Iterable[bytes]], Iterator[bytes]]
+"""Yields the pieces of a file that are to be kept, and at least one for every few chunks that it reads."""
 
 
-def load(path: str) -> tuple[FileTree, list[str]]:
-    """Returns the useful files of an archive or folder, and messages about what could not be read.
+def load(path: str, archive_logs: ArchiveLogs | None = None) -> tuple[FileTree, list[str]]:
+    """Returns the useful files of an archive or folder, and messages about what could not be read. The
+    entries of an archive are also passed to `archive_logs`.
 
     Raises UnpackError and OSError."""
     kept = _KeptFiles()
@@ -66,6 +73,8 @@ def load(path: str) -> tuple[FileTree, list[str]]:
             file.seek(0)
             if is_archive(head) or (is_compressed(head) and path.endswith(SUFFIXES)):
                 budget = UnpackBudget(size)
+                if archive_logs:
+                    kept.scan = archive_logs.begin(path, size)
                 kept.add(entries(file, budget), "", budget, 0)
             elif path.endswith(".gpg"):
                 raise UnpackError("the file is encrypted: decrypt it with gpg first")
@@ -92,6 +101,8 @@ class _KeptFiles:
         self.scheduler_inputs: list[tuple[tuple[float, int, int], str, BundleFile]] = []
         """A heap of the scheduler's inputs, the oldest on top. Each is (sort key, path, file), and the key
         is (modification time, number in the name, order of arrival)."""
+        self.scan: Callable[[ArchiveEntry, str], None] = lambda entry, prefix: None
+        """Gets each entry once, whether it is kept or not; see `ArchiveLogs.begin`."""
         self._order = count()
         self._size = self._inputs_size = 0
 
@@ -110,7 +121,7 @@ class _KeptFiles:
                 if len(name) + len(entry.target) > PATH_MAX:
                     continue
                 if numbered := _SCHEDULER_INPUT.search(f"/{name}"):
-                    self._keep_scheduler_input(entry, name, int(numbered[1]))
+                    self._keep_scheduler_input(entry, prefix, int(numbered[1]))
                 elif not name.endswith(SUFFIXES):
                     self._keep(entry, prefix)
                 elif entry.kind == "file" and not _NODE_FOLDER.search(f"/{name}"):
@@ -130,6 +141,7 @@ class _KeptFiles:
         path = f"/{entry.name}"
         wanted = _LOGS.search(path) or _FILES.search(path) or _SAVED_FACTS.fullmatch(entry.name)
         if not wanted or entry.kind == "folder":
+            self.scan(entry, prefix)
             return
         file: BundleFile | None
         alterations: set[Alteration] = set()
@@ -137,7 +149,7 @@ class _KeptFiles:
             file = self.files.get(prefix + safe_entry_name(entry.target))
         elif entry.kind == "link":
             file = BundleFile(link=entry.target)
-        elif (data := _read_content(entry, alterations)) is None:
+        elif (data := self._read_content(entry, prefix, alterations)) is None:
             self.problems.append(f"{entry.name} is larger than {FILE_MAX // MIB} MiB")
             return
         else:
@@ -148,16 +160,69 @@ class _KeptFiles:
             self.add_size(OVERHEAD + len(file.data))
             self.files[prefix + entry.name] = file
 
-    def _keep_scheduler_input(self, entry: ArchiveEntry, name: str, number: int) -> None:
+    def _keep_scheduler_input(self, entry: ArchiveEntry, prefix: str, number: int) -> None:
         if entry.kind != "file" or entry.size > MIB:
+            self.scan(entry, prefix)
             return
-        file = _make_file(entry, b"".join(entry.content))
-        heapq.heappush(
-            self.scheduler_inputs, ((entry.modified, number, next(self._order)), name, file)
-        )
+        file = _make_file(entry, self._read_and_scan(entry, prefix, iter))
+        key = entry.modified, number, next(self._order)
+        heapq.heappush(self.scheduler_inputs, (key, prefix + entry.name, file))
         self._inputs_size += OVERHEAD + len(file.data)
         while self._inputs_size > INPUTS_MAX:
             self._inputs_size -= OVERHEAD + len(heapq.heappop(self.scheduler_inputs)[2].data)
+
+    def _read_content(
+        self, entry: ArchiveEntry, prefix: str, alterations: set[Alteration]
+    ) -> bytes | None:
+        """Returns the content of a file with its logs condensed, or None if it is too large. What was undone
+        in the logs is added to `alterations`."""
+        condense: _Condenser = iter
+        if _LOGS.search(f"/{entry.name}"):
+            condense = partial(condense_log, alterations=alterations)
+        elif _SUPPORTCONFIG_FILES.search(f"/{entry.name}"):
+            condense = partial(condense_topic_file, alterations=alterations)
+        elif entry.size > FILE_MAX:
+            self.scan(entry, prefix)
+            return None
+        data = self._read_and_scan(entry, prefix, condense)
+        return data if len(data) <= FILE_MAX else None
+
+    def _read_and_scan(self, entry: ArchiveEntry, prefix: str, condense: _Condenser) -> bytes:
+        """Returns the condensed content of a file, which is cut off soon after FILE_MAX. The content can only
+        be read once, so `scan` gets each chunk right after `condense` has taken it."""
+        data = bytearray()
+        waiting: deque[bytes] = deque(maxlen=_WAITING_CHUNKS_MAX)
+        errors: list[OSError | UnpackError] = []
+
+        def recorded_chunks() -> Iterator[bytes]:
+            for chunk in entry.content:
+                waiting.append(chunk)
+                yield chunk
+
+        def shared_chunks() -> Iterator[bytes]:
+            try:
+                for piece in condense(recorded_chunks()):
+                    data.extend(piece)
+                    if len(data) > FILE_MAX:
+                        break
+                    while waiting:
+                        yield waiting.popleft()
+            except (OSError, UnpackError) as error:
+                errors.append(error)
+            yield from waiting
+            if errors:
+                raise errors[0]
+            yield from entry.content
+
+        # Unlike a generator, a chain cannot be closed by a reader that stops early.
+        content = chain(shared_chunks())
+        self.scan(entry._replace(content=content), prefix)
+        if len(data) <= FILE_MAX:
+            deque(content, maxlen=0)
+        # The scanner may have caught the error.
+        if errors:
+            raise errors[0]
+        return bytes(data)
 
     def add_size(self, size: int) -> None:
         """Adds `size` bytes to the total. Raises UnpackError if that exceeds KEPT_MAX."""
@@ -169,21 +234,6 @@ class _KeptFiles:
 def _make_file(entry: ArchiveEntry, data: bytes) -> BundleFile:
     file_stat = FileStat("file", entry.mode, entry.owner, entry.group, entry.size, entry.modified)
     return BundleFile(data, file_stat)
-
-
-def _read_content(entry: ArchiveEntry, alterations: set[Alteration]) -> bytes | None:
-    """Returns the content of a file with its logs condensed, or None if it is too large. What was undone in
-    the logs is added to `alterations`."""
-    if _LOGS.search(f"/{entry.name}"):
-        return condense_log(entry.content, alterations)
-    if not _SUPPORTCONFIG_FILES.search(f"/{entry.name}"):
-        return b"".join(entry.content) if entry.size <= FILE_MAX else None
-    data = bytearray()
-    for piece in condense_topic_file(entry.content, alterations):
-        data += piece
-        if len(data) > FILE_MAX:
-            return None
-    return bytes(data)
 
 
 def _max_link_growth(files: dict[str, BundleFile]) -> int:

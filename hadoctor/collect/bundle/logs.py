@@ -36,10 +36,12 @@ _CLUSTER_LINE = re.compile(
 """The lines of the daemons, of resource agents, of systemd about the daemons, and about SELinux."""
 
 
-def condense_log(content: Iterable[bytes], alterations: set[Alteration]) -> bytes:
-    """Restores a log, and returns its last TAIL_BYTES in full. Of the time before, it keeps only the lines
+def condense_log(content: Iterable[bytes], alterations: set[Alteration]) -> Iterator[bytes]:
+    """Restores a log, and yields its last TAIL_BYTES in full. Of the time before, it keeps only the lines
     that mention one of `_DAEMONS` and are not of the level `info`. What was undone is added to
-    `alterations`."""
+    `alterations`.
+
+    It also yields an empty piece for each chunk that it reads, so that the caller can pass that chunk on."""
     content, undone = restored_stream(content)
     alterations.update(undone)
     chunks: deque[bytes] = deque()
@@ -49,17 +51,17 @@ def condense_log(content: Iterable[bytes], alterations: set[Alteration]) -> byte
         size += len(chunk)
         if size > SEARCHED_MAX:
             size -= len(chunks.popleft())
+        yield b""
     data = b"".join(chunks)
     end = data.rfind(b"\n", 0, max(0, size - TAIL_BYTES)) + 1
     parts, size = [data[end:][-2 * TAIL_BYTES :]], 0
     while end and size < OLDER_LINES_MAX:
         start = data.rfind(b"\n", 0, max(0, end - MIB)) + 1
-        lines = filter(_RELEVANT.search, data[start:end].splitlines(keepends=True))
-        parts.append(
-            b"".join(line for line in lines if b"info: " not in line and len(line) < LINE_MAX)
-        )
+        lines = data[start:end].splitlines(keepends=True)
+        kept = (line for line in lines if b"info: " not in line and len(line) < LINE_MAX)
+        parts.append(b"".join(filter(_RELEVANT.search, kept)))
         end, size = start, size + len(parts[-1])
-    return b"".join(reversed(parts))
+    yield from reversed(parts)
 
 
 def logged_events(node: CollectedNode) -> list[log_events.Event]:

@@ -35,7 +35,8 @@ def condense_topic_file(content: Iterable[bytes], alterations: set[Alteration]) 
         start = b"".join(islice(pieces, 2))
         if _LOG_SECTION.match(start) and start.count(b"\n") > 1:
             heading, title, log = start.split(b"\n", 2)
-            yield b"\n".join((heading, title, condense_log(chain([log], pieces), alterations)))
+            yield b"%s\n%s\n" % (heading, title)
+            yield from condense_log(chain([log], pieces), alterations)
         else:
             yield from chain([start], pieces)
 

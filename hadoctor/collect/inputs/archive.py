@@ -211,6 +211,7 @@ class _ForwardOnlyFile:
         # The buffer has the rest of the last chunk.
         self._buffer = io.BytesIO()
         self._position = self.header_bytes_read = 0
+        self._error: OSError | UnpackError | None = None
 
     def tell(self) -> int:
         return self._position
@@ -233,13 +234,21 @@ class _ForwardOnlyFile:
             wanted = min(size, CHUNK)
             chunk = self._buffer.read(wanted)
             while len(chunk) < wanted:
-                if not (more := next(self._source, b"")):
-                    raise TruncatedError
-                self._buffer = io.BytesIO(more)
+                self._buffer = io.BytesIO(self._next_chunk())
                 chunk += self._buffer.read(wanted - len(chunk))
             self._position += wanted
             size -= wanted
             yield chunk
+
+    def _next_chunk(self) -> bytes:
+        """Returns more data. An error is raised again at each call, because the reader of one entry may have
+        caught it, and a damaged archive would then look truncated."""
+        try:
+            if chunk := next(self._source, b""):
+                return chunk
+        except (OSError, UnpackError) as error:
+            self._error = error
+        raise self._error or TruncatedError()
 
 
 class _ReadLimitedFile:

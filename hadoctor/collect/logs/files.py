@@ -10,6 +10,8 @@ import sys
 import time
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
+from functools import cached_property
 from io import BytesIO
 from itertools import chain
 from pathlib import Path
@@ -96,17 +98,56 @@ def read_log_files(
     progress: Callable[[int], None] = lambda size: None,
 ) -> Logs:
     """Reads the logs at `paths`. `progress` is called with the size of each chunk that is read."""
-    now = time.time()
-    reader = _LogReader(Scanner(search_keys(), period.to_read(now, live=False), now), progress)
+    reader = _LogReader(period, progress)
     for path in dict.fromkeys(paths):
         reader.read(path, is_only_input=len(set(paths)) == 1)
+    return _sorted_logs(reader, paths)
+
+
+class ArchiveLogs:
+    """Scans the logs in the archives among `paths` while a diagnosis unpacks them, so that it need not unpack
+    them again for their incidents."""
+
+    def __init__(self, paths: Sequence[str]) -> None:
+        self._paths = set(paths)
+        self._scanned: set[str] = set()
+        self._reader = _LogReader(ALL_TIME, lambda size: None)
+
+    def begin(self, path: str, size: int) -> Callable[[ArchiveEntry, str], None]:
+        """Returns the function that takes each entry of an archive of `size` bytes, with the path of the
+        nested archive around it. The function may leave content unread, and raises no error."""
+        self._scanned.add(path)
+        self._reader.input = path
+        top = "" if len(self._paths) == 1 else f"{path}/"
+        # Compressed logs have their own budget: if they exceed it, the rest of the bundle is still useful.
+        budget = UnpackBudget(size)
+
+        def scan(entry: ArchiveEntry, prefix: str) -> None:
+            if not budget.exceeded and not entry.name.endswith(archive.SUFFIXES):
+                with suppress(OSError, UnpackError):
+                    self._reader.read_entries([entry], top + prefix, budget, 0)
+
+        return scan
+
+    def logs(self, paths: Sequence[str]) -> Logs:
+        """Returns the same as `read_log_files`. The inputs are only read again if one is not an archive, or
+        if some are left out, as their lines have taken the place of others in the scanner."""
+        if set(paths) == self._paths == self._scanned:
+            return _sorted_logs(self._reader, paths)
+        return read_log_files(paths)
+
+
+def _sorted_logs(reader: _LogReader, paths: Sequence[str]) -> Logs:
+    """Returns the log of each node, after `reader` has read all `paths`."""
+    now, unread = reader.now, list(reader.gaps)
     masks = reader.configurations.masks()
     scans = [masked_scan(scan, masks) for scan in reader.scanner.scans()]
+    placed_scans = zip(scans, reader.log_places, strict=True)
     logs = [
         ScannedLog(
             scan, basename(folder), [(now, reader.zones[folder])] if folder in reader.zones else ()
         )
-        for scan, (_, folder, _) in zip(scans, reader.log_places, strict=True)
+        for scan, (_, folder, _) in sorted(placed_scans, key=lambda log: paths.index(log[1][0]))
     ]
     node_logs = sort_by_node(logs, reader.names, now)
     # The inputs that have a log with at least one dated line. Every other input gets an explanation.
@@ -119,24 +160,24 @@ def read_log_files(
         if with_lines and basename(path) == "corosync.conf":
             continue
         heads = (head for input_path, _, head in reader.log_places if input_path == path)
-        reader.gaps.append(f"{STDIN if path == '-' else path}: {explain_missing_log(path, heads)}")
+        unread.append(f"{STDIN if path == '-' else path}: {explain_missing_log(path, heads)}")
     # An input without any readable log has its explanation already.
     damage = [gap for path, gap in reader.damage if path in with_lines]
-    reader.gaps[:0] = damage
+    unread[:0] = damage
     saved = without_passwords(reader.saved, masks)
     nodes = {log.node: log for log in (*saved, *node_logs.nodes)}
-    if actions := list(reader.action_logs(now, masks)):
+    if actions := list(reader.action_logs([log.scan.origin for log in logs], masks)):
         nodes = {name: with_action_logs(log, actions) for name, log in nodes.items()}
-    gaps = [*reader.gaps[:_MAX_GAPS], *node_logs.gaps]
-    if len(reader.gaps) > _MAX_GAPS:
-        gaps.append(f"{len(reader.gaps) - _MAX_GAPS} more files could not be read")
+    gaps = [*unread[:_MAX_GAPS], *node_logs.gaps]
+    if len(unread) > _MAX_GAPS:
+        gaps.append(f"{len(unread) - _MAX_GAPS} more files could not be read")
     if not nodes and not gaps:
         gaps.append("an audit log alone shows no incident; hadoctor diagnose explains its denials")
     if nodes and not any(map(_has_known_message, nodes.values())):
         gaps.append("these logs have no known message of a cluster")
     # Each file of saved facts adds a note to the gaps, although it was read. Any gap beyond these notes means
     # that an input could not be read.
-    failed = len(reader.gaps) > len(reader.saved) or node_logs.incomplete
+    failed = len(unread) > len(reader.saved) or node_logs.incomplete
     return Logs(
         [nodes[name] for name in sorted(nodes)],
         gaps,
@@ -150,8 +191,9 @@ def read_log_files(
 class _LogReader:
     """Walks through inputs, archives and folders, and passes each log to the scanner."""
 
-    def __init__(self, scanner: Scanner, progress: Callable[[int], None]) -> None:
-        self.scanner, self._progress = scanner, progress
+    def __init__(self, period: Period, progress: Callable[[int], None]) -> None:
+        self.now = time.time()
+        self._period, self._progress = period, progress
         self.log_places: list[tuple[str, str, bytes]] = []
         """For each log: the input that contains it, the folder of its node, and its first bytes."""
         self.names: dict[str, str] = {}
@@ -174,16 +216,20 @@ class _LogReader:
         """The text around the last failed actions, by the name of the log."""
         self._denials: dict[str, deque[Record]] = {}
         """The last denials of SELinux in audit logs, by the folder of the node."""
-        self._input = ""
+        self.input = ""
         """The path of the input that is being read."""
+
+    @cached_property
+    def scanner(self) -> Scanner:
+        return Scanner(search_keys(), self._period.to_read(self.now, live=False), self.now)
 
     def read(self, path: str, *, is_only_input: bool) -> None:
         """Reads one input. If it is the only one, the names of its files need no prefix."""
-        self._input, name = path, STDIN if path == "-" else path
+        self.input, name = path, STDIN if path == "-" else path
         try:
             if os.path.isdir(path):
                 prefix = "" if is_only_input else os.path.join(path, "")
-                self._entries(archive.folder_entries(path), prefix, None, 0)
+                self.read_entries(archive.folder_entries(path), prefix, None, 0)
                 return
             # A pipe, such as <(journalctl), is read like standard input.
             with open(
@@ -204,17 +250,17 @@ class _LogReader:
                 prefix = "" if is_only_input else f"{name}/"
                 if regular and head.startswith(archive.ZIP_MAGIC):
                     file.seek(0)
-                    self._entries(archive.entries(file, budget), prefix, budget, 0)
+                    self.read_entries(archive.entries(file, budget), prefix, budget, 0)
                 elif archive.is_archive(head):
-                    self._entries(archive.tar_entries(content, budget), prefix, budget, 0)
+                    self.read_entries(archive.tar_entries(content, budget), prefix, budget, 0)
                 else:
                     modified = status.st_mtime if regular else 0
                     self._file(name, content, modified, budget, must_look_like_log=False)
         except (OSError, UnpackError) as error:
             self._failed(name, error)
 
-    def _entries(
-        self, entries: Iterator[ArchiveEntry], prefix: str, budget: UnpackBudget | None, depth: int
+    def read_entries(
+        self, entries: Iterable[ArchiveEntry], prefix: str, budget: UnpackBudget | None, depth: int
     ) -> None:
         """Reads the entries of an archive or folder.
 
@@ -230,7 +276,7 @@ class _LogReader:
                 if base.endswith(archive.SUFFIXES):
                     if not in_node_tree and depth < 2:
                         inner = archive.tar_entries(entry.content, file_budget)
-                        self._entries(inner, f"{name}/", file_budget, depth + 1)
+                        self.read_entries(inner, f"{name}/", file_budget, depth + 1)
                 elif _LOG_NAME.fullmatch(base) and "/etc/" not in f"/{entry.name}":
                     self._file(
                         name, entry.content, entry.modified, file_budget, must_look_like_log=False
@@ -287,19 +333,19 @@ class _LogReader:
         elif basename(name) == "corosync.conf":
             self._read_metadata(name, next(content, b""))
             # It is listed as an empty log, so that `explain_missing_log` sees its first bytes.
-            self.log_places.append((self._input, "", head[:2048]))
+            self.log_places.append((self.input, "", head[:2048]))
             self.scanner.add(name, ())
         elif not must_look_like_log or has_times(head) or unknown_month(head):
             # supportconfig puts logs and other output into one file.
             if basename(name) not in ("ha.txt", "boot.txt") and (
                 damage := describe_damage(head, alterations)
             ):
-                self.damage.append((self._input, f"{name}: {damage}"))
+                self.damage.append((self.input, f"{name}: {damage}"))
             self.log_places.append(
-                (self._input, _node_folder(name, is_input=name == self._input), head[:2048])
+                (self.input, _node_folder(name, is_input=name == self.input), head[:2048])
             )
             # The name is either a path itself, or relative to the input folder, so both are recorded.
-            self.files += [name, os.path.join(self._input, name)]
+            self.files += [name, os.path.join(self.input, name)]
             kept = self._excerpts[name] = deque(maxlen=_MAX_EXCERPTS)
             self.scanner.add(name, _keeping_failures(content, kept), modified)
         elif b"<nvpair" in head:
@@ -316,9 +362,9 @@ class _LogReader:
             lines, _, partial_line = (partial_line[-MIB:] + chunk).rpartition(b"\n")
             if b"avc: " in lines:
                 kept += audit_records(lines.decode("utf-8", "replace"), 0, 0)
-        self.files += [name, os.path.join(self._input, name)]
-        if name in (self._input, STDIN):
-            self.explained_inputs.add(self._input)
+        self.files += [name, os.path.join(self.input, name)]
+        if name in (self.input, STDIN):
+            self.explained_inputs.add(self.input)
 
     def _denials_of(self, name: str, host: str) -> list[Record]:
         """Returns the denials from the node of a log. A single audit log apart from them fits all."""
@@ -329,13 +375,13 @@ class _LogReader:
             folder = next(iter(self._denials))
         return [record for record in self._denials.get(folder, ()) if record.host in ("", host)]
 
-    def action_logs(self, now: float, masks: Masks) -> Iterator[ActionLog]:
-        """Yields what the logs say about their last failed actions."""
-        for name, excerpts in self._excerpts.items():
-            for excerpt in excerpts:
+    def action_logs(self, names: Sequence[str], masks: Masks) -> Iterator[ActionLog]:
+        """Yields what the logs with these names say about their last failed actions."""
+        for name in dict.fromkeys(names):
+            for excerpt in self._excerpts.get(name, ()):
                 text = masks.passwords(excerpt.decode("utf-8", "replace"))
                 # The empty search text selects every line.
-                records = list(read_text_log(text, {"": 0}, now, 0))
+                records = list(read_text_log(text, {"": 0}, self.now, 0))
                 for run in failed_executions(records)[-_MAX_EXCERPTS:]:
                     host = records[run.position].host
                     own = [record for record in records if record.host in ("", host)]
@@ -377,7 +423,7 @@ class _LogReader:
         if isinstance(recent := node.facts.get(RecentLog), RecentLog):
             self.saved.append(recent.of_node(node.name))
             self.gaps.append(f"{name}: saved facts have only the log lines of the latest trouble")
-            self.explained_inputs.add(self._input)
+            self.explained_inputs.add(self.input)
             return
         log = node.facts.get(Log)
         if not isinstance(log, Log) or not log.events:
@@ -402,12 +448,12 @@ class _LogReader:
         )
         self.saved.append(NodeLog(short_name(node.name), tuple(reparsed), names=log.names))
         self.gaps.append(f"{name}: saved facts have only a few kinds of log lines")
-        self.explained_inputs.add(self._input)
+        self.explained_inputs.add(self.input)
 
     def _failed(self, name: str, error: OSError | UnpackError) -> None:
         why = (error.strerror or str(error)).lower() if isinstance(error, OSError) else error
         self.gaps.append(f"{name}: {why}")
-        self.explained_inputs.add(self._input)
+        self.explained_inputs.add(self.input)
 
 
 def _keeping_failures(content: Iterator[bytes], excerpts: deque[bytes]) -> Iterator[bytes]:

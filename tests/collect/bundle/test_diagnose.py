@@ -178,7 +178,7 @@ def test_what_was_not_collected_is_no_finding(name, diagnose, monkeypatch):
     for _ in range(rounds(3)):
         some = {p: file for p, file in files.items() if chance.random() < 0.6 or "RUNNING" in p}
         monkeypatch.setattr(
-            "hadoctor.diagnosis.bundles.load", lambda _, some=some: (FileTree(some), [])
+            "hadoctor.diagnosis.bundles.load", lambda *_, some=some: (FileTree(some), [])
         )
         report = diagnose("bundle")[1]
         assert (set(codes(report).split()) - {"FEN004"}, report["broken"]) == (set(), [])
