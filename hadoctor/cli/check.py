@@ -256,9 +256,20 @@ def run_check(options: Options) -> NoReturn:
         from hadoctor.report.summary import commit_lines
 
         stream.writelines(commit_lines(report, fail_on))
+    if options.paths is DEFAULT_PATHS and options.format == "human" and _is_in_repository():
+        # In a repository, other linters check the folder.
+        say(f"the default path is {DEFAULT_PATHS[0]}; to check this repository: hadoctor check .")
     print_side_notes(report, options)
     write_outputs(report, options, destinations)
     sys.exit(exit_code(report, options, fixer))
+
+
+def _is_in_repository() -> bool:
+    from pathlib import Path
+
+    with suppress(OSError):
+        return any((folder / ".git").exists() for folder in (Path.cwd(), *Path.cwd().parents))
+    return False
 
 
 def _read_inputs(
