@@ -18,6 +18,8 @@ if TYPE_CHECKING:
 COLUMNS = 76
 """The width of a finding. With the margins of a code block, it fits into 80 columns."""
 _FACT_LANGUAGES = ("facts", "peers")
+_FILLERS = ("", "totem { version: 2 }")
+"""The texts of a corosync.conf that an example only has so that its rule runs."""
 
 
 def readable_page(rule: Rule, selection: RuleSelection | None = None) -> str:
@@ -55,7 +57,8 @@ def _without_facts(section: str) -> str:
 
     def shown(block: re.Match[str]) -> str:
         language, words, body = block[1], block[2].split(), block[3]
-        if language in _FACT_LANGUAGES:
+        is_filler = language == "corosync" and " ".join(body.split()) in _FILLERS
+        if language in _FACT_LANGUAGES or (is_filler and _has_facts(section)):
             return ""
         if language == "file" and words:
             return f"\n`{words[0]}`:\n\n```text\n{body}```"

@@ -20,6 +20,11 @@ def test_facts_are_shown_as_their_finding(cli):
     assert _rule("RUN056")["help"]["markdown"] in page
 
 
+def test_a_configuration_that_shows_nothing_is_left_out(cli):
+    assert "```corosync" not in cli("rule RUN007").out + cli("rule RUN432").out
+    assert "transport: udpu" in cli("rule FW012").out
+
+
 def test_files_stay_with_their_names(cli):
     bad, _, good = cli("rule FEN033").out.partition("## Good")
     assert "`default/sbd`:\n\n```text\nSBD_WATCHDOG_DEV=/dev/null\n" in bad
@@ -61,3 +66,14 @@ def test_commands_of_other_tools_get_a_hint(cli, line, hint):
     assert result.code == 2
     assert hint in result.err
     assert hint not in cli("chek").err
+
+
+def test_check_without_a_path_says_that_it_leaves_out_the_repository(cli, write, monkeypatch):
+    folder = write({"node/corosync.conf": "totem {\n    version: 2\n}\n"})
+    monkeypatch.setattr("hadoctor.cli.check.DEFAULT_PATHS", (f"{folder}/node/corosync.conf",))
+    hint = f"the default path is {folder}/node/corosync.conf; to check this repository"
+    assert hint not in cli("check").err
+    (folder / ".git").mkdir()
+    monkeypatch.chdir(folder / "node")
+    assert hint in cli("check").err
+    assert hint not in cli("check .").err

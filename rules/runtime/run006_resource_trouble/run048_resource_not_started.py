@@ -30,12 +30,12 @@ property stonith-enabled=false cluster-infrastructure=corosync
 ```crm
 node 1: node1
 node 2: node2
-primitive web Dummy meta target-role=Stopped
+primitive web Dummy
 property stonith-enabled=false cluster-infrastructure=corosync
 ```
 ```facts two-nodes
 {"ClusterState": {"resources": [
-  {"id": "web", "agent": "ocf:heartbeat:Dummy", "role": "Stopped", "target_role": "Stopped"}
+  {"id": "web", "agent": "ocf:heartbeat:Dummy", "role": "Started", "nodes": ["node1"]}
 ]}}
 ```
 

@@ -28,13 +28,13 @@ order data-first Mandatory: data web
 ## Good
 
 ```crm
-primitive data Dummy meta target-role=Stopped
+primitive data Dummy
 primitive web Dummy
-order data-first Optional: data web
+order data-first Mandatory: data web
 ```
 ```facts two-nodes
 {"ClusterState": {"resources": [
-  {"id": "data", "agent": "ocf:heartbeat:Dummy", "role": "Stopped", "target_role": "Stopped"},
+  {"id": "data", "agent": "ocf:heartbeat:Dummy", "role": "Started", "nodes": ["node1"]},
   {"id": "web", "agent": "ocf:heartbeat:Dummy", "role": "Started", "nodes": ["node1"]}
 ]}}
 ```
