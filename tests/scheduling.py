@@ -21,6 +21,7 @@ LONGEST = """
     lab/test_both_ways lab/test_procedure lab/test_account lab/test_cluster_causes lab/test_guards
     lab/test_rollouts lab/test_chaos lab/test_silent_failures lab/test_faults.py lab/test_drill
     lab/test_repairs lab/test_rolling_update lab/test_generate lab/test_quorum_device
+    lab/test_recipes
     lab/test_vote_count lab/test_history lab/test_manual lab/test_plan lab/test_faults_ lab/test_lab.py
     generate/test_workloads_real packages/ test_packaging daemon/test_oracle differential/
     collect/remote/ seeded/

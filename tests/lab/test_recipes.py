@@ -108,11 +108,11 @@ def wait_for(text: str, node: Node) -> None:
 
 
 @pytest.fixture
-def pair(lab: Lab) -> Cluster:
-    cluster = lab.shared(**options(NGINX))
-    for node in cluster.nodes:
-        install_package(node)
-    return cluster
+def pair(lab: Lab) -> Iterator[Cluster]:
+    with lab.cluster(**options(NGINX)) as cluster:
+        for node in cluster.nodes:
+            install_package(node)
+        yield cluster
 
 
 def test_monitoring(pair: Cluster) -> None:
@@ -150,9 +150,6 @@ def test_monitoring(pair: Cluster) -> None:
     pair["n2"].power("off")
     assert 'hadoctor_node_missing{node="n2"} 1' in metrics_from_cron()
     assert state_from_the_agent() == 2
-    pair["n2"].power("on")
-    pair["n2"].wait_booted()
-    pair.wait_sound(LIMIT)
 
 
 def test_a_dead_fence_device(pair: Cluster) -> None:
@@ -174,11 +171,12 @@ def test_a_dead_fence_device(pair: Cluster) -> None:
     assert until(lambda: NGINX.answers(pair), bool, LIMIT)
     assert re.search(r"services: .* on n2", recipe.type(5, may_find=True))
 
+    wait_for("fence-n1 start on n2", survivor)
     afterwards = Recipe(pair, "on-call.md", "Afterwards")
     survivor.run("rm", DEAD, check=True)
-    assert afterwards.shows("works", afterwards.type(1, 2))
+    assert afterwards.shows("works", afterwards.type(1, 2, 3))
     lost.power("on")
-    assert afterwards.shows("ready", afterwards.type(4, 5))
+    assert afterwards.shows("ready", afterwards.type(5))
     assert pair.sound() == []
     assert "Failed" not in status(survivor)
 
@@ -222,8 +220,8 @@ def add(cluster: Cluster, shell: str) -> None:
 def replace(cluster: Cluster) -> None:
     recipe = Recipe(cluster, "nodes.md", "Replace a node")
     recipe.type(1, 2, 3, 4)
-    wait_for("Node n3: standby", cluster["n1"])
-    assert recipe.shows("Node n3: standby", recipe.type(5, 6))
+    wait_for("Online: [ n1 n2 n3 ]", cluster["n1"])
+    assert recipe.shows("Online: [ n1 n2 n3 ]", recipe.type(5, 6, 7))
 
 
 def check_the_new_node(cluster: Cluster) -> None:
@@ -239,7 +237,6 @@ def check_the_new_node(cluster: Cluster) -> None:
 
 @pytest.mark.parametrize("shell", ["crm", "pcs"])
 def test_add_and_replace_a_node(lab: Lab, shell: str) -> None:
-    lab.close()
     layout = options(NGINX) | {"nodes": 3, "spare": True, "links": 1, "firewall": "ufw"}
     with lab.cluster(**layout) as cluster:
         first, second, new = cluster.nodes
