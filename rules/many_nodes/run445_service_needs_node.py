@@ -87,9 +87,13 @@ def service_needs_node(peers: Peers) -> Findings:
     cib_peer, configuration = peers.newest_cib
     is_banned = {peer: make_exclusion_test(configuration, peer.names) for peer in peers.members}
     floating = parameter_values(configuration, "ip", "ipv6addr")
+    users_by_id: dict[str, list[Peer]] = {}
+    for peer in peers.members:
+        for id_ in _readiness(peer).footprints:
+            users_by_id.setdefault(id_, []).append(peer)
     for resource in (service for service in configuration.services if not is_passive(service)):
-        users = [peer for peer in peers.members if resource.id in _readiness(peer).footprints]
-        for server in peers.members:
+        users = users_by_id.get(resource.id, [])
+        for server in _possible_servers(resource, users, peers, floating):
             connected = [
                 (peer, item)
                 for peer in users
@@ -147,6 +151,26 @@ def _has_address(peer: Peer, address: str) -> bool:
 
 def _listens(peer: Peer, port: int) -> bool:
     return any(bound.port == port for bound in _readiness(peer).ports)
+
+
+def _possible_servers(
+    resource: Resource, users: list[Peer], peers: Peers, floating: set[str]
+) -> list[Peer]:
+    """Returns the nodes that a resource names or connects to. Most resources have none."""
+    addresses = {
+        item.address
+        for peer in users
+        for item in _readiness(peer).footprints[resource.id].destinations
+        if not item.pool
+    }
+    if not addresses and not any(is_agent(resource, agent) for agent in SERVER_PARAMETERS):
+        return []
+    return [
+        server
+        for server in peers.members
+        if any(_has_address(server, address) for address in addresses)
+        or list(_storage_servers(resource, server, floating))
+    ]
 
 
 def _served_by(
