@@ -6,6 +6,7 @@ tenth of a check's time. The comparisons of addresses, which run for every file 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import lru_cache
 from typing import NamedTuple
 
 from hadoctor.model.address import IpLiteral
@@ -50,8 +51,10 @@ class Network(NamedTuple):
         return None if broadcast is None else IpLiteral(4, int(broadcast))
 
 
+@lru_cache(maxsize=4096)
 def network(literal: IpLiteral, length: int) -> Network:
-    """Returns the network with this prefix length that contains the address."""
+    """Returns the network with this prefix length that contains the address. Cached, as every node of a
+    cluster asks about the same addresses."""
     from netaddr import AddrFormatError, IPNetwork
 
     try:

@@ -8,6 +8,7 @@ from typing import Any, TypeVar, cast
 
 from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, NodeText
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.util.masks import Masks
 from hadoctor.util.secret_names import mentions_secret
 
@@ -17,10 +18,20 @@ _T = TypeVar("_T")
 def mask_messages(node: NodeSnapshot, masks: Masks | None = None) -> NodeSnapshot:
     """Returns the node without secrets in the messages that its facts quote. An agent may repeat a password
     from the CIB, or the command that failed. `masks` defaults to those of the node's own CIB."""
-    masked = without_passwords(dict(node.facts), masks or cib_masks([node]))
+    masks = masks or cib_masks([node])
+    masked = {
+        kind: _masked_state(fact, masks) if kind is ClusterState else without_passwords(fact, masks)
+        for kind, fact in node.facts.items()
+    }
     # An unchanged fact stays the same object, as nodes that share it also share the results of the rules.
     changed = {kind: fact for kind, fact in masked.items() if fact != node.facts[kind]}
     return node._replace(facts={**node.facts, **changed})
+
+
+@lru_cache(maxsize=4)
+def _masked_state(cluster: ClusterState | Unknown, masks: Masks) -> ClusterState | Unknown:
+    """Masks the largest fact, with a cache because the nodes of a cluster usually have the same."""
+    return without_passwords(cluster, masks)
 
 
 def without_passwords(facts: _T, masks: Masks) -> _T:

@@ -116,11 +116,13 @@ def can_start_resources(cluster: ClusterState) -> bool:
 def stopped_resources(cluster: ClusterState) -> dict[str, Instances]:
     """Returns the primitives that run nowhere, by ID and without fence devices. A bundle of which nothing
     runs is listed instead of its parts."""
-    return {
-        resource.id: resource
-        for resource in with_bundles_merged(cluster)
-        if not (resource.nodes or resource.is_fencing)
-    }
+    return {resource.id: resource for resource in _stopped(cluster)}
+
+
+@lru_cache(maxsize=4)
+def _stopped(cluster: ClusterState) -> tuple[Instances, ...]:
+    merged = with_bundles_merged(cluster)
+    return tuple(resource for resource in merged if not (resource.nodes or resource.is_fencing))
 
 
 def with_bundles_merged(cluster: ClusterState) -> Iterator[Instances]:
