@@ -96,15 +96,19 @@ def unchecked_sentences(unseen: Iterable[Unseen]) -> Iterator[str]:
 
 
 def unchecked_by_node(unseen: Iterable[Unseen]) -> Iterator[str]:
-    """Yields the sentences about unchecked parts, each prefixed with the name of its node."""
+    """Yields the sentences about unchecked parts, each once, prefixed with the names of its nodes."""
     nodes: dict[str, list[Unseen]] = {}
     for entry in unseen:
         # `entry.node` is `<origin of the facts>:<node>`. Over ssh and in bundles the origin is the node
         # itself, whose name is then shown only once.
         origin, _, name = entry.node.rpartition(":")
         nodes.setdefault(name if origin == name else entry.node, []).append(entry)
+    names_by_sentence: dict[str, list[str]] = {}
     for name, parts in nodes.items():
-        yield from (f"{printable(name)}: {sentence}" for sentence in unchecked_sentences(parts))
+        for sentence in unchecked_sentences(parts):
+            names_by_sentence.setdefault(sentence, []).append(printable(name))
+    for sentence, names in names_by_sentence.items():
+        yield f"{listed(names)}: {sentence}"
 
 
 def format_reason(why: Unknown) -> str:
