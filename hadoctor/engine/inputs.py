@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import nullcontext
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -16,6 +17,7 @@ from hadoctor.collect.inputs.files import (
     subjects_in_text,
 )
 from hadoctor.collect.inputs.folder_search import SearchOptions, scripts_and_notes
+from hadoctor.collect.inputs.read_once import shared_reads
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.facts.subject_streams import unique_files
@@ -65,10 +67,11 @@ def read_paths(paths: list[str], targets: Targets, counted_kinds: Collection[str
     """Reads files and folders for another program, each exactly as it is given."""
     unread: list[Unread] = []
     search = SearchOptions(counted_kinds=counted_kinds, named_paths=paths)
-    items = tuple(
-        without_other_text(item, targets)
-        for item in subjects_at_paths(paths, targets, unread, search)
-    )
+    with shared_reads():
+        items = tuple(
+            without_other_text(item, targets)
+            for item in subjects_at_paths(paths, targets, unread, search)
+        )
     return Inputs(items, tuple(paths), tuple(unread), any(map(os.path.isdir, paths)))
 
 
@@ -99,19 +102,21 @@ def read_arguments(
     unread: list[Unread] = []
     seen: set[str] = set()
     search = SearchOptions(is_pre_commit_hook, counted_kinds, () if is_pre_commit_hook else paths)
-    for number, path in enumerate(paths):
-        if is_companion(path, paths):
-            continue
-        if path != "-":
-            in_path = map(
-                partial(without_other_text, targets=targets, tell=tell),
-                unique_files(subjects_at_paths([path], targets, unread, search), seen),
-            )
-            items += fixer.fix_files(in_path) if fixer else in_path
-        # Standard input can be read only once, even if `-` is given twice.
-        elif path not in paths[:number]:
-            data = read_stdin()
-            items += fixer.fix_stdin(in_stdin(data), data) if fixer else in_stdin(data)
+    # A fix changes files that later inputs may read.
+    with nullcontext() if fixer else shared_reads():
+        for number, path in enumerate(paths):
+            if is_companion(path, paths):
+                continue
+            if path != "-":
+                in_path = map(
+                    partial(without_other_text, targets=targets, tell=tell),
+                    unique_files(subjects_at_paths([path], targets, unread, search), seen),
+                )
+                items += fixer.fix_files(in_path) if fixer else in_path
+            # Standard input can be read only once, even if `-` is given twice.
+            elif path not in paths[:number]:
+                data = read_stdin()
+                items += fixer.fix_stdin(in_stdin(data), data) if fixer else in_stdin(data)
     names = tuple(stdin_name if path == "-" else path for path in paths)
     lenient = frozenset(scripts_and_notes(items, counted_kinds) if is_pre_commit_hook else ())
     return Inputs(tuple(items), names, tuple(unread), any(map(os.path.isdir, paths)), lenient)

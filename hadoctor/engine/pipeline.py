@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor import __version__
 from hadoctor.collect.inputs.notations import CONF, NOTATIONS
+from hadoctor.collect.inputs.read_once import shared_reads
 from hadoctor.engine.corosync_2 import read_for_their_releases
 from hadoctor.engine.dropped_input import dropped_from
 from hadoctor.engine.duplicates import deduplicate
@@ -66,7 +67,9 @@ def run(
     runner = RuleRunner(rules, settings, subjects)
     suppressions = Suppressions(subjects, runner.answer_cache)
     weigher = Weigher(subjects, rules, targets, settings, neighbours)
-    checked = _check_groups(subjects, runner, weigher, suppressions, on_final_findings)
+    # The weigher reads files again, for other releases.
+    with shared_reads():
+        checked = _check_groups(subjects, runner, weigher, suppressions, on_final_findings)
     groups, results = checked.groups, checked.results
 
     findings, health = results.findings, None

@@ -12,7 +12,8 @@
   `restore_configuration` and `look_alikes` go on from it for a configuration, and `alteration_finding`
   reports the damage.
 * `certainty` says how far a file can be taken at face value, with `unknown_text` and `local_files`.
-* `embedded/` extracts configurations from scripts, documents and playbooks.
+* `embedded/` extracts configurations from scripts, documents and playbooks. With `read_once`, the
+  task files of a role share what they read of each other.
 * `templates/` reads a text with placeholders.
 * `configuration` reads a text in a known notation, using `corosync` or `pacemaker`. `companions`,
   `cib_names` and `git_ignore` add what its folder shows, and `partial_configs` marks what is

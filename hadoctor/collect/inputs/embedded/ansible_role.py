@@ -7,11 +7,12 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
-from functools import lru_cache
+from functools import cached_property, lru_cache
 from glob import escape, glob
 from itertools import islice
+from typing import NamedTuple
 
 from hadoctor.collect.inputs.embedded.ansible_tasks import (
     JINJA_TAG,
@@ -23,6 +24,7 @@ from hadoctor.collect.inputs.embedded.ansible_tasks import (
     yaml_roots,
 )
 from hadoctor.collect.inputs.file_content import head_of
+from hadoctor.collect.inputs.read_once import read_once
 from hadoctor.source import Source, Span
 from hadoctor.syntax.derived import joined_text
 from hadoctor.syntax.yaml import Scalar
@@ -43,109 +45,184 @@ _CONSTRAINT = re.compile(r"\b(?:constraint|configure +(?:colocation|order|locati
 def with_role_commands(source: Source, own: list[TaskCommand]) -> list[TaskCommand]:
     """Returns the commands of a file with the related ones from other task files, in the order in which
     they run. Those keep only the conditions that do not also apply to this file."""
-    everything = list(_Role(source, own).commands())
-    if all(command.task.at.source is source for command in everything):
-        return everything
-    # Placeholders are compared without their blanks.
-    texts = [
-        re.sub(JINJA_TAG, lambda tag: "".join(tag[0].split()), text) for _, text, _ in everything
-    ]
-    defined_names = {
-        _base_id(found[1] or found[2]) for text in texts for found in _DEFINED_NAME.finditer(text)
-    }
-    mentions = [
-        {*map(_base_id, re.findall(rf"ip=\S+|{_NAME}", text))} & defined_names for text in texts
-    ]
-    settings = [
-        set(re.findall(r"[\w-]+=", text) if _GLOBAL_SETTING.search(text) else ()) for text in texts
-    ]
-    chosen = {number for number, (*_, task) in enumerate(everything) if task.at.source is source}
-    certain = {number for number, (*_, task) in enumerate(everything) if not task.conditions}
-    # A command that may not run with this file could be an alternative to it. It is kept only if it may
-    # add what seems to be missing here: a constraint, or another value for a setting, as when one file
-    # turns fencing off and the next turns it on.
-    candidates = certain | {number for number, text in enumerate(texts) if _CONSTRAINT.search(text)}
-    own_settings = {name for number in chosen for name in settings[number]}
-    related = set(chosen)
-    while related:
-        names = {name for number in related for name in mentions[number]}
-        related = {number for number in candidates - chosen if names & mentions[number]}
-        chosen |= related
-    return [
-        command
-        for number, command in enumerate(everything)
-        if number in chosen
-        or settings[number] & own_settings
-        or (settings[number] and number in certain)
-    ]
+    path = os.path.abspath(source.name)
+    folder = _folder_of(source.name)
+    script = read_once(_RoleScript, folder)
+    if not script.is_valid_for(path, own):
+        script = _RoleScript(folder, path, own)
+    return script.related_to(path, own)
+
+
+class _TaskFolder(NamedTuple):
+    """The `tasks` folder of a role. Outside a role, the folder of a file, of which only the included files
+    are read."""
+
+    path: str
+    is_role: bool
+    name_prefix: str | None
+    """What comes before the relative path in the name of a file; None if names are absolute."""
+
+
+def _folder_of(name: str) -> _TaskFolder:
+    path = os.path.abspath(name)
+    role = re.fullmatch(r"(.*/tasks)/(?:[^/]+/){0,2}[^/]+", path)
+    prefix = "./" if name.startswith("./") else ""
+    return _TaskFolder(
+        role[1] if role else os.path.dirname(path),
+        bool(role),
+        None if os.path.isabs(name) else prefix,
+    )
+
+
+class _RoleScript:
+    """All commands of a role in order, with an index of what they name. The files that no include names
+    with certainty come last, but first among them `own_path`, whose commands are `own`."""
+
+    def __init__(
+        self, folder: _TaskFolder, own_path: str = "", own: Sequence[TaskCommand] = ()
+    ) -> None:
+        self._folder, self._own_path, self._own = folder, own_path, own
+        self._commands: list[TaskCommand] = []
+        """Their conditions include those of their files."""
+        self._numbers_by_path: dict[str, list[int]] = {}
+        self._conditions_by_path: dict[str, tuple[Span, ...]] = {}
+        self._paths_with_includes: set[str] = set()
+        names = (
+            glob(f"{escape(folder.path)}/*.y*ml") + glob(f"{escape(folder.path)}/*/*.y*ml")
+            if folder.is_role
+            else []
+        )
+        mains = [name for name in names if os.path.splitext(name)[0] == f"{folder.path}/main"]
+        for path in filter(None, (*mains, own_path)):
+            self._follow(path, ())
+        self._ordered_count = len(self._commands)
+        self._include_conditions = dict(self._conditions_by_path)
+        for path in sorted(names):
+            self._follow(path, (Source(path, os.fsencode(path)).whole,))
+
+    def is_valid_for(self, path: str, own: Sequence[TaskCommand]) -> bool:
+        """Returns whether a script with these as the `own` commands would differ only in their position.
+        The text in an editor may not be that of the file."""
+        stored = [self._commands[number].text for number in self._numbers_by_path.get(path, ())]
+        return (
+            len(self._conditions_by_path) < MAX_ROLE_FILES
+            and path not in self._paths_with_includes
+            and all(command.pieces for command in own)
+            and stored == [command.text for command in own]
+        )
+
+    def related_to(self, path: str, own: Sequence[TaskCommand]) -> list[TaskCommand]:
+        """Returns the `own` commands of the file at `path`, with the related ones."""
+        own_commands = (command for command in own if command.pieces)
+        own_by_number = dict(zip(self._numbers_by_path.get(path, ()), own_commands, strict=True))
+        if len(own_by_number) == len(self._commands):
+            return list(own_by_number.values())
+        shared = set(map(_condition, self._include_conditions.get(path, ())))
+
+        def command_at(number: int) -> TaskCommand:
+            if number in own_by_number:
+                return own_by_number[number]
+            pieces, text, task = self._commands[number]
+            others = tuple(at for at in task.conditions if _condition(at) not in shared)
+            return TaskCommand(pieces, text, task._replace(conditions=others))
+
+        def position(number: int) -> tuple[bool, int]:
+            return number >= self._ordered_count and number not in own_by_number, number
+
+        numbers = self._index.related_to(
+            own_by_number, lambda number: not command_at(number).task.conditions
+        )
+        return [command_at(number) for number in sorted(numbers, key=position)]
+
+    @cached_property
+    def _index(self) -> _CommandIndex:
+        return _CommandIndex(command.text for command in self._commands)
+
+    def _follow(self, path: str, conditions: tuple[Span, ...]) -> None:
+        """Adds the commands of a file and of those that it includes. A file is read only once."""
+        is_own, visited = path == self._own_path, self._conditions_by_path
+        if path in visited or (len(visited) >= MAX_ROLE_FILES and not is_own):
+            return
+        visited[path] = conditions
+        commands = self._own if is_own else read_once(_commands_in, self._folder, path)
+        for pieces, text, task in commands:
+            inner = (*conditions, *task.conditions)
+            if pieces:
+                self._numbers_by_path.setdefault(path, []).append(len(self._commands))
+                self._commands.append(TaskCommand(pieces, text, task._replace(conditions=inner)))
+                continue
+            self._paths_with_includes.add(path)
+            # Ansible searches the folder of the including file, and then the role's.
+            bases = os.path.dirname(path), self._folder.path
+            for included in _included_names(task):
+                places = (os.path.join(base, included) for base in bases)
+                for place in islice(filter(os.path.isfile, places), 1):
+                    self._follow(os.path.normpath(place), inner)
+
+
+class _CommandIndex:
+    """The names and settings in the commands of a role. A command is known by its number."""
+
+    def __init__(self, commands: Iterable[str]) -> None:
+        # Placeholders are compared without their blanks.
+        self._texts = [
+            re.sub(JINJA_TAG, lambda tag: "".join(tag[0].split()), text) for text in commands
+        ]
+        defined_names = {
+            _base_id(match[1] or match[2])
+            for text in self._texts
+            for match in _DEFINED_NAME.finditer(text)
+        }
+        self._mentions = [
+            {*map(_base_id, re.findall(rf"ip=\S+|{_NAME}", text))} & defined_names
+            for text in self._texts
+        ]
+        self._numbers_by_name: dict[str, list[int]] = {}
+        for number, names in enumerate(self._mentions):
+            for name in names:
+                self._numbers_by_name.setdefault(name, []).append(number)
+        self._settings = {
+            number: set(re.findall(r"[\w-]+=", text))
+            for number, text in enumerate(self._texts)
+            if _GLOBAL_SETTING.search(text)
+        }
+
+    def related_to(self, own: Collection[int], is_certain: Callable[[int], bool]) -> set[int]:
+        """Returns the `own` commands, and those that concern the same things.
+
+        A command that may not run with them could be an alternative to them. It is kept only if it may add
+        what seems to be missing: a constraint, or another value for a setting, as when one file turns fencing
+        off and the next turns it on."""
+        chosen, todo = set(own), list(own)
+        seen_names: set[str] = set()
+        while todo:
+            names = self._mentions[todo.pop()] - seen_names
+            seen_names |= names
+            for number in {number for name in names for number in self._numbers_by_name[name]}:
+                if number not in chosen and (
+                    is_certain(number) or _CONSTRAINT.search(self._texts[number])
+                ):
+                    chosen.add(number)
+                    todo.append(number)
+        own_settings = {name for number in own for name in self._settings.get(number, ())}
+        return chosen | {
+            number
+            for number, names in self._settings.items()
+            if names & own_settings or is_certain(number)
+        }
 
 
 def _base_id(name: str) -> str:
     return name.removesuffix("-clone").removesuffix("-master")
 
 
-class _Role:
-    """The task files of the role of `source`. Outside a role, those that it includes from its folder."""
-
-    def __init__(self, source: Source, own: list[TaskCommand]) -> None:
-        self._source, self._own, self._path = source, own, os.path.abspath(source.name)
-        folder = re.fullmatch(r"(.*/tasks)/(?:[^/]+/){0,2}[^/]+", self._path)
-        self._is_role = bool(folder)
-        self._folder = folder[1] if folder else os.path.dirname(self._path)
-        self._visited: set[str] = set()
-        self._include_conditions: set[str] = set()
-        """The conditions under which `source` is included."""
-
-    def commands(self) -> Iterator[TaskCommand]:
-        """Yields all commands in order. The files that no include names with certainty come last."""
-        names = (
-            glob(f"{escape(self._folder)}/*.y*ml") + glob(f"{escape(self._folder)}/*/*.y*ml")
-            if self._is_role
-            else []
-        )
-        mains = [name for name in names if os.path.splitext(name)[0] == f"{self._folder}/main"]
-        ordered = [step for path in (*mains, self._path) for step in self._follow(path, ())]
-        for path in sorted(names):
-            ordered += self._follow(path, (Source(path, os.fsencode(path)).whole,))
-        for (pieces, text, task), outer in ordered:
-            if task.at.source is not self._source:
-                others = (
-                    at
-                    for at in (*outer, *task.conditions)
-                    if _condition(at) not in self._include_conditions
-                )
-                task = task._replace(conditions=tuple(others))
-            yield TaskCommand(pieces, text, task)
-
-    def _follow(
-        self, path: str, conditions: tuple[Span, ...]
-    ) -> Iterator[tuple[TaskCommand, tuple[Span, ...]]]:
-        """Yields the commands of a file and of those that it includes, each with the conditions of its
-        file. A file is read only once."""
-        if path in self._visited or (len(self._visited) >= MAX_ROLE_FILES and path != self._path):
-            return
-        self._visited.add(path)
-        found: Sequence[TaskCommand] = ()
-        name = self._source.name
-        if path == self._path:
-            found, self._include_conditions = self._own, set(map(_condition, conditions))
-        elif os.path.realpath(path).startswith(os.path.join(os.path.realpath(self._folder), "")):
-            prefix = "./" if name.startswith("./") else ""
-            shown = path if os.path.isabs(name) else prefix + os.path.relpath(path)
-            with suppress(OSError):
-                found = _stored_commands(shown, head_of(path, _MAX_FILE_SIZE))
-        for command in found:
-            if command.pieces:
-                yield command, conditions
-                continue
-            inner = (*conditions, *command.task.conditions)
-            for included in _included_names(command.task):
-                # Ansible searches the folder of the including file, and then the role's.
-                places = (
-                    os.path.join(base, included) for base in (os.path.dirname(path), self._folder)
-                )
-                for place in islice(filter(os.path.isfile, places), 1):
-                    yield from self._follow(os.path.normpath(place), inner)
+def _commands_in(folder: _TaskFolder, path: str) -> Sequence[TaskCommand]:
+    """Returns the commands of a file; none if it is outside the folder or cannot be read."""
+    if os.path.realpath(path).startswith(os.path.join(os.path.realpath(folder.path), "")):
+        name = path if folder.name_prefix is None else folder.name_prefix + os.path.relpath(path)
+        with suppress(OSError):
+            return _stored_commands(name, head_of(path, _MAX_FILE_SIZE))
+    return ()
 
 
 def _condition(at: Span) -> str:
@@ -154,7 +231,7 @@ def _condition(at: Span) -> str:
 
 @lru_cache(maxsize=MAX_ROLE_FILES)
 def _stored_commands(name: str, data: bytes) -> list[TaskCommand]:
-    """Returns the commands of a file. Cached, as each file of a role reads the others."""
+    """Returns the commands of a file. Cached, as an editor checks a role after each change."""
     is_relevant = re.search(rb"pcs|crm|pacemaker_|include|import_tasks", data)
     tasks = file_tasks(yaml_roots(Source(name, data))) if is_relevant else []
     return equivalent_commands(tasks, _MAX_FILE_SIZE) or []
