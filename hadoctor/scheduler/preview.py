@@ -10,6 +10,8 @@ from hadoctor.collect.inputs.snapshot import NodeText
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.model.pacemaker.node_attributes import MarkerAttribute, marker_attributes
 from hadoctor.scheduler.cib_xml import with_attribute
+from hadoctor.scheduler.graph import parse_graph
+from hadoctor.scheduler.graph_summary import summarize_graph
 from hadoctor.scheduler.recording import record_transition
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError, TooSlowError
 from hadoctor.scheduler.transition import ClusterAction, Transition
@@ -84,6 +86,28 @@ def settle(
         last = run(last.cib)
         combined = combined.followed_by(last)
     return combined._replace(finished=last.finished and not last.actions)
+
+
+def settle_large(scheduler: Scheduler, cib: bytes) -> Transition:
+    """Returns what `settle` does, with all actions, but sooner for a large cluster.
+
+    `record_transition` records the first transition. Its result is only used if it fences no node and the
+    scheduler then has nothing left to do; otherwise crm_simulate does everything."""
+    if _markers_in(cib):
+        return settle(scheduler, cib)
+    try:
+        saved, graph = scheduler.plan(cib)
+        first = record_transition(saved, graph)
+        if first and not first.fenced:
+            last = scheduler.run(first.cib)
+            if last.finished and not last.actions:
+                # Without fencing, the summary needs no placement.
+                return last._replace(actions=summarize_graph(parse_graph(graph), dict).actions)
+    except TooSlowError:
+        raise
+    except SchedulerError:  # A full run has the better message.
+        pass
+    return settle(scheduler, cib)
 
 
 def _markers_in(cib: bytes) -> dict[str, MarkerAttribute]:

@@ -15,6 +15,8 @@ from xml.etree.ElementTree import Element, ParseError, SubElement, fromstring, t
 from hadoctor.scheduler.cib_xml import mark_fenced, node_states, set_transient
 from hadoctor.scheduler.graph import GraphAction, read_graph
 
+LARGE_CLUSTER_PRIMITIVES = 20
+"""From this many primitives on, it is worth recording a transition here."""
 RECORDED_OPERATIONS = ("start", "stop", "promote", "demote")
 EXCLUDED_FROM_DIGEST = (
     "crm_feature_set",
@@ -26,7 +28,7 @@ EXCLUDED_FROM_DIGEST = (
 )
 """The attributes of an action that Pacemaker leaves out of the digest of its parameters."""
 XML_ESCAPES = str.maketrans({"&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;", "'": "&apos;"})
-TRANSITION_KEY = "1:-1:0:xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
+TRANSITION_KEY = "1:-1:{}:xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
 """A transition key like those of crm_simulate; the third field is the expected exit code."""
 UNFENCING_ATTRIBUTES = {
     "#node-unfenced": "",
@@ -53,6 +55,11 @@ def record_transition(cib: bytes, graph: bytes) -> RecordedTransition | None:
     nodes = {state.get("uname", ""): state for state in node_states(root)}
     if any(state.get("remote_node") for state in nodes.values()):
         return None
+    histories = {
+        (name, history.get("id", "")): history
+        for name, state in nodes.items()
+        for history in state.iterfind("lrm/lrm_resources/lrm_resource")
+    }
     fenced = set()
     for action in actions:
         name = action.node
@@ -60,8 +67,10 @@ def record_transition(cib: bytes, graph: bytes) -> RecordedTransition | None:
             continue
         if name not in nodes or not action.attributes:
             return None
-        if action.operation in RECORDED_OPERATIONS and action.primitive:
-            _record_success(nodes[name], action)
+        if action.primitive and (action.operation in RECORDED_OPERATIONS or _interval(action)):
+            if (name, action.resource) not in histories:
+                histories[name, action.resource] = _add_history(nodes[name], action.resource)
+            _record_success(histories[name, action.resource], action)
         elif action.is_fencing:
             mark_fenced(nodes[name])
             fenced.add(name)
@@ -95,29 +104,45 @@ def _sort_by_inputs(actions: list[GraphAction]) -> list[GraphAction]:
     return [by_id[id_] for id_ in sorter.static_order()]
 
 
-def _record_success(node: Element, action: GraphAction) -> None:
-    """Records the successful action in the resource history of a `node_state` element."""
-    id_, operation, attributes = action.resource, action.operation, action.attributes
-    resources = _find_or_add_child(
-        _find_or_add_child(node, "lrm", node.get("id")), "lrm_resources", None
-    )
-    resource = _find_or_add_child(resources, "lrm_resource", id_)
-    resource.attrib.update(
+def _interval(action: GraphAction) -> int:
+    """Returns the interval of a recurring monitor in milliseconds; 0 for any other action."""
+    text = action.attributes.get("CRM_meta_interval", "")
+    return int(text) if action.operation == "monitor" and text.isdecimal() else 0
+
+
+def _add_history(node: Element, id_: str) -> Element:
+    """Adds the empty history of a resource to a `node_state` element."""
+    lrm = _find_or_add_child(node, "lrm", node.get("id"))
+    return SubElement(_find_or_add_child(lrm, "lrm_resources", None), "lrm_resource", {"id": id_})
+
+
+def _record_success(history: Element, action: GraphAction) -> None:
+    """Records the successful action in an `lrm_resource` element."""
+    operation, attributes, interval = action.operation, action.attributes, _interval(action)
+    history.attrib.update(
         (name, value) for name, value in action.primitive.items() if name != "long-id"
     )
-    call_id = max((int(op.get("call-id", 0)) for op in resource), default=0) + 1
-    _find_or_add_child(resource, "lrm_rsc_op", f"{id_}_last_0").attrib.update(
+    call_ids = (op.get("call-id", "") for op in history)
+    call_id = max(map(int, filter(str.isdecimal, call_ids)), default=0) + 1
+    key = f"{action.resource}_{operation}_{interval}"
+    # The monitor of a promoted instance succeeds with another code than 0.
+    code = attributes.get("CRM_meta_op_target_rc", "0") if interval else "0"
+    transition_key = TRANSITION_KEY.format(code)
+    entry = _find_or_add_child(
+        history, "lrm_rsc_op", key if interval else f"{action.resource}_last_0"
+    )
+    entry.attrib.update(
         {
             "operation": operation,
-            "operation_key": f"{id_}_{operation}_0",
+            "operation_key": key,
             "crm_feature_set": attributes.get("crm_feature_set", ""),
-            "transition-key": TRANSITION_KEY,
-            "transition-magic": f"0:0;{TRANSITION_KEY}",
+            "transition-key": transition_key,
+            "transition-magic": f"0:{code};{transition_key}",
             "call-id": str(call_id),
-            "rc-code": "0",
+            "rc-code": code,
             "op-status": "0",
-            "interval": "0",
-            "op-digest": parameter_digest(attributes),
+            "interval": str(interval),
+            "op-digest": parameter_digest(attributes, is_recurring=bool(interval)),
         }
     )
 
@@ -129,7 +154,7 @@ def _find_or_add_child(parent: Element, tag: str, id_: str | None) -> Element:
     return SubElement(parent, tag, {"id": id_} if id_ else {}) if existing is None else existing
 
 
-def parameter_digest(attributes: dict[str, str]) -> str:
+def parameter_digest(attributes: dict[str, str], *, is_recurring: bool = False) -> str:
     """Returns the `op-digest` that tells the scheduler that the parameters have not changed.
 
     If a release of Pacemaker escapes a value differently, its own digest differs from this one. It then
@@ -137,6 +162,7 @@ def parameter_digest(attributes: dict[str, str]) -> str:
     pairs = "".join(
         f' {name}="{value.translate(XML_ESCAPES)}"'
         for name, value in sorted(attributes.items())
-        if name not in EXCLUDED_FROM_DIGEST and not name.startswith("CRM_meta_")
+        if (name not in EXCLUDED_FROM_DIGEST and not name.startswith("CRM_meta_"))
+        or (is_recurring and name == "CRM_meta_timeout")
     )
     return md5(f" <parameters{pairs}/>\n".encode(), usedforsecurity=False).hexdigest()

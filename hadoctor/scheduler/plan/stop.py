@@ -7,6 +7,7 @@ from __future__ import annotations
 import re
 import xml.etree.ElementTree as ET
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from functools import partial
 from typing import NamedTuple
 
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
@@ -19,7 +20,8 @@ from hadoctor.model.pacemaker.node_attributes import (
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.scheduler import cib_xml
 from hadoctor.scheduler.moves import ActiveNodes, Move, active_nodes, find_moves
-from hadoctor.scheduler.preview import settle
+from hadoctor.scheduler.preview import settle, settle_large
+from hadoctor.scheduler.recording import LARGE_CLUSTER_PRIMITIVES
 from hadoctor.scheduler.simulate import Scheduler
 from hadoctor.scheduler.situation import Situation
 from hadoctor.scheduler.stopped import DownResource, explain_stopped, find_stopped
@@ -119,11 +121,15 @@ def predict_handover(
     pacemaker, cib = situation.pacemaker, situation.cib
     for node in nodes:
         cib = cib_xml.with_standby(cib, node)
-    emptied = after = settle(scheduler, cib)
+    # What a failure leaves in the history is for crm_simulate to update.
+    is_plain = not (cluster.failures or cluster.failed_probes or cluster.fail_counts)
+    is_large = len(pacemaker.primitives) >= LARGE_CLUSTER_PRIMITIVES
+    simulate = partial(settle_large if is_large and is_plain else settle, scheduler)
+    emptied = after = simulate(cib)
     before, left = (active_nodes(state, pacemaker) for state in (cluster, emptied.state))
     offline = _with_nodes_offline(emptied.cib, nodes, quorate=quorate)
     if not quorate:
-        after = settle(scheduler, offline)
+        after = simulate(offline)
     stopped = find_stopped(cluster, after.state, pacemaker)
     down = explain_stopped(
         stopped,
@@ -137,7 +143,7 @@ def predict_handover(
     moves = find_moves(cluster, emptied.state, pacemaker)
     # An instance of a clone that starts again can restart others, even if nothing has moved.
     returned = (
-        _simulate_return(scheduler, pacemaker, emptied, nodes)
+        simulate(_with_nodes_back(emptied.cib, pacemaker, nodes))
         if before != left and not stopped
         else emptied._replace(actions=())
     )
@@ -151,7 +157,7 @@ def predict_handover(
         # A transient attribute overrides a permanent one.
         for node in idle:
             online = cib_xml.with_attribute(online, node, cib_xml.STANDBY, "off")
-        without_standby = active_nodes(settle(scheduler, online).state, pacemaker)
+        without_standby = active_nodes(simulate(online).state, pacemaker)
     return Handover(
         before,
         active_nodes(after.state, pacemaker),
@@ -200,13 +206,10 @@ def _with_nodes_offline(cib: bytes, nodes: Collection[str], *, quorate: bool) ->
     return ET.tostring(root)
 
 
-def _simulate_return(
-    scheduler: Scheduler, pacemaker: Pacemaker, emptied: Transition, nodes: Sequence[str]
-) -> Transition:
+def _with_nodes_back(cib: bytes, pacemaker: Pacemaker, nodes: Sequence[str]) -> bytes:
     # A former primary returns as a replica, without its old promotion score.
     scores = (score_attribute(resource.id) for resource in pacemaker.primitives)
-    cib = cib_xml.without_attributes(emptied.cib, nodes, {cib_xml.STANDBY, *scores}.__contains__)
-    return settle(scheduler, cib)
+    return cib_xml.without_attributes(cib, nodes, {cib_xml.STANDBY, *scores}.__contains__)
 
 
 def _interrupted(transition: Transition, nodes: Sequence[str]) -> Iterator[str]:

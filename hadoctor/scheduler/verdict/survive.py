@@ -27,6 +27,7 @@ from hadoctor.scheduler.moves import active_nodes, find_moves, guest_node_name
 from hadoctor.scheduler.node_loss import state_after_loss
 from hadoctor.scheduler.objection import Objection, Risk
 from hadoctor.scheduler.preview import settle, with_markers
+from hadoctor.scheduler.recording import LARGE_CLUSTER_PRIMITIVES
 from hadoctor.scheduler.remaining_quorum import quorum_after_loss, quorum_assumption
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler, SchedulerError, TooSlowError
 from hadoctor.scheduler.situation import Situation
@@ -52,9 +53,6 @@ ANTI_COLOCATION_MESSAGE = (
     "colocations such as '{}' keep many resources apart, and each of them doubles the scheduler's time,"
     " also in the real cluster; utilization can keep them apart instead"
 )
-LARGE_CLUSTER_PRIMITIVES = 20
-"""From this many primitives on, the losses are simulated in parallel, and the first transition is recorded
-from its graph. Both save time only in a large cluster."""
 
 
 class Configuration(NamedTuple):
