@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from hadoctor.diagnosis.health import judge_health
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import layer_of, shown_severity
+from hadoctor.facts.node.gaps import Unseen
 from hadoctor.finding import Severity
 from hadoctor.report.board import COLUMNS, BoardInfo, body_lines, headline_lines
 from hadoctor.report.bundles import bundle_lines, describe_collection_time
@@ -167,9 +168,13 @@ def _report_for_node(report: Report, member: Member) -> Report:
         # A skip without a location concerns the whole rule, which then does not count as checked on this
         # node.
         checked=report.checked - {skip.code for skip in skipped if skip.at is None},
-        unseen=tuple(entry for entry in report.unseen if entry.node.startswith(prefix)),
+        unseen=_unseen_on(report, member),
         health=report.health and report.health.of_node(prefix),
     )
+
+
+def _unseen_on(report: Report, member: Member) -> tuple[Unseen, ...]:
+    return tuple(entry for entry in report.unseen if entry.node.startswith(member.subject.prefix))
 
 
 def _sign(report: Report, node_name: str, layer_name: str) -> Piece:
@@ -211,7 +216,7 @@ def _worst_sign(report: Report, node_name: str, layer_name: str) -> Piece | None
 def _unchecked_lines(diagnosis: Diagnosis, names: Sequence[str]) -> Lines:
     nodes: dict[str, list[str]] = {}
     for member in diagnosis.snapshots.members:
-        for sentence in unchecked_sentences(_report_for_node(diagnosis.report, member).unseen):
+        for sentence in unchecked_sentences(_unseen_on(diagnosis.report, member)):
             nodes.setdefault(sentence, []).append(member.name)
     for sentence, subset in nodes.items():
         yield [HANG, ("warning", f"{printable(describe_nodes(subset, names))}: {sentence}")]
