@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import resource
 import statistics
@@ -17,6 +18,19 @@ import resource, subprocess, sys
 subprocess.run(sys.argv[1:], stdin=subprocess.DEVNULL, capture_output=True)
 used = resource.getrusage(resource.RUSAGE_CHILDREN)
 print(used.ru_utime + used.ru_stime, used.ru_maxrss)
+"""
+_SECOND_COMMAND = """\
+import contextlib, json, resource, sys
+from hadoctor.cli import main
+def used():
+    both = map(resource.getrusage, (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
+    return sum(usage.ru_utime + usage.ru_stime for usage in both)
+for arguments in json.loads(sys.argv[1]):
+    print("\\f", flush=True)
+    before = used()
+    with contextlib.suppress(SystemExit):
+        main(arguments)
+print(used() - before)
 """
 
 
@@ -41,6 +55,17 @@ def cpu(
     subprocess.run(command, env={**environment(), **(env or {})}, cwd=folder, **QUIET)
     after = resource.getrusage(resource.RUSAGE_CHILDREN)
     return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
+
+
+def cpu_after_start(warm_up: list[str], arguments: list[str], expected: str) -> float:
+    """One command of hadoctor without start-up: the same process has run `warm_up` before, on another input.
+
+    Its output must have the `expected` text, as a command that gives up would seem fast."""
+    command = [sys.executable, "-c", _SECOND_COMMAND, json.dumps([warm_up, arguments])]
+    output = subprocess.check_output(command, env=environment(), text=True).rpartition("\f")[2]
+    if expected not in output:
+        raise RuntimeError(f"unexpected output of {' '.join(arguments)}: {output}")
+    return float(output.split()[-1])
 
 
 def cpu_and_memory(command: list[str]) -> tuple[float, float]:

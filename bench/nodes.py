@@ -38,10 +38,7 @@ PRIMITIVE = """\
 
 def one_and_many(folder: Path, rounds: int, command: str) -> tuple[dict[str, float], float]:
     """CPU seconds for one node and for all of them, and the ratio."""
-    files = [folder / f"node{number}.json" for number in range(1, NODES + 1)]
-    conf, cib, state = _conf(), _cib(), _state()
-    for number, file in enumerate(files, 1):
-        file.write_text(dump_facts(_node(number, conf, cib, state)))
+    files = save(folder, NODES, NODES, RESOURCES)
     hadoctor = [*beside("hadoctor"), command, "--format", "brief"]
     runs = {
         "1 node": lambda: cpu([*hadoctor, str(files[0])]),
@@ -50,6 +47,16 @@ def one_and_many(folder: Path, rounds: int, command: str) -> tuple[dict[str, flo
     found = in_turn(runs, rounds)
     one, many = found.values()
     return found, many / one
+
+
+def save(folder: Path, saved: int, node_count: int, resource_count: int) -> list[Path]:
+    """Writes the facts of the first `saved` nodes of a cluster."""
+    files = [folder / f"node{number}.json" for number in range(1, saved + 1)]
+    conf = corosync_conf(node_count)
+    cib, state = _cib(node_count, resource_count), _state(node_count, resource_count)
+    for number, file in enumerate(files, 1):
+        file.write_text(dump_facts(_node(number, conf, cib, state)))
+    return files
 
 
 def _node(number: int, conf: str, cib: str, state: ClusterState) -> NodeSnapshot:
@@ -65,7 +72,7 @@ def _node(number: int, conf: str, cib: str, state: ClusterState) -> NodeSnapshot
     }
     keys = {
         f"nodelist.node.{n}.{key}": value
-        for n in range(NODES)
+        for n in range(len(state.nodes))
         for key, value in (("name", f"node{n + 1}"), ("ring0_addr", f"10.2.255.{n + 1}"))
     }
     clock = Synchronization("chronyc -n -c tracking", source="10.2.0.1", offset=number / 1e6)
@@ -89,10 +96,10 @@ def _node(number: int, conf: str, cib: str, state: ClusterState) -> NodeSnapshot
     return NodeSnapshot(name, 1.8e9 + number, texts, {type(fact): fact for fact in facts})
 
 
-def _conf() -> str:
+def corosync_conf(node_count: int) -> str:
     nodes = "".join(
         f"    node {{\n        ring0_addr: 10.2.255.{n}\n        name: node{n}\n        nodeid: {n}\n    }}\n"
-        for n in range(1, NODES + 1)
+        for n in range(1, node_count + 1)
     )
     return (
         "totem {\n    version: 2\n    cluster_name: large\n    crypto_cipher: aes256\n"
@@ -101,9 +108,9 @@ def _conf() -> str:
     )
 
 
-def _cib() -> str:
-    nodes = "".join(f'<node id="{n}" uname="node{n}"/>\n' for n in range(1, NODES + 1))
-    primitives = (PRIMITIVE.format(i=i, a=i // 250, b=i % 250 + 1) for i in range(RESOURCES))
+def _cib(node_count: int, resource_count: int) -> str:
+    nodes = "".join(f'<node id="{n}" uname="node{n}"/>\n' for n in range(1, node_count + 1))
+    primitives = (PRIMITIVE.format(i=i, a=i // 250, b=i % 250 + 1) for i in range(resource_count))
     return (
         '<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="7" num_updates="0"'
         ' admin_epoch="0"><configuration><crm_config><cluster_property_set id="p">'
@@ -113,10 +120,10 @@ def _cib() -> str:
     )
 
 
-def _state() -> ClusterState:
-    nodes = tuple(NodeState(f"node{n}", online=True, id=str(n)) for n in range(1, NODES + 1))
+def _state(node_count: int, resource_count: int) -> ClusterState:
+    nodes = tuple(NodeState(f"node{n}", online=True, id=str(n)) for n in range(1, node_count + 1))
     resources = (
-        ResourceState(f"vip{i}", "ocf:heartbeat:IPaddr2", "Started", (f"node{i % NODES + 1}",))
-        for i in range(RESOURCES)
+        ResourceState(f"vip{i}", "ocf:heartbeat:IPaddr2", "Started", (f"node{i % node_count + 1}",))
+        for i in range(resource_count)
     )
     return ClusterState("node1", nodes=nodes, resources=tuple(resources))

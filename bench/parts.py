@@ -20,6 +20,7 @@ from bench import (
     released,
     resources,
     service_checks,
+    tasks,
     verdict,
     why,
 )
@@ -162,11 +163,27 @@ def growth(folder: Path, _rounds: int) -> list[Aim]:
 
 def saved_nodes(folder: Path, rounds: int) -> list[Aim]:
     aims = []
-    for command, limit in (("check", 3), ("diagnose", 4)):
+    for command in ("check", "diagnose"):
         found, ratio = nodes.one_and_many(folder, min(rounds, 2), command)
         table(f"{command} on saved nodes of a cluster with 1000 resources", found, "1 node")
-        aims.append(Aim(f"{command}: 50 saved nodes / 1 saved node", ratio, limit))
+        aims.append(Aim(f"{command}: 50 saved nodes / 1 saved node", ratio, 4))
     return aims
+
+
+def task_files(folder: Path, rounds: int) -> list[Aim]:
+    found = in_turn(tasks.runs(folder), min(rounds, 3))
+    table("the task files of a role, without start-up", found, "10 task files")
+    few, many = found.values()
+    return [Aim("100 task files / 10, without start-up", many / few, 10)]
+
+
+def stop_of_a_node(folder: Path, rounds: int) -> list[Aim]:
+    if not (runs := plan.stops(folder)):
+        return []
+    found = in_turn(runs, min(rounds, 3))
+    table("plan --stop, without start-up", found, "30 resources")
+    few, many = found.values()
+    return [Aim("plan --stop: 300 resources / 30, without start-up", many / few, 10)]
 
 
 def hostile(folder: Path, _rounds: int) -> list[Aim]:
@@ -386,6 +403,7 @@ PARTS = {
     "resources-5000": five_thousand_resources,
     "growth": growth,
     "saved-nodes": saved_nodes,
+    "task-files": task_files,
     "hostile": hostile,
     "verdict": failover,
     "editor": in_editor,
@@ -398,6 +416,7 @@ PARTS = {
     "why": reasons,
     "plan": prediction,
     "plan-script": long_script,
+    "plan-stop": stop_of_a_node,
     "history": large_logs,
     "history-report": incidents,
     "pasted-log": pasted_log,

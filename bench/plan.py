@@ -7,12 +7,13 @@ import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
-from bench.measure import beside, cpu
+from bench.measure import beside, cpu, cpu_after_start
 from bench.verdict import cluster
 
 CHANGE = ["resource", "update", "app1-ip", "ip=10.2.0.1"]
 HEAD = (
-    '<cib validate-with="pacemaker-3.7" epoch="1" num_updates="0" admin_epoch="0" have-quorum="1">'
+    '<cib validate-with="pacemaker-3.7" epoch="1" num_updates="0" admin_epoch="0" have-quorum="1"'
+    ' dc-uuid="1">'
 )
 
 
@@ -20,7 +21,7 @@ def runs(folder: Path) -> dict[str, Callable[[], float]]:
     """Empty without pcs and crm_simulate."""
     if not (shutil.which("pcs") and shutil.which("crm_simulate")):
         return {}
-    cib, copy, change = _running_cluster(folder), folder / "plan.copy", folder / "plan.sh"
+    cib, copy, change = running_cluster(folder, 20), folder / "plan.copy", folder / "plan.sh"
     change.write_text(f"pcs {' '.join(CHANGE)}\n")
 
     def by_hand() -> float:
@@ -37,7 +38,7 @@ def scripts(folder: Path, *, pushed: bool) -> dict[str, Callable[[], float]]:
     Each command is a commit of its own, unless the script edits a file that is `pushed` at the end."""
     if not shutil.which("crm_simulate"):
         return {}
-    cib, pcs, found = _running_cluster(folder), "pcs -f new.xml" if pushed else "pcs", {}
+    cib, pcs, found = running_cluster(folder, 20), "pcs -f new.xml" if pushed else "pcs", {}
     for count in (10, 100):
         lines = [f"{pcs} resource update app{n % 4 + 1}-ip ip=10.2.0.{n + 1}" for n in range(count)]
         if pushed:
@@ -48,14 +49,28 @@ def scripts(folder: Path, *, pushed: bool) -> dict[str, Callable[[], float]]:
     return found
 
 
+def stops(folder: Path) -> dict[str, Callable[[], float]]:
+    """The stop of a node with 30 and with 300 resources in the cluster; empty without crm_simulate."""
+    if not shutil.which("crm_simulate"):
+        return {}
+    warm_up, few, many = (
+        ["plan", "--stop", "node1", "--against", str(running_cluster(folder, resources))]
+        for resources in (10, 30, 300)
+    )
+    return {
+        "30 resources": lambda: cpu_after_start(warm_up, few, "on return"),
+        "300 resources": lambda: cpu_after_start(warm_up, many, "on return"),
+    }
+
+
 def _plan(change: Path, cib: Path) -> Callable[[], float]:
     return lambda: cpu([*beside("hadoctor"), "plan", str(change), "--against", str(cib)])
 
 
-def _running_cluster(folder: Path) -> Path:
-    """The CIB of two nodes that run 20 resources."""
-    text, down, cib = (folder / f"plan.{end}" for end in ("crm", "down", "xml"))
-    text.write_text(cluster(20, nodes=2))
+def running_cluster(folder: Path, resources: int) -> Path:
+    """The CIB of two nodes that run the resources."""
+    text, down, cib = (folder / f"plan{resources}.{end}" for end in ("crm", "down", "xml"))
+    text.write_text(cluster(resources, nodes=2))
     convert = [*beside("hadoctor"), "convert", str(text), "--to", "cib"]
     configuration = subprocess.run(convert, capture_output=True, text=True, check=True).stdout
     down.write_text(f"{HEAD}{configuration}<status/></cib>")
