@@ -93,7 +93,7 @@ def with_status(password, port="1"):
 <status><node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member">
 <lrm id="1"><lrm_resources><lrm_resource id="db" class="ocf" provider="site" type="db">
 <lrm_rsc_op id="db_last_0" operation="start" operation_key="db_start_0" crm_feature_set="3.16.2"
-  transition-key="{TRANSITION_KEY}" transition-magic="0:0;{TRANSITION_KEY}"
+  transition-key="{TRANSITION_KEY.format(0)}" transition-magic="0:0;{TRANSITION_KEY.format(0)}"
   call-id="2" rc-code="0" op-status="0" interval="0"
   op-digest="{parameter_digest({"password": "first-secret", "port": "1"})}"
   op-secure-params=" password " op-secure-digest="{parameter_digest({"port": "1"})}"/>
