@@ -1,12 +1,11 @@
 """IP networks.
 
-netaddr builds the networks from their prefix lengths. It is imported on first use, because the import takes a
-tenth of a check's time. The comparisons of addresses, which run for every file with two links, do without."""
+netaddr does the network arithmetic. It is imported on first use, because the import takes a tenth of a
+check's time."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import lru_cache
 from typing import NamedTuple
 
 from hadoctor.model.address import IpLiteral
@@ -28,11 +27,10 @@ class Network(NamedTuple):
 
     def holds(self, literal: object) -> bool:
         """Returns whether `literal` is an address in this network."""
-        host_bits = ADDRESS_BITS[self.family] - self.length
         return (
             isinstance(literal, IpLiteral)
             and literal.family == self.family
-            and literal.value >> host_bits << host_bits == self.value
+            and network(literal, self.length) == self
         )
 
     @property
@@ -51,10 +49,8 @@ class Network(NamedTuple):
         return None if broadcast is None else IpLiteral(4, int(broadcast))
 
 
-@lru_cache(maxsize=4096)
 def network(literal: IpLiteral, length: int) -> Network:
-    """Returns the network with this prefix length that contains the address. Cached, as every node of a
-    cluster asks about the same addresses."""
+    """Returns the network with this prefix length that contains the address."""
     from netaddr import AddrFormatError, IPNetwork
 
     try:
@@ -69,7 +65,9 @@ def smallest_common_network(literals: Sequence[IpLiteral]) -> Network | None:
     families differ."""
     if len({literal.family for literal in literals}) != 1:
         return None
-    (family, lowest), (_, highest) = min(literals), max(literals)
-    # The prefix ends at the first bit in which these two differ.
-    host_bits = (lowest ^ highest).bit_length()
-    return Network(family, lowest >> host_bits << host_bits, ADDRESS_BITS[family] - host_bits)
+    from netaddr import spanning_cidr
+
+    # spanning_cidr needs at least two addresses, and only the lowest and the highest matter.
+    bounds = (min(literals), max(literals))
+    cidr = spanning_cidr([bound.to_netaddr() for bound in bounds])
+    return Network(cidr.version, cidr.first, cidr.prefixlen)

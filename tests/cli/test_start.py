@@ -56,7 +56,7 @@ def test_an_answer_without_a_command_loads_none(argument, exit_code, libraries, 
 def test_a_check_of_a_corosync_conf_loads_only_what_it_needs(modules_of, tmp_path):
     conf, *_ = two_nodes(tmp_path)
     modules = modules_of("check", "--no-config", conf, exit_code=1)
-    assert modules & LIBRARIES == {"lark", "typer"}
+    assert modules & LIBRARIES == {"lark", "netaddr", "typer"}
     unneeded = ("model.pacemaker", "collect.remote", "scheduler", "repair", "generate")
     assert within(modules, *(f"hadoctor.{package}" for package in unneeded)) == []
     assert within(modules, "hadoctor.diagnosis") == [

@@ -6,10 +6,9 @@ from ipaddress import ip_address, ip_network
 
 from hypothesis import given
 from hypothesis import strategies as st
-from netaddr import spanning_cidr
 
 from hadoctor.model.address import IpLiteral, parse
-from hadoctor.model.networks import ADDRESS_BITS, network, smallest_common_network
+from hadoctor.model.networks import smallest_common_network
 
 
 @given(st.lists(st.ip_addresses(v=4), min_size=1, max_size=5))
@@ -26,15 +25,3 @@ def test_smallest_network(addresses: list[object]) -> None:
 def test_none_of_two_families_or_of_nothing() -> None:
     assert smallest_common_network([]) is None
     assert smallest_common_network([IpLiteral(4, 1), IpLiteral(6, 1)]) is None
-
-
-@given(st.sampled_from((4, 6)), st.data())
-def test_comparisons_agree_with_netaddr(family, data) -> None:
-    bits = ADDRESS_BITS[family]
-    value = data.draw(st.integers(0, 2**bits - 1))
-    difference = data.draw(st.integers(0, 2**bits - 1)) >> data.draw(st.integers(0, bits))
-    first, second = IpLiteral(family, value), IpLiteral(family, value ^ difference)
-    span = spanning_cidr([first.to_netaddr(), second.to_netaddr()])
-    assert smallest_common_network([first, second]) == (family, span.first, span.prefixlen)
-    length = data.draw(st.integers(0, bits))
-    assert network(first, length).holds(second) == (length <= span.prefixlen)
