@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Annotated, NoReturn
 import typer
 
 from hadoctor.cli.exit import Exit, fail, say, warn_ineffective
-from hadoctor.cli.exit_code import exit_code, failing_severity
+from hadoctor.cli.exit_code import exit_code
 from hadoctor.cli.options import (
     DEFAULT_OPTIONS,
     DEFAULT_PATHS,
@@ -218,7 +218,6 @@ def run_check(options: Options) -> NoReturn:
     if options.show_files:
         _show_files(_read_inputs(options, config, targets), config)
 
-    fail_on = failing_severity(options)
     settings = config.settings(with_fix_limits=True)
     steps = OptionalSteps(
         is_hook=options.pre_commit,
@@ -252,10 +251,6 @@ def run_check(options: Options) -> NoReturn:
         streamed.finish(report)
     else:
         write_report(report, options, stream)
-    if options.pre_commit and options.format == "human" and fail_on and not options.diff:
-        from hadoctor.report.summary import commit_lines
-
-        stream.writelines(commit_lines(report, fail_on))
     if options.paths is DEFAULT_PATHS and options.format == "human" and _is_in_repository():
         # In a repository, other linters check the folder.
         say(f"the default path is {DEFAULT_PATHS[0]}; to check this repository: hadoctor check .")

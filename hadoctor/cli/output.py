@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple, TextIO
 
 from hadoctor.cli.browser import open_page, write_page
 from hadoctor.cli.exit import Exit, fail, say
+from hadoctor.cli.exit_code import failing_severity
 from hadoctor.cli.overwrite_guard import WatchedFile
 from hadoctor.engine import Report
 
@@ -82,6 +83,9 @@ def write_report(
             verbose=options.verbose,
             infos=options.fail_on == "info" or options.pedantic,
             full=options.full,
+            stops_commit=failing_severity(options)
+            if options.pre_commit and not options.diff
+            else None,
         )
     elif options.format == "html":
         write_page(report, diagnosis, stream)

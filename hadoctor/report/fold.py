@@ -21,6 +21,7 @@ from hadoctor.finding import (
     FindingKind,
     Fix,
     Note,
+    Reach,
     Reported,
     Severity,
     guided,
@@ -91,12 +92,16 @@ def without_covered(findings: Sequence[Reported], others: Sequence[Reported]) ->
 
 
 def merge_across_files(
-    shown: Iterable[ShownFinding], fails: Callable[[Reported], bool] = lambda _: True
+    shown: Iterable[ShownFinding],
+    fails: Callable[[Reported], bool] = lambda _: True,
+    *,
+    by_reason: bool = False,
 ) -> tuple[ShownFinding, ...]:
     """Returns the findings in the same order, with those that say the same merged into the gravest.
 
     Such repeats come from the files of several nodes, or from a guide that describes a script. `fails` says
-    whether a finding fails the run; such a finding is never merged into one that does not."""
+    whether a finding fails the run; such a finding is never merged into one that does not. With
+    `by_reason`, the findings of a rule that have the same reason are merged too, also within a file."""
     entries = tuple(shown)
 
     def gravity(number: int) -> tuple[int, ...]:
@@ -107,13 +112,16 @@ def merge_across_files(
         return fails(reported), reported.severity, is_mistake, len(codes), len(topics)
 
     kept_by_key: dict[object, list[int]] = {}
+    first_by_reason: dict[object, int] = {}
     repeats: dict[int, list[Reported]] = {}
     for number in sorted(range(len(entries)), key=gravity, reverse=True):
         entry = entries[number]
         keys = tuple(_merge_keys(entry))
         candidates = (kept for key in keys for kept in kept_by_key.get(key, ())[:_MAX_CANDIDATES])
         first = next((kept for kept in candidates if _repeats(entry, entries[kept])), None)
-        if first is None:
+        if first is None and by_reason and (reason := _reason_key(entry)):
+            first = first_by_reason.setdefault(reason, number)
+        if first is None or first == number:
             repeats[number] = []
             for key in keys:
                 kept_by_key.setdefault(key, []).append(number)
@@ -123,6 +131,18 @@ def merge_across_files(
     return tuple(
         entries[number]._replace(repeats=tuple(repeats[number])) for number in sorted(repeats)
     )
+
+
+def _reason_key(entry: ShownFinding) -> tuple[object, ...]:
+    """Returns a key that is equal for entries that differ only in the resources and values that they name;
+    empty if the entry must keep its message. A mistake does, and so does a wrong word that may be one."""
+    reported, finding = entry.reported, entry.reported.finding
+    rule = rule_of(reported.code)
+    if rule is None or not finding.why or reported.upgrade or reported.kind is FindingKind.MISTAKE:
+        return ()
+    if rule.reports is FindingKind.MISTAKE and finding.reach is Reach.WORD:
+        return ()
+    return reported.code, finding.why, frozenset(part.code for part in entry.findings)
 
 
 def _merge_keys(entry: ShownFinding) -> Iterator[object]:

@@ -4,7 +4,7 @@ The first findings are shown in full, the others get a line each, so that the re
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Iterator, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple, TextIO
 
 from hadoctor.collect.inputs.notations import CONF, NOTATIONS
@@ -16,7 +16,7 @@ from hadoctor.phrase import listed
 from hadoctor.report.entry import full_entry_lines, has_lines, line_numbers, may_block
 from hadoctor.report.fold import ShownFinding, fold, merge_across_files, without_covered
 from hadoctor.report.gaps import dropped_lines, skipped_lines
-from hadoctor.report.summary import fixable_files, summary
+from hadoctor.report.summary import commit_line, fixable_files, summary
 from hadoctor.report.terminal import columns_of, write_terminal
 from hadoctor.report.text import HANG, Piece, printable
 from hadoctor.report.verdict import verdict_lines
@@ -49,6 +49,8 @@ class DisplayOptions(NamedTuple):
     """Whether every entry is shown with its code frame, and info findings one by one."""
     columns: int = 0
     """The width of the output; 0 for no limit."""
+    stops_commit: Severity | None = None
+    """In a hook: the lowest severity that fails it."""
 
 
 def render(
@@ -59,9 +61,10 @@ def render(
     verbose: bool = False,
     infos: bool = False,
     full: bool = False,
+    stops_commit: Severity | None = None,
 ) -> None:
-    """Writes the report. `DisplayOptions` explains `verbose`, `infos` and `full`."""
-    options = DisplayOptions(infos, verbose, full, columns_of(stream))
+    """Writes the report. `DisplayOptions` explains the options."""
+    options = DisplayOptions(infos, verbose, full, columns_of(stream), stops_commit)
     write_terminal(document(report, options), stream, color=color)
 
 
@@ -105,7 +108,7 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
     ]
     yield from _rejection_lines(report, (*current_entries, *shown, *rejected_by_newer))
     if report.searched:
-        shown, visible_uncounted = _without_repeats(shown, visible_uncounted)
+        shown, visible_uncounted = _without_repeats(shown, visible_uncounted, options)
     if causes:
         from hadoctor.report.causes import full_cause_lines
         from hadoctor.report.detail import Detail
@@ -118,7 +121,13 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
     counted_in_full = (
         len(shown) if options.full else _count_full_entries(shown, options.columns, fixable)
     )
-    yield from _finding_lines(shown, counted_in_full, options.columns, fixable)
+    mistakes, advice, others = _by_effect_on_commit(shown, options.stops_commit)
+    sections = {
+        "mistakes that stop the commit:": mistakes,
+        "advice that stops the commit:": advice,
+        "other findings:" if mistakes or advice else "": others,
+    }
+    yield from _section_lines(sections, counted_in_full, options.columns, fixable)
     # Without --full, uncounted findings are only shown in full if there are no other findings.
     uncounted_in_full = (
         len(visible_uncounted)
@@ -127,8 +136,15 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
         if shown
         else _count_full_entries(visible_uncounted, options.columns, ())
     )
-    if visible_uncounted:
-        yield from _uncounted_lines(visible_uncounted, uncounted_in_full, options.columns)
+    sections = {
+        "mistakes that only fail the hook:": [
+            entry for entry in visible_uncounted if is_mistake(entry.reported)
+        ],
+        "advice that does not stop the commit:" if advice else "advice:": [
+            entry for entry in visible_uncounted if not is_mistake(entry.reported)
+        ],
+    }
+    yield from _section_lines(sections, uncounted_in_full, options.columns, ())
     if older_release_line:
         yield [HANG, ("plain", older_release_line)]
     for broken in report.broken:
@@ -161,6 +177,7 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
         has_compact_list=has_compact_list,
         omits_upgrade_findings=bool(older_release_line),
         verbose=options.verbose,
+        has_commit_line=bool(mistakes or advice),
     )
     if report.verdicts is not None:
         displayed = (
@@ -169,29 +186,52 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
             for reported in (entry.reported, *entry.covered)
         )
         yield from verdict_lines(report.verdicts, options.verbose, displayed)
+    mistakes, advice, _ = _by_effect_on_commit(current_entries + shown, options.stops_commit)
+    if mistakes or advice:
+        yield [HANG, ("error", commit_line(len(mistakes), len(advice)))]
 
 
-def _uncounted_lines(
-    entries: Sequence[ShownFinding], full_count: int, columns: int
+def _by_effect_on_commit(
+    entries: Sequence[ShownFinding], stops_commit: Severity | None
+) -> tuple[list[ShownFinding], list[ShownFinding], list[ShownFinding]]:
+    """Returns the mistakes that stop a commit, the advice that does, and the other entries."""
+    mistakes, advice, others = [], [], []
+    for entry in entries:
+        failing = [
+            part for part in entry.findings if stops_commit and part.severity >= stops_commit
+        ]
+        if any(map(is_mistake, failing)):
+            mistakes.append(entry)
+        elif failing:
+            advice.append(entry)
+        else:
+            others.append(entry)
+    return mistakes, advice, others
+
+
+def _section_lines(
+    sections: Mapping[str, Sequence[ShownFinding]],
+    full_count: int,
+    columns: int,
+    fixable: Container[str],
 ) -> Iterator[list[Piece]]:
-    """Yields the findings that do not affect the exit code: first the mistakes, then the advice."""
-    mistakes = [entry for entry in entries if is_mistake(entry.reported)]
-    advice = [entry for entry in entries if not is_mistake(entry.reported)]
-    if mistakes:
-        yield [("warning", "mistakes that only fail the hook:")]
-        yield from _finding_lines(mistakes, full_count, columns, ())
-    if advice:
-        yield [("warning", "advice:")]
-        yield from _finding_lines(advice, max(0, full_count - len(mistakes)), columns, ())
+    """Yields the entries below their headings, the first `full_count` of them in full."""
+    for heading, entries in sections.items():
+        if heading and entries:
+            yield [("warning", heading)]
+        yield from _finding_lines(entries, full_count, columns, fixable)
+        full_count = max(0, full_count - len(entries))
 
 
 def _without_repeats(
-    counted: Sequence[ShownFinding], uncounted: Sequence[ShownFinding]
+    counted: Sequence[ShownFinding], uncounted: Sequence[ShownFinding], options: DisplayOptions
 ) -> tuple[list[ShownFinding], list[ShownFinding]]:
     """Returns both lists, with what several files say merged into one entry."""
     counted_ids = {id(entry.reported) for entry in counted}
     merged = merge_across_files(
-        (*counted, *uncounted), lambda reported: id(reported) in counted_ids
+        (*counted, *uncounted),
+        lambda reported: id(reported) in counted_ids,
+        by_reason=not options.full,
     )
     return (
         [entry for entry in merged if id(entry.reported) in counted_ids],

@@ -6,13 +6,12 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from hadoctor.collect.inputs.notations import NOTATIONS
+from hadoctor.collect.inputs.notations import CONF, NOTATIONS
 from hadoctor.command import sh
 from hadoctor.engine import Baselined
 from hadoctor.engine.hook import is_mistake
 from hadoctor.finding import Applicability, Severity
 from hadoctor.report.entry import fix_applicability, is_blocking
-from hadoctor.report.fold import fold, merge_across_files
 from hadoctor.report.gaps import truncated_rule_gaps
 from hadoctor.report.text import HANG, Piece, plural, printable
 from hadoctor.target import dotted
@@ -49,19 +48,24 @@ def summary(
     has_compact_list: bool,
     omits_upgrade_findings: bool,
     verbose: bool,
+    has_commit_line: bool = False,
 ) -> Iterator[list[Piece]]:
     """Yields the summary.
 
     `shown` and `uncounted` are the displayed findings that do and do not affect the exit code. `hidden` is
     the number of info findings that are not in `shown`. `has_compact_list` says whether some findings got
     only one line, and `omits_upgrade_findings` whether `omit_upgrade_findings` has removed findings from
-    `uncounted`.
+    `uncounted`. With `has_commit_line`, that line has the total instead.
     """
     if report.searched and (read := _describe_files_read(report)):
         yield [HANG, ("dim", read)]
-    if report.inputs or not report.uncounted:
+    if has_commit_line:
+        yield [HANG, ("dim", f"target: {describe_targets(report)}")]
+    elif report.inputs or not report.uncounted:
         yield _counts(report, shown, hidden, has_uncounted=bool(uncounted))
-    if report.uncounted:
+    if has_commit_line and uncounted:
+        yield [HANG, ("dim", "to fail on all advice: --count all")]
+    elif report.uncounted:
         yield from _uncounted_lines(
             report, report.uncounted, uncounted, omits_upgrade_findings=omits_upgrade_findings
         )
@@ -117,7 +121,13 @@ def _describe_files_read(report: Report) -> str:
         if not item.error and item.kind in NOTATIONS
     ]
     paths = fixable_files(report) | {item.path for item in uncounted}
-    kinds = Counter(item.kind for item in read if item.path in paths)
+    with_others = {item.path for item in read if item.kind != CONF}
+    # `pcs cluster setup` also gives corosync settings, without any corosync.conf.
+    kinds = Counter(
+        "corosync settings" if item.kind == CONF and item.path in with_others else item.kind
+        for item in read
+        if item.path in paths
+    )
     files = plural(len({item.path for item in read} & paths), "file")
     numbers = ", ".join(f"{_NOTATIONS.get(kind, kind)} ({n})" for kind, n in kinds.most_common())
     return numbers and f"read {files}: {numbers}"
@@ -141,14 +151,9 @@ def _uncounted_lines(
         yield [HANG, ("plain", f"no {other}errors or warnings in {files}")]
 
 
-def commit_lines(report: Report, fail_on: Severity) -> Iterator[str]:
-    """Yields the last line of a hook, if findings fail it."""
-    failing = [reported for reported in report.findings if reported.severity >= fail_on]
-    mistakes = len(merge_across_files(fold(filter(is_mistake, failing))))
-    number = max(mistakes, len(merge_across_files(fold(failing))))
-    verb = "stops" if number == 1 else "stop"
-    if number:
-        yield f"{_kinds(mistakes, number - mistakes)} {verb} the commit\n"
+def commit_line(mistakes: int, advice: int) -> str:
+    """Returns the last line of a hook that fails."""
+    return f"{_kinds(mistakes, advice)} {'stops' if mistakes + advice == 1 else 'stop'} the commit"
 
 
 def _kinds(mistakes: int, advice: int) -> str:
