@@ -33,6 +33,7 @@ BLANKS = rb"(?:[ \t]|\\\r?\n)*"
 REST_OF_LINE = rb"(?:[^\\\r\n]|\\\r?\n?)*"
 _AFTER_PARAMETER = (
     rb"[\"']?\$?[\w.-]+=[^\s=]|(?:op|meta|params|utilization|operations|clone|promotable)\s"
+    rb"|pcmk_(?:host_(?:list|check|map)|delay_(?:base|max))[ \t]+="
     rb"|--(?:force|group|disabled|wait|no-default-ops)\b|&& |\|\| |[\r\n]|\Z"
 )
 """Matches what can follow a parameter in crm text or a pcs command."""

@@ -263,6 +263,8 @@ def _check_arguments(command: Invocation, name: CommandName, usage: _Usage, pcs:
     subcommands = () if fitting else sorted(_command_tree()[name])
     error = unexpected_word(word, subcommands, f"unexpected {label} in a pcs command")
     error.expected = expected
+    if "=" in words[fitting : fitting + 2]:
+        error.expected = "NAME=VALUE without blanks around '='"
     if pcs.origin != "chosen" or pcs.before("0.10"):
         error.is_valid_in_early_pcs = any(parse_form(text).accepts(words) for text in usage.early)
     raise error

@@ -14,6 +14,7 @@ from hadoctor.spelling import suggest
 from hadoctor.syntax.crm import Statement
 from hadoctor.syntax.crm.parser import SyntaxTree, Token
 from hadoctor.syntax.crm.words import CrmWord
+from hadoctor.syntax.derived import original_span
 from hadoctor.syntax.element import Element, Value
 
 _ATTRIBUTE_NAME = re.compile(r"(?:\{[^{}]*\})?[A-Za-z_][\w.-]*", re.ASCII)
@@ -104,6 +105,9 @@ class Transformer:
 
     def fail_unexpected(self, text: str, at: Located, form: str = "") -> NoReturn:
         """Raises StatementError for a word after the complete statement."""
+        source, start, _ = original_span(Span(self.source, at.start, at.end))
+        if text == "commit" and re.search(rb"\\\r?\n[ \t]*\Z", source.data[:start][-80:]):
+            self.fail("unexpected 'commit': the line above ends with a backslash", at)
         self.fail(f"unexpected '{text}'" if text else "unexpected empty word", at, form)
 
     def fail_instead_of(self, what: str, text: str, at: Located, form: str = "") -> NoReturn:
