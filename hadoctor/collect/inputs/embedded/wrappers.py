@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from itertools import pairwise
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.embedded.shell_expansion import Argument
@@ -41,6 +42,12 @@ _WRAPPERS = {
     "clush": _Wrapper("fgltuwx", shell=True),
 }
 _SHELLS = ("sh", "bash", "dash", "ksh", "zsh", "su", "runuser", "vagrant")
+_OWN_WRAPPER = (
+    r"(?i)(?!.*(?:echo|print|log|say|msg|info|warn|err|die|dry|expect|assert|fail|not|undo))"
+    r"(?:retry|[a-z]+[_-][\w-]+)"
+)
+"""The name of a site's own function or script, unless it suggests that the command is not simply run."""
+_PCS_BEGINNINGS = ("-f", "cluster", "constraint", "property", "resource", "stonith")
 _LONG_WITH_VALUE = ("--user", "--group", "--env", "--workdir", "--signal", "--kill-after")
 _PROGRAM_VARIABLE = re.compile(
     r"(?i)\$\{?_?(pcs|crm|sudo|ssh)(?:_?(?:bin|cmd|command|exe|exec|path))?(?::?[-=].*)?\}?"
@@ -73,6 +80,8 @@ def final_program(words: Sequence[Argument]) -> Program:
             at, may_open_shell = _after_options(words, at, wrapper), name in ("sudo", "chroot")
             if wrapper.shell:
                 return Program(SHELL, _remote_command(words[at:]))
+        elif re.fullmatch(_OWN_WRAPPER, name) and (skipped := _words_before_pcs(words[at:])) >= 0:
+            at += skipped
         elif not ASSIGNMENT.match(word.text) and (word.is_fully_expanded or name in ("pcs", "crm")):
             return Program(name, words[at:], word)
         # Other words with an unknown value are skipped as possible wrappers. One such as `$ECHO` only
@@ -85,6 +94,14 @@ def final_program(words: Sequence[Argument]) -> Program:
             break
     # Without a command, sudo (with -i or -s) and chroot start a shell that reads standard input.
     return Program(SHELL if may_open_shell else "", ())
+
+
+def _words_before_pcs(words: Sequence[Argument]) -> int:
+    """Returns how many words, such as a node's name, come before a pcs command; -1 if there is none."""
+    for at, (word, following) in enumerate(pairwise(words[:5])):
+        if word.text == "pcs" and following.text in _PCS_BEGINNINGS:
+            return at
+    return -1
 
 
 def _program_name(text: str) -> str:
