@@ -16,6 +16,7 @@ from hadoctor.facts.subject import PACEMAKER, Input, Subject
 from hadoctor.facts.subject_streams import with_parts
 from hadoctor.model.cib.releases import SHIPPED_SCHEMAS, newest_schema
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.pacemaker.completeness import has_properties, leaves_fencing_open
 from hadoctor.model.pacemaker.node_attributes import attribute_readers, ping_resources
 from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
 from hadoctor.scheduler.verdict import Verdict
@@ -79,8 +80,9 @@ def _prepare_configuration(
         return Verdict(path, unchecked="these are commands, not a whole configuration")
     if not file.accepted:
         return Verdict(path, unchecked=f"{NOTATIONS[file.notation].rejection_phrase} it")
-    if not pacemaker.is_complete:
-        return Verdict(path, unchecked="this is only a part of a configuration")
+    if not pacemaker.is_complete or leaves_fencing_open(pacemaker):
+        reason = _why_partial(file, pacemaker)
+        return Verdict(path, unchecked=f"this is only a part of a configuration: {reason}")
     if command := _missing_output_command(pacemaker):
         return Verdict(
             path, unchecked=f"placement depends on the nodes; add the output of {command}"
@@ -94,6 +96,20 @@ def _prepare_configuration(
         _candidate_schemas(file),
         tuple(_current_locations(subject, pacemaker)),
     )
+
+
+def _why_partial(file: PacemakerFile, pacemaker: Pacemaker) -> str:
+    if not pacemaker.is_fully_parsed:
+        return "some statements were not read"
+    if not pacemaker.resources:
+        return "it has no resources"
+    if pacemaker.is_complete:
+        return "it neither creates a fence device nor turns fencing off"
+    if file.notation == "pcs" and not file.written_confs:
+        return "it has no 'pcs cluster setup'"
+    if file.notation != "pcs" and not has_properties(pacemaker.configuration):
+        return "it sets no cluster properties"
+    return "other files or steps may add to it"
 
 
 def _missing_output_command(pacemaker: Pacemaker) -> str:

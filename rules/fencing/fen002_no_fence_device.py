@@ -37,6 +37,7 @@ property stonith-enabled=true
 
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker import values
+from hadoctor.model.pacemaker.completeness import leaves_fencing_open
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.watchdog_fencing import watchdog_timeout
 from hadoctor.rule import Condition, Findings, rule
@@ -51,6 +52,7 @@ from hadoctor.rule import Condition, Findings, rule
 def no_fence_device(pacemaker: Pacemaker) -> Findings:
     if (
         not pacemaker.is_complete
+        or leaves_fencing_open(pacemaker)
         or pacemaker.is_fencing_enabled is not True
         or pacemaker.fence_devices
     ):

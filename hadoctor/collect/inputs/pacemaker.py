@@ -229,19 +229,17 @@ def from_commands(source: Source, targets: Targets) -> ReadResult:
 def _is_whole(file: Source, loaded: LoadedPcs) -> bool:
     """Returns whether the commands are the complete configuration of a cluster.
 
-    Like crm text, they must then have properties and resources. A script must also set up the cluster;
-    documents and playbooks are never complete."""
+    They must then have resources, and either set up the cluster or be a plain list with properties.
+    Documents and playbooks are never complete."""
     filled = {section.tag for section in loaded.configuration.children if section.children}
-    if "resources" not in filled or not has_properties(loaded.configuration):
-        return False
-    if is_numbered_step(file.name):
+    if "resources" not in filled or is_numbered_step(file.name):
         return False
     plain = not is_script(file) and not re.search(_OTHER_LINE, file.data)
     if loaded.corosync_confs:
         return len(loaded.corosync_confs) == 1 and (plain or is_script(file))
     # Without the setup, only the nodes that get attributes are known. Such a list of nodes may be
     # incomplete, and so is the configuration.
-    return plain and "nodes" not in filled
+    return plain and has_properties(loaded.configuration) and "nodes" not in filled
 
 
 def _pcs_suppression_comments(commands: Iterable[Invocation]) -> Iterator[SuppressionComment]:

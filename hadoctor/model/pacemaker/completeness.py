@@ -61,6 +61,14 @@ def is_self_contained(pacemaker: Pacemaker) -> bool:
     )
 
 
+def leaves_fencing_open(pacemaker: Pacemaker) -> bool:
+    """Returns whether pcs commands have neither a fence device nor cluster properties. Fencing is then
+    usually set up by hand."""
+    return pacemaker.notation == "pcs" and not (
+        pacemaker.fence_devices or has_properties(pacemaker.configuration)
+    )
+
+
 def is_numbered_step(path: str) -> bool:
     """Returns whether the name of a file shows that it is one of several, as in 02-resources.sh."""
     return re.match(r"[0-9]|(?i:step|part)[-_]?[0-9]", PurePosixPath(path).name) is not None
