@@ -103,6 +103,10 @@ class ForOlderRelease(NamedTuple):
     """Whether the setting alone proves that the file was written for that release or an older one."""
 
 
+class EffectiveInPacemaker1(NamedTuple):
+    """A misplaced setting that only Pacemaker 1 obeys. It is not a sign of that release."""
+
+
 class ForNewerRelease(NamedTuple):
     """A setting that is only valid in a newer release than the target."""
 

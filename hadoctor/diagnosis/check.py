@@ -43,7 +43,12 @@ def check_inputs(
 
     `on_final_findings` may only be given if `can_stream` allows it."""
     uncounted: list[Subject] = []
-    counted = tuple(split_uncounted(inputs.items, uncounted))
+    items = inputs.items
+    if inputs.has_folder:
+        from hadoctor.engine.names_across_files import NamesAcrossFiles
+
+        items = tuple(map(NamesAcrossFiles(items).with_misspellings, items))
+    counted = tuple(split_uncounted(items, uncounted))
     subjects = tuple(item for item in with_parts(counted) if isinstance(item, Subject))
     verdicts = None
     if steps.simulate_node_losses:

@@ -13,15 +13,17 @@ The steps of `pipeline`, in their order:
    answers to the facts of nodes.
 2. `readings` passes each reading of a group of inputs to `run`, which runs the rules once, with
    `apply_rule` and `answer_cache`. There are several readings for corosync 2 and for `templates`, whose
-   findings `template_agreement` merges. `ignored` drops the findings that do not apply.
+   findings `template_agreement` merges. `ignored` drops the findings that do not apply, and `pacemaker_1`
+   marks those that need a newer release.
 3. `uncertain_inputs` weighs the findings about fragments and examples, with `partial_texts` and
    `other_releases`.
 4. `invariants` evaluates the invariants of a healthy cluster.
 5. `duplicates` merges findings, and `suppressions` applies the comments in the inputs.
 6. `dropped_input` collects what was left out of the inputs.
 
-`diagnosis/check.py` continues with `uncounted`, `hook`, `failed_actions`, `baseline_file` (with `baseline`)
-and `upgrade`. `outcome` says whether the result passes. `fingerprint` identifies a finding from one run to
+`diagnosis/check.py` begins with `names_across_files`, and continues with `uncounted`, `hook`,
+`failed_actions`, `baseline_file` (with `baseline`) and `upgrade`.
+`outcome` says whether the result passes. `fingerprint` identifies a finding from one run to
 the next.
 
 `fix` applies fixes to a text, `fix_files` to the inputs of a run, and `diff` shows them. `rule_page` and

@@ -20,6 +20,8 @@ from hadoctor.thing import ThingKind
 _UNDEFINED_ID_RULES = frozenset({"CON001", "PCM012"})
 _SYNTAX_RULES = frozenset({"COR002", "COR003", "COR004", "COR019", "COR038", "PCM001"})
 _PLACEHOLDER_RULES = frozenset({"COR270", "PCM275"})
+_WRONG_TARGET_RULES = frozenset({"CON008"})
+"""The rules whose warnings are about the name in a constraint, which no further statement corrects."""
 _SAMPLE_RULES = frozenset({"RES002", "RES005"})
 """The rules about the parameters that a guide leaves out, and the addresses that it makes up."""
 _SYNOPSIS = (
@@ -27,7 +29,7 @@ _SYNOPSIS = (
     r"|\b(?:option|name|key|property)=value"
 )
 """The signs of a command that only shows its syntax."""
-_DEFINITION = (
+DEFINITION = (
     r"(?:\b(?:create|primitive|group(?: add)?|clone|ms|master|promotable|tag|rsc_template)\s+"
     r"""|\b(?:id|name)(?:=|:\s+))["']?"""
 )
@@ -37,6 +39,7 @@ _CONFIGURES = (
     r"|clone|promotable|group|fencing_topology)\b|\b(?:pcs|pacemaker|ha_cluster)_\w"
 )
 """A sign that a text changes the configuration, and does not merely operate the cluster."""
+_FENCING_SWITCH = r"""\b(?:stonith|fencing)-enabled=["']?(\w+)"""
 _DELETION = r"\b(?:configure|resource|stonith|constraint(?: \w+)?) (?:delete|remove|erase)\b"
 _WORD = r"[^\W_]+"
 _END_OF_BRANCH = r"(?m);;|^[ \t-]*(?:else|elif|fi|hosts:)(?!\S)"
@@ -76,7 +79,9 @@ class PartialTexts:
         # An error about the reported statements is a conflict between them. A warning may instead miss
         # another statement, such as the order for a colocation.
         may_miss_something = finding.reach is Reach.FILE or (
-            finding.reach is Reach.REPORTED_STATEMENTS and reported.severity < Severity.ERROR
+            finding.reach is Reach.REPORTED_STATEMENTS
+            and reported.severity < Severity.ERROR
+            and reported.code not in _WRONG_TARGET_RULES
         )
         if may_miss_something and self._may_be_completed(finding, subject):
             return False
@@ -88,9 +93,44 @@ class PartialTexts:
             return False  # Nothing says that these files are used together.
         if subject.scope == COROSYNC:
             return not is_example and _is_whole_conf(subject)
+        if (is_example or is_note) and reported.code == "CON013":
+            return self._is_never_promotable(finding, subject)
         if is_example or is_note:
             return _is_in_real_command(reported)
         return not _may_be_alternatives(finding, subject)
+
+    def turns_fencing_on_elsewhere(self, subject: Subject) -> bool:
+        """Returns whether another text may be a later step, and turns fencing on. A document does that
+        only for another document."""
+        is_example = subject.certainty is Certainty.EXAMPLE
+        return any(
+            other.input.path not in _own_paths(subject)
+            and (is_example or other.certainty is not Certainty.EXAMPLE)
+            for other in self._steps_with_fencing_on
+        )
+
+    @cached_property
+    def _steps_with_fencing_on(self) -> list[Subject]:
+        return [
+            part
+            for part in self._pacemaker_texts
+            if part.certainty is not Certainty.WHOLE
+            and not _is_whole(part)
+            and re.findall(_FENCING_SWITCH, part.source.text if part.source else "")[-1:]
+            == ["true"]
+        ]
+
+    def _is_never_promotable(self, finding: Finding, subject: Subject) -> bool:
+        """Returns whether a guide creates the resource in a finding's note once, with real values, and no
+        text has a command that may make it promotable."""
+        created_at = finding.notes[0].at
+        name = rf"{re.escape(created_at.text)}(?![\w.-])"
+        promotion = rf"\b(?:promotable|master|ms) +(?:\S+ +)?{name}|{name}.*\bpromotable\b"
+        return (
+            len(re.findall(DEFINITION + name, _text_of(subject))) == 1
+            and _has_real_values(logical_line(created_at))
+            and not any(re.search(promotion, _text_of(part)) for part in self._pacemaker_texts)
+        )
 
     def _is_defined_nowhere(
         self, name: UndefinedName, subject: Subject, *, is_example: bool
@@ -100,7 +140,7 @@ class PartialTexts:
         # pcs makes up the name of a clone from that of its resource.
         stem = re.sub(r"-(?:clone|master)$", "", name.text)
         own, other = (
-            re.compile(rf"{_DEFINITION}{re.escape(text)}(?![\w.-])") for text in (name.text, stem)
+            re.compile(rf"{DEFINITION}{re.escape(text)}(?![\w.-])") for text in (name.text, stem)
         )
         return name.is_misspelt and not any(
             (own if part.input.path == subject.input.path else other).search(_text_of(part))
@@ -233,6 +273,10 @@ def _is_in_real_command(reported: Reported) -> bool:
     command = logical_line(finding.at)
     if not all(command.start <= at.start <= command.end for at in _places(finding)):
         return False
+    return _has_real_values(command)
+
+
+def _has_real_values(command: Span) -> bool:
     # A prompt may have brackets.
     words = re.sub(r"\A.*?\b(?=pcs |crm[ (])", "", command.text)
     return re.search(r"=|\bINFINITY\b", words) is not None and not re.search(_SYNOPSIS, words)

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from hadoctor.engine.corosync_2 import run_for_both_releases, with_upgrades_as_infos
 from hadoctor.engine.ignored import without_ignored
+from hadoctor.engine.pacemaker_1 import with_newer_only_marked
 from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.facts import Unknown
 from hadoctor.facts.groups import Group
@@ -25,6 +26,7 @@ def run_on_readings(runner: RuleRunner, group: Group) -> Results:
     else:
         results = Results()  # A template is not compared with other files.
     results.findings = without_ignored(results.findings, group, runner.settings)
+    results.findings = with_newer_only_marked(results.findings, first)
     # An example gets one notice instead: see `release_notices`.
     if first.certainty is not Certainty.EXAMPLE:
         results.findings = with_upgrades_as_infos(results.findings, runner.settings)

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from hadoctor.defect import ForOlderRelease
 from hadoctor.engine.duplicates import deduplicate
-from hadoctor.engine.other_releases import OtherReleases
+from hadoctor.engine.other_releases import OtherReleases, logical_line
 from hadoctor.engine.partial_texts import PartialTexts, paths_of
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
@@ -62,8 +62,11 @@ class Weigher:
             subject = self._least_certain_input(reported.finding)
             if subject is None:
                 kept.append(reported)
-            elif _is_intended(reported, subject):
+            elif _is_intended(reported, subject) or _repeats_typo(reported, findings, subject):
                 continue
+            elif reported.code == "FEN001" and self._texts.turns_fencing_on_elsewhere(subject):
+                lowered = reported.with_severity(Severity.INFO)
+                kept.append(self._settings.apply_to(lowered))
             elif _may_be_for_other_release(reported, subject) and self._other_releases.accept(
                 reported, findings, subject, group
             ):
@@ -131,6 +134,19 @@ def _is_intended(reported: Reported, subject: Subject) -> bool:
     # CON008 has a note if the clone comes after the constraint. A guide then shows a later step, in which
     # the crm shell updates the constraint, or an independent example.
     return is_example and reported.code == "CON008" and bool(reported.finding.notes)
+
+
+def _repeats_typo(reported: Reported, findings: list[Reported], subject: Subject) -> bool:
+    """Returns whether a guide's command lacks a parameter, and has a misspelt one."""
+    if reported.code != "RES002" or subject.certainty is not Certainty.EXAMPLE:
+        return False
+    command = logical_line(reported.finding.at)
+    return any(
+        other.code == "RES003"
+        and other.finding.fix
+        and command.start <= other.finding.at.start < command.end
+        for other in findings
+    )
 
 
 def _may_be_for_other_release(reported: Reported, subject: Subject) -> bool:

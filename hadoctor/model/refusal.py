@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from enum import Enum
 from typing import NamedTuple
 
@@ -58,6 +59,17 @@ _DEFAULT_TOPICS = {
 }
 
 
+def _differ_inside_a_word(written: str, known: str) -> bool:
+    """Returns whether two names differ in one letter, in the middle of a word of at least five. Siblings
+    differ at the beginning or end of a word, or in an abbreviation."""
+    places = [n for n, (a, b) in enumerate(zip(written, known, strict=False)) if a != b]
+    if len(written) != len(known) or len(places) != 1 or not known[places[0]].islower():
+        return False
+    return any(
+        word.start() < places[0] < word.end() - 1 for word in re.finditer("[a-z]{5,}", written)
+    )
+
+
 class ConfigRefusal(NamedTuple):
     """An error in a Pacemaker configuration. `message` is in lower case."""
 
@@ -95,8 +107,10 @@ class ConfigRefusal(NamedTuple):
         )
         if written != known and written.translate(_NO_DIGITS) == known.translate(_NO_DIGITS):
             return True
-        # A misspelling has one letter more or less than the known name, or the same letters in another
-        # order.
+        if _differ_inside_a_word(self.at.text, self.suggestion):
+            return False
+        # Any other misspelling has one letter more or less than the known name, or the same letters in
+        # another order.
         short, long = sorted((written, known), key=len)
         one_letter_apart = any(long[:n] + long[n + 1 :] == short for n in range(len(long)))
         return not one_letter_apart and sorted(written) != sorted(known)

@@ -64,7 +64,9 @@ def constraint_on_member(pacemaker: Pacemaker) -> Findings:
                     f"constraint on '{resource.id}' instead of its {clone.kind} '{clone.id}'",
                     member.at,
                     (Note(clone.id_at, "defined after the constraint"),) if is_later else (),
-                    why="Pacemaker ignores it until an instance has run",
+                    why="pcs rejects the command without --force"
+                    if pacemaker.notation == "pcs" and not is_later
+                    else "Pacemaker ignores it until an instance has run",
                     fix=fix(
                         f"use '{clone.id}'", set_value(member.element, member.attribute, clone.id)
                     ),

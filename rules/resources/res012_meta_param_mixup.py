@@ -34,6 +34,7 @@ clone c web meta clone-max=2
 
 from collections.abc import Iterator
 
+from hadoctor.defect import EffectiveInPacemaker1
 from hadoctor.finding import Edit, Finding, FindingKind, Reach, Severity
 from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.pacemaker import options
@@ -106,6 +107,7 @@ def _mixup_finding(
         repetition_notes(places, "this one, too"),
         why=why,
         fix=fix(title, *dict.fromkeys(edits)),
+        data=EffectiveInPacemaker1() if (source, target) == ("params", "meta") else None,
     )
 
 

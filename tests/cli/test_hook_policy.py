@@ -45,6 +45,29 @@ DRBD = """\
 pcs resource create data ocf:linbit:drbd drbd_resource=r0
 pcs resource promotable data promoted-max=1 clone-max=2
 """
+UNFENCED = f"#!/bin/sh\npcs cluster setup mail m1 m2\n{RESOURCES}"
+BANNED = "pcs constraint location smtp avoids m1 m2\n"
+ON_PRIMITIVE = """\
+pcs resource create lock ocf:heartbeat:Dummy clone
+pcs resource create disk ocf:heartbeat:Dummy clone
+pcs constraint order lock-clone then disk
+"""
+NOT_PROMOTABLE = """\
+pcs resource create data ocf:linbit:drbd drbd_resource=r0
+pcs resource create app ocf:heartbeat:Dummy
+pcs constraint colocation add app with data INFINITY with-rsc-role=Master
+"""
+MS_WITH_PARAMS = """\
+#!/bin/sh
+crm configure <<EOF
+primitive db ocf:pacemaker:Stateful
+ms ms-db db params master-max=1 notify=true
+{}
+commit
+EOF
+"""
+FENCING_OFF = "pcs property set stonith-enabled=false\n"
+FENCING_ON = FENCING_OFF.replace("false", "true")
 
 
 @pytest.fixture(autouse=True, scope="module")
@@ -99,6 +122,24 @@ def stoppers(folder, *arguments):
             },
             "PCM270",
         ),
+        ({"a.yml": playbook(ON_PRIMITIVE), "b.yml": playbook(ON_PRIMITIVE)}, "CON008"),
+        ({"README.md": guide(NOT_PROMOTABLE)}, "CON013"),
+        ({"setup.sh": UNFENCED + BANNED}, "CON004"),
+        ({"setup.sh": UNFENCED + SIBLING}, "CON001"),
+        ({"a.sh": RESOURCES, "b.sh": f"#!/bin/sh\n{MISSPELT}"}, "CON001"),
+        (
+            {
+                "a.sh": RESOURCES,
+                "b.yml": playbook(MISSPELT + "pcs resource meta smtp priority={{ rank }}"),
+            },
+            "CON001",
+        ),
+        (
+            {"add.sh": (RESOURCES.replace("smtp", "relay") + REVERSED.replace("smtp", "rekay"))},
+            "CON001",
+        ),
+        ({"add.sh": MS_WITH_PARAMS.format("")}, "RES012"),
+        ({"add.sh": f"#!/bin/sh\non_node m1 {CLONE_AND_GROUP}\n"}, "PCM270"),
         ({"cluster.crm": NO_MONITOR}, "OPS001"),
         ({"dump.txt": f"node 1: a\n{NO_MONITOR}property stonith-enabled=false\n"}, "OPS001"),
     ],
@@ -111,6 +152,14 @@ def test_what_stops_a_commit(files, code, write):
     "files",
     [
         {"setup.sh": WHOLE},
+        {"setup.sh": UNFENCED},
+        {"setup.sh": UNFENCED + SIBLING, "ip.sh": RESOURCES.replace("ip1", "ip2")},
+        {"a.sh": RESOURCES, "b.sh": f"#!/bin/sh\n{SIBLING}"},
+        {"add.sh": RESOURCES.replace("smtp", "relaya") + REVERSED.replace("smtp", "relayb")},
+        {"README.md": guide(NOT_PROMOTABLE), "more.md": guide("pcs resource promotable data\n")},
+        {"add.sh": MS_WITH_PARAMS.format("property default-resource-stickiness=100")},
+        {"corosync.conf": "...\nquorum {\n    provider: corosync_votequorum\n}\n"},
+        {"add.sh": f"#!/bin/sh\n{RESOURCES}log_info {CLONE_AND_GROUP}\n"},
         {"setup.sh": f"{WHOLE}pcs property set stonith-enabled=false\n"},
         {"add.sh": RESOURCES + SIBLING},
         {"setup.sh": WHOLE + SIBLING, "more/ip.yml": playbook(RESOURCES.replace("ip1", "ip2"))},
@@ -167,6 +216,71 @@ def test_the_report_says_what_stops_the_commit(write):
     mistakes, _, advice = out.partition("advice:\n")
     assert ("error CON001" in mistakes, "OPS001" in advice) == (True, True), out
     assert out.endswith("1 mistake stops the commit\n")
+
+
+def test_the_report_has_one_total_and_heads_what_stops_the_commit(write):
+    files = {"setup.sh": WHOLE + MISSPELT, "db/a.crm": NO_MONITOR, "README.md": guide(FENCING_OFF)}
+    out = check(write(files), "--pre-commit").stdout
+    parts = (
+        *("mistakes that stop the commit:", "CON001", "advice that stops the commit:", "OPS001"),
+        *("advice that does not stop the commit:", "FEN001", "corosync settings (1)"),
+    )
+    assert sorted(parts, key=out.index) == list(parts)
+    assert out.endswith("1 mistake and 1 piece of advice stop the commit\n")
+    assert "1 error" not in out
+
+
+def test_advice_with_one_reason_is_one_entry(write):
+    command = "pcs resource create {} ocf:heartbeat:Dummy op stop interval=0 on-fail=ignore\n"
+    folder = write({"a.sh": command.format("a") + command.format("b"), "c.sh": command.format("c")})
+    out = check(folder, "--pre-commit").stdout
+    assert (out.count("warning OPS013"), "also in: ./c.sh:1" in out) == (1, True), out
+    assert check(folder, "--pre-commit", "--full").stdout.count("warning OPS013") == 3
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "is_shown"), [("on.sh", FENCING_ON, False), ("on.md", guide(FENCING_ON), True)]
+)
+def test_fencing_that_a_later_step_turns_on(name, text, is_shown, write):
+    out = check(write({"off.sh": FENCING_OFF, name: text}), "--pre-commit").stdout
+    assert ("FEN001" in out) is is_shown
+
+
+def test_advice_for_pacemaker_2_does_not_fail_a_dump_of_pacemaker_1(write):
+    dump = "primitive lvm ocf:heartbeat:clvm op monitor interval=30\nproperty dc-version={}\n"
+    assert "RES018" not in stoppers(write({"old.crm": dump.format("1.1.18")}))
+    assert "RES018" in stoppers(write({"old.crm": dump.format("1.1.18")}), "--target=pacemaker=2.1")
+    assert "RES018" in stoppers(write({"old.crm": dump.format("2.1.5")}))
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "options", "shown", "hidden"),
+    [
+        ("a.md", guide(ADDRESS.replace("ip=", "ipp=")), (), "RES003", "RES002"),
+        ("a.sh", ON_PRIMITIVE, (), "pcs rejects the command without --force", "ignores it"),
+        ("a.sh", f"{WHOLE}pcs property set no-quorum-policy=ignore\n", (), "fences the", "halves"),
+        (
+            "a.crm",
+            "location l a 100: m1 \\\ncommit\n",
+            (),
+            "ends with a backslash",
+            "expected a",
+        ),
+        (
+            "a.sh",
+            'pcs stonith create f fence_apc password="s3cr3t" \\\n  pcmk_host_list = "m1"\n',
+            (),
+            'pcmk_host_list = "m1"',
+            "s3cr3t",
+        ),
+        ("a.sh", f"{ADDRESS} nic = eth0\n", (), "without blanks around '='", "***"),
+        ("a.sh", RESOURCES, ("--verdict",), "it has no 'pcs cluster setup'", "survives"),
+        ("a.sh", UNFENCED, ("--verdict",), "nor turns fencing off", "never starts"),
+    ],
+)
+def test_what_the_report_says(name, text, options, shown, hidden, write):
+    out = " ".join(check(write({name: text}), name, *options).stdout.split())
+    assert (shown in out, hidden in out) == (True, False), out
 
 
 FURTHER_COMMANDS = (

@@ -49,10 +49,12 @@ def was_read_by_0_1(name: str, kind: str, head: bytes) -> bool:
 
 def optional_kind_of(subject: Subject) -> str:
     """Returns SCRIPTS or DOCUMENTS for a file that release 0.1 read, such as a `.sh` or `.txt` file with crm
-    commands. Returns nothing for a corosync.conf, a crm file or a CIB."""
+    commands. Returns nothing for a corosync.conf, a crm file or a CIB, unless it is an excerpt."""
     name, source = os.path.basename(subject.input.path), subject.source
-    if source is None or (notation_by_name(name) and not name.endswith(".sh")):
+    if source is None:
         return ""
+    if notation_by_name(name) and not name.endswith(".sh"):
+        return DOCUMENTS if subject.certainty is Certainty.EXAMPLE else ""
     if is_script(source.file):
         return SCRIPTS
     has_commands = re.search(r"(?m)^[^#\n=]{0,80}\bcrm(?: -\S+)* conf|\bcrm\(\w", source.file.text)
