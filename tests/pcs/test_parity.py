@@ -11,6 +11,7 @@ from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import rule_of, select_rules
 from hadoctor.facts.subject import COROSYNC
 from hadoctor.generate.conversion.convert import configurations, convert
+from hadoctor.model.pacemaker.completeness import has_properties
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS
@@ -74,8 +75,11 @@ def clusters():
         commands = [f"pcs cluster setup {cluster}{setup}"] if setup else []
         model = from_bytes(name, text.encode(), targets).facts.get(Pacemaker)
         if isinstance(model, Pacemaker) and model.is_complete and "property set" not in script:
-            # Without a property, commands count as a part of a configuration.
+            # Without a property, commands may count as a part of a configuration.
             commands.append("pcs property set symmetric-cluster=true")
+        elif setup and isinstance(model, Pacemaker) and not has_properties(model.configuration):
+            # The other notations are then only a part, and so is a list with other commands in it.
+            commands.append("true")
         lines = script.splitlines()
         commands += (one.replace(" -f new.xml", "") for one in lines if one.startswith("pcs -f"))
         texts = {"cib": xml, kind: text, "pcs": "\n".join([*commands, ""])}
