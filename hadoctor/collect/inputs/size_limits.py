@@ -26,6 +26,7 @@ CIB_WITH_STATUS = "cib with status"
 """The kind of a CIB whose history of operations is read too."""
 MIB = 1024 * 1024
 MAX_LINES = 1_000_000
+_MAX_JSON_VALUES = 1_000_000
 _BELOW_ALL_LIMITS = 65536
 """A text with fewer bytes than this cannot exceed any limit."""
 _PLAIN_ASCII = bytes(range(32, 127)) + b"\0\t\r\n"
@@ -51,7 +52,8 @@ def _count_lines(data: bytes) -> int:
 
 
 def _general_counts(data: bytes) -> Iterator[Count]:
-    yield "lines", _count_lines(data), scale_limit(MAX_LINES, len(data))
+    if len(data) > MAX_LINES:
+        yield "lines", _count_lines(data), scale_limit(MAX_LINES, len(data))
 
 
 def _corosync_counts(data: bytes) -> Iterator[Count]:
@@ -101,8 +103,9 @@ def _status_counts(data: bytes) -> Iterator[Count]:
 
 
 def _facts_counts(data: bytes) -> Iterator[Count]:
-    separators = len(data) - len(data.translate(None, b",[{"))
-    yield "JSON values", separators, scale_limit(1_000_000, len(data))
+    if len(data) > _MAX_JSON_VALUES:
+        separators = len(data) - len(data.translate(None, b",[{"))
+        yield "JSON values", separators, scale_limit(_MAX_JSON_VALUES, len(data))
 
 
 _COUNTS = {

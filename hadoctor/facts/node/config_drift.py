@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from functools import lru_cache
 from typing import NamedTuple
 
 from hadoctor.facts import Unknown
@@ -25,6 +26,7 @@ from hadoctor.model.option import Option
 from hadoctor.model.reload import NODE_PATH, Requires, find_changes
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse as parse_conf
+from hadoctor.target import Target
 
 COMPARED_PREFIXES = ("totem.", "nodelist.", "quorum.", "logging.", "system.", "nozzle.")
 RUNNING_SOURCE = "the running corosync"
@@ -137,7 +139,13 @@ def _with_running_values(corosync: Corosync, changed: tuple[Difference, ...]) ->
     text = format_conf(
         {key: value for key, value in keys.items() if value is not None}, corosync.target
     )
-    return Corosync(parse_conf(Source(RUNNING_SOURCE, text), corosync.target), corosync.target)
+    return _parse_running(text, corosync.target)
+
+
+@lru_cache(maxsize=4)
+def _parse_running(text: bytes, target: Target) -> Corosync:
+    """Cached, as the nodes of a cluster usually run with the same values."""
+    return Corosync(parse_conf(Source(RUNNING_SOURCE, text), target), target)
 
 
 def _compare_keys(
