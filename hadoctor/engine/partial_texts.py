@@ -6,6 +6,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 from functools import cached_property
+from os.path import dirname
 
 from hadoctor.engine.other_releases import logical_line
 from hadoctor.facts.groups import Group
@@ -100,12 +101,11 @@ class PartialTexts:
         return not _may_be_alternatives(finding, subject)
 
     def turns_fencing_on_elsewhere(self, subject: Subject) -> bool:
-        """Returns whether another text may be a later step, and turns fencing on. A document does that
-        only for another document."""
-        is_example = subject.certainty is Certainty.EXAMPLE
-        return any(
-            other.input.path not in _own_paths(subject)
-            and (is_example or other.certainty is not Certainty.EXAMPLE)
+        """Returns whether a text is a guide, and another one in its folder turns fencing on. The reader of
+        scripts and playbooks looks for their later steps itself."""
+        path = subject.input.path
+        return subject.certainty is Certainty.EXAMPLE and any(
+            other.input.path != path and dirname(other.input.path) == dirname(path)
             for other in self._steps_with_fencing_on
         )
 

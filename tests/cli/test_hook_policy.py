@@ -235,14 +235,14 @@ def test_advice_with_one_reason_is_one_entry(write):
     folder = write({"a.sh": command.format("a") + command.format("b"), "c.sh": command.format("c")})
     out = check(folder, "--pre-commit").stdout
     assert (out.count("warning OPS013"), "also in: ./c.sh:1" in out) == (1, True), out
-    assert check(folder, "--pre-commit", "--full").stdout.count("warning OPS013") == 3
+    assert check(folder, "--pre-commit", "--full").stdout.count("warning OPS013") == 2
 
 
-@pytest.mark.parametrize(
-    ("name", "text", "is_shown"), [("on.sh", FENCING_ON, False), ("on.md", guide(FENCING_ON), True)]
-)
-def test_fencing_that_a_later_step_turns_on(name, text, is_shown, write):
-    out = check(write({"off.sh": FENCING_OFF, name: text}), "--pre-commit").stdout
+@pytest.mark.parametrize(("name", "is_shown"), [("on.md", False), ("other/on.md", True)])
+def test_fencing_that_another_guide_turns_on(name, is_shown, write):
+    out = check(
+        write({"off.md": guide(FENCING_OFF), name: guide(FENCING_ON)}), "--pre-commit"
+    ).stdout
     assert ("FEN001" in out) is is_shown
 
 
