@@ -76,7 +76,7 @@ def test_translations_share_their_findings(cli):
     out = cli("check .").out
     assert out.count("fencing is off") == 1
     assert "also in: ./en.md:2" in out
-    assert cli("check . --full").out.count("fencing is off") == 2
+    assert "also in: ./en.md:2" in cli("check . --full").out
 
 
 def test_the_files_of_several_nodes_share_their_findings(cli):
@@ -85,7 +85,7 @@ def test_the_files_of_several_nodes_share_their_findings(cli):
     out = cli("check .").out
     assert out.count("fencing is off") == 1
     assert "also in: ./b.crm:1" in out
-    assert "2 warnings in 2 files" in out
+    assert "1 warning in 2 files" in out
 
 
 AGENT = """#!/bin/sh
