@@ -20,7 +20,8 @@ MIN_SHARED_ROW = 3
 MAX_FILES = 3
 """The maximum number of other files that are named in a row."""
 LONG_LIST = 20
-"""The number of rows above which messages are cut to one line, except for errors."""
+"""The number of rows above which messages are cut to one line, and two findings of a rule share a row.
+Neither applies to errors."""
 
 
 class ListRow(NamedTuple):
@@ -75,8 +76,10 @@ def listing(findings: Sequence[ShownFinding], columns: int) -> Iterator[list[Pie
         by_code = files.setdefault(entry.reported.finding.at.source.name, {})
         by_code.setdefault(entry.reported.code, []).append(entry)
     tables = {name: list(_rows(by_code)) for name, by_code in files.items()}
-    gutter = max(len(str(row.finding.at.line)) for rows in tables.values() for row in rows)
     is_long = columns and sum(map(len, tables.values())) > LONG_LIST
+    if is_long:
+        tables = {name: list(_rows(by_code, is_long=True)) for name, by_code in files.items()}
+    gutter = max(len(str(row.finding.at.line)) for rows in tables.values() for row in rows)
     room = columns - gutter - len("    warning  COR001  ") if is_long else 0
     for name, rows in tables.items():
         yield [("path", printable(name))]
@@ -95,9 +98,10 @@ def count_before_shared_row(findings: Sequence[ShownFinding]) -> int:
     return next((at for at, row in enumerate(rows) if numbers[row] >= MIN_SHARED_ROW), len(rows))
 
 
-def _rows(by_code: dict[str, list[ShownFinding]]) -> Iterator[ListRow]:
+def _rows(by_code: dict[str, list[ShownFinding]], *, is_long: bool = False) -> Iterator[ListRow]:
     for same in by_code.values():
-        if len(same) >= MIN_SHARED_ROW:
+        has_error = any(entry.reported.severity is Severity.ERROR for entry in same)
+        if len(same) >= MIN_SHARED_ROW or (is_long and not has_error):
             yield ListRow(same[0], same[1:])
         else:
             yield from (ListRow(entry, ()) for entry in same)
