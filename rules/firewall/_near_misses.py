@@ -39,6 +39,8 @@ class NearMiss(NamedTuple):
     same_protocol: bool
     """True if the rule has the wrong port; False if it has the wrong protocol."""
     rule: FirewallRule
+    further_link: str = ""
+    """The link with the missed port, such as `link 1`, if the cluster needs the accepted port too."""
 
 
 def find_near_misses(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterator[NearMiss]:
@@ -51,6 +53,7 @@ def find_near_misses(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterat
     port_numbers = tuple(
         dict.fromkeys((*(packet.destination_port.low for packet in incoming), *USUAL_PORTS))
     )
+    used_ports = {packet.protocol_and_port for packet in incoming}
     seen: set[tuple[str, str, int]] = set()
     for packet in incoming:
         result = judge(ruleset, packet)
@@ -67,8 +70,14 @@ def find_near_misses(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterat
         if key not in seen:
             seen.add(key)
             same_protocol = similar.protocol == packet.protocol
+            link = packet.service if similar.protocol_and_port in used_ports else ""
             yield NearMiss(
-                passage, packet.protocol_and_port, similar.protocol_and_port, same_protocol, rule
+                passage,
+                packet.protocol_and_port,
+                similar.protocol_and_port,
+                same_protocol,
+                rule,
+                link,
             )
 
 

@@ -75,8 +75,11 @@ def port_range_mismatch(corosync: Corosync, firewall: FirewallContext) -> Findin
         return  # This node's addresses in the cluster are unknown, which FW001 reports.
     for miss in find_near_misses(firewall.rules, corosync, host):
         if miss.same_protocol:
+            uses = f"uses {miss.cluster_port}"
+            if miss.further_link:
+                uses = f"also {uses} for {miss.further_link}"
             yield Finding(
-                f"a rule accepts {miss.accepted_port}, but the cluster uses {miss.cluster_port}",
+                f"a rule accepts {miss.accepted_port}, but the cluster {uses}",
                 evidence(miss.rule.place, miss.rule.text),
                 why="no rule accepts the packets of the other nodes",
                 severity=None if miss.passage is Passage.BLOCKED else Severity.WARNING,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from hadoctor.rules.firewall._near_misses import find_near_misses
+from hadoctor.rules.firewall._near_misses import NearMiss, find_near_misses
 
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
@@ -37,7 +37,7 @@ REPLIES = "-A INPUT -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT"
 """The rule that makes knet work by luck."""
 
 
-def missed(transport: str, *rules: str, policy: str = "DROP") -> list[tuple[str, str, bool]]:
+def near_misses(transport: str, *rules: str, policy: str = "DROP") -> list[NearMiss]:
     text = CONF.replace("TRANSPORT", transport)
     if transport != "knet":
         text = "".join(line for line in text.splitlines(True) if "ring1" not in line)
@@ -53,6 +53,11 @@ def missed(transport: str, *rules: str, policy: str = "DROP") -> list[tuple[str,
     )
     luck = transport == "knet" and REPLIES in rules
     assert all(m.passage is (Passage.ONLY_AS_REPLY if luck else Passage.BLOCKED) for m in found)
+    return found
+
+
+def missed(transport: str, *rules: str, policy: str = "DROP") -> list[tuple[str, str, bool]]:
+    found = near_misses(transport, *rules, policy=policy)
     return [(m.cluster_port, m.accepted_port, m.same_protocol) for m in found]
 
 
@@ -65,6 +70,12 @@ def test_tcp() -> None:
 def test_the_second_link_has_a_port_of_its_own(more: tuple[str, ...]) -> None:
     rule = "-A INPUT -p udp -m udp --dport 5404:5405 -j ACCEPT"
     assert missed("knet", *more, rule) == [("udp/5406", "udp/5405", True)]
+
+
+@pytest.mark.parametrize(("port", "links"), [(5405, ["link 1"]), (5404, ["", ""])])
+def test_the_link_is_named_if_the_open_port_is_needed_too(port: int, links: list[str]) -> None:
+    rule = f"-A INPUT -p udp -m udp --dport {port} -j ACCEPT"
+    assert [miss.further_link for miss in near_misses("knet", rule)] == links
 
 
 @pytest.mark.parametrize(
