@@ -219,7 +219,7 @@ def add(cluster: Cluster, shell: str) -> None:
 
 def replace(cluster: Cluster) -> None:
     recipe = Recipe(cluster, "nodes.md", "Replace a node")
-    recipe.type(1, 2, 3, 4)
+    assert recipe.shows("works", recipe.type(1, 2, 3, 4))
     wait_for("Online: [ n1 n2 n3 ]", cluster["n1"])
     assert recipe.shows("Online: [ n1 n2 n3 ]", recipe.type(5))
     assert "nginx" not in recipe.type(6, may_find=True)
