@@ -95,12 +95,21 @@ class Edit(NamedTuple):
     text: str
 
 
+OR_ELSE = "; or else "
+"""Separates the alternatives in the title of a fix."""
+
+
 class Fix(NamedTuple):
     """A proposed correction: a title for the user, and the edits that carry it out."""
 
     title: str
     edits: tuple[Edit, ...]
     applicability: Applicability = Applicability.SAFE
+
+    @property
+    def alternatives(self) -> list[str]:
+        """Returns the ways that `title` offers. Most titles have only one."""
+        return self.title.split(OR_ELSE)
 
     @property
     def with_all_nodes(self) -> str:

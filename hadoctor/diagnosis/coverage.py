@@ -40,7 +40,8 @@ def _unexamined_nodes(snapshots: Snapshots) -> Iterator[UnexaminedNode]:
     state = view.state
     examined = {pacemaker_name(member, state) for member in snapshots.members}
     missing = [matching_node(name, state) or name for name in missing]
-    members = {node.name for node in state.nodes if node.type == "member"}
+    lost = {node.name for node in state.nodes if node.unclean and not node.online}
+    members = {node.name for node in state.nodes if node.type == "member"} - lost
     services = _services_by_node(state)
     for name in sorted({*missing, *(services.keys() - examined)}):
         # --all only asks the nodes that run corosync.

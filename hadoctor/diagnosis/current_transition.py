@@ -15,6 +15,7 @@ from hadoctor.diagnosis.recent_incidents import (
 from hadoctor.engine import Account
 from hadoctor.facts.logs.incidents import Incident, Trigger
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.fencing import FenceHistory, blocked_recovery, unfenced_nodes
 from hadoctor.facts.node.instances import by_resource, stopped_resources
 from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.running_corosync import RunningMap
@@ -63,12 +64,14 @@ def with_transition(account: Account, snapshots: Snapshots) -> Account:
     if incident and account.history and not busy:
         is_new = seconds_since(incident.end, account.history, snapshots) < JUST_NOW_SECONDS
         incident = incident if is_new and not snapshots.pasted else None
-    nodes = _node_clauses(member, state, incident)
+    # The logs are read after the state, and may already show the fencing.
+    fenced = {*incident.fenced} & {*incident.absent} if incident else set()
+    failed = unfenced_nodes(state, member.facts.get(FenceHistory))
+    unfenced = [name for name in failed if name not in fenced and state.dc and state.quorate]
+    nodes = _node_clauses(member, state, incident, unfenced)
     if not (busy or nodes):
         return account
     moves = tuple(_running_actions(member, state, snapshots)) if state.dc else ()
-    # The logs are read after the state, and may already show the fencing.
-    fenced = {*incident.fenced} & {*incident.absent} if incident else set()
     awaits_fencing = state.fencing_enabled and any(
         node.unclean and node.name not in fenced for node in state.nodes
     )
@@ -82,7 +85,9 @@ def with_transition(account: Account, snapshots: Snapshots) -> Account:
         for phrase, names in nodes.items()
     ]
     resources = list(_action_clauses(moves, after_loss=bool(nodes), awaits_fencing=awaits_fencing))
-    if incident and nodes and not resources:
+    if unfenced:
+        resources = [f"fencing has failed, and {blocked_recovery(unfenced)}"]
+    elif incident and nodes and not resources:
         resources = list(_result_clauses(incident, state))
     lost = tuple(name for names in nodes.values() for name in names)
     headline = "; ".join((*clauses, *resources[:MAX_CLAUSES]))
@@ -94,7 +99,7 @@ def with_transition(account: Account, snapshots: Snapshots) -> Account:
 
 
 def _node_clauses(
-    member: Member, state: ClusterState, incident: Incident | None
+    member: Member, state: ClusterState, incident: Incident | None, unfenced: Sequence[str]
 ) -> dict[str, list[str]]:
     """Returns the nodes that the cluster is losing or has just lost, by the phrase for their state."""
     phrases = dict.fromkeys(silent_members(member), "has stopped answering")
@@ -120,9 +125,13 @@ def _node_clauses(
                 incident and node.name in {*incident.fenced} & {*incident.absent}
             ):
                 is_member = node.online and not phrases.get(node.name)
-                phrases[node.name] = (
-                    "is about to be fenced" if is_member else "was lost and is not fenced yet"
-                )
+                if node.name in unfenced:
+                    phrase = "must be fenced" if is_member else "was lost"
+                else:
+                    phrase = (
+                        "is about to be fenced" if is_member else "was lost and is not fenced yet"
+                    )
+                phrases[node.name] = phrase
             elif node.online and node.leaving:
                 phrases[node.name] = "is shutting down"
     by_phrase: dict[str, list[str]] = {}

@@ -15,7 +15,7 @@ from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Unknown
 from hadoctor.facts.invariants import Status
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.gaps import IN_TRANSITION
+from hadoctor.facts.node.gaps import TRANSITION_GAPS
 from hadoctor.facts.node.replication import (
     POSTGRESQL_KINDS,
     CopyState,
@@ -73,7 +73,7 @@ def _unmet_invariants(diagnosis: Diagnosis) -> Iterator[Unmet]:
     names = {member.subject.input.path: member.name for member in snapshots.members}
     observers: dict[Unmet, dict[str, None]] = {}
     for item in health.problems:
-        if item.gap is not IN_TRANSITION:
+        if item.gap not in TRANSITION_GAPS:
             unmet = Unmet(item.invariant.name.lower(), item.text, item.status is Status.BROKEN)
             observers.setdefault(unmet, {})[names.get(item.node, item.node)] = None
     for unmet, nodes in observers.items():

@@ -26,7 +26,7 @@ from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.requests import Requests
 from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
 from hadoctor.facts.node.sbd import SbdDisks
-from hadoctor.facts.node.unexamined import unexamined_parts
+from hadoctor.facts.node.unexamined import transition_gap, unexamined_parts
 from hadoctor.facts.node.unstable_links import flapping
 from hadoctor.facts.node.votequorum import Quorate, QuorumState
 from hadoctor.facts.node.wording import ago, evidence
@@ -250,7 +250,7 @@ def _pacemaker_members(facts: Facts) -> CheckResults:
             connection = resources(connections[state.name])
             text = f"the remote node {state.name} is not connected"
             if cluster.in_transition and not state.unclean:
-                yield gaps.IN_TRANSITION
+                yield transition_gap(cluster, facts)
             else:
                 explained_by = Condition.RESOURCE_DOWN | _cluster_obstacles(cluster)
                 yield Breach(text, CRM_MON, explained_by, (*about, *connection))
@@ -646,7 +646,7 @@ def _requests(facts: Facts) -> CheckResults:
     if isinstance(requests, Unknown):
         yield requests if requests.kind is Missing.NO_ANSWER else "no request was sent"
     elif cluster and cluster.in_transition and (requests.refused or requests.untried_site_requests):
-        yield gaps.IN_TRANSITION
+        yield transition_gap(cluster, facts)
     else:
         for result in requests.refused:
             yield Breach(result.description, sh("hadoctor diagnose --probe"))
@@ -700,7 +700,7 @@ def _observe(facts: Facts) -> Iterator[Observation]:
             missing = (
                 gap
                 for gap in reasons
-                if gap is not gaps.IN_TRANSITION or check.invariant is Invariant.RESOURCES
+                if gap not in gaps.TRANSITION_GAPS or check.invariant is Invariant.RESOURCES
             )
             results = [*check.results(facts), *missing]
         yield from _observations(check, results)

@@ -46,20 +46,22 @@ def full_entry_lines(
         yield _heading(entry.reported, fixable)
         if number == 0 and marks:
             yield from frame(marks, columns, corrected)
-        title = (
-            ""
-            if finding.fix is None or _shows_title(corrected, finding.fix.title)
-            else finding.fix.title
-        )
+        fix = None if finding.fix and _shows_title(corrected, finding.fix.title) else finding.fix
         for word, text in (
             *(("seen", text) for text in cited_outputs(entry.reported)),
             ("why", finding.why),
-            ("fix", title),
+            *(labelled_alternatives(fix) if fix else ()),
             ("also", format_covered(entry.covered)),
             ("also in", format_repeats([entry], MAX_LINES)),
         ):
             if text:
                 yield labelled(word, text, margin)
+
+
+def labelled_alternatives(fix: Fix) -> list[tuple[str, str]]:
+    """Returns the label and the text of the line for each alternative of a fix."""
+    first, *others = fix.alternatives
+    return [("fix", first), *(("or", other) for other in others)]
 
 
 def labelled(label: str, text: str, margin: str = " ") -> list[Piece]:

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from hadoctor.condition import Condition
 from hadoctor.engine.registry import rule_of
-from hadoctor.finding import Reported, guided
+from hadoctor.finding import Reported, Severity, guided
 from hadoctor.report.text import Piece, printable
 
 if TYPE_CHECKING:
@@ -16,6 +17,7 @@ if TYPE_CHECKING:
 
 
 FIX_COMMAND = "hadoctor diagnose --fix"
+BROKEN_DEVICE = Condition.FENCE_DEVICE_FAILED | Condition.RESOURCE_FAULTY
 
 
 def next_line(step: NextCommand) -> list[Piece]:
@@ -38,10 +40,13 @@ def with_next_step(
 ) -> Reported:
     """Returns the finding with the most specific advice available: its own fix, a repair or procedure, the
     advice of its rule, or the rule's page. Unless `verbose`, a repair replaces the advice to do the same by
-    hand."""
+    hand, but not advice that goes beyond it."""
     fix, rule = reported.finding.fix, rule_of(reported.code)
     remedy = next((remedy for remedy in remedies if remedy.cures_any([reported])), None)
-    if remedy and remedy.is_automatic and not (verbose or (fix and fix.edits)):
+    # Clearing the failures of a broken fence device helps only after a person has repaired it.
+    is_broken_device = rule and BROKEN_DEVICE in rule.shows and reported.severity is Severity.ERROR
+    keeps_fix = fix and (fix.edits or fix.alternatives[1:] or is_broken_device)
+    if remedy and remedy.is_automatic and not (verbose or keeps_fix):
         title = remedy.title
     elif fix is not None and (rule is None or fix.title != rule.advice):
         # A fix whose title is the rule's general advice is not specific to this finding.

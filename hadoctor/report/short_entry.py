@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.defect import KeptFromRunning
-from hadoctor.report.entry import has_lines, labelled
+from hadoctor.report.entry import has_lines, labelled, labelled_alternatives
 from hadoctor.report.text import HANG, Piece, printable
 from hadoctor.source import Evidence
 from hadoctor.thing import ThingKind
@@ -94,7 +94,7 @@ def short_lines(shown: ShownFinding, *, with_fix: bool = True) -> Iterator[list[
     ]
     yield from scheduler_reason(reported, " ")
     if finding.fix and with_fix:
-        yield labelled("fix", finding.fix.title)
+        yield from (labelled(word, text) for word, text in labelled_alternatives(finding.fix))
 
 
 def severity_and_code(reported: Reported) -> list[Piece]:

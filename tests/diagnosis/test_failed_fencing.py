@@ -6,14 +6,23 @@ import json
 import re
 
 import pytest
+from hadoctor.rules.runtime.run008_fencing_unhealthy import with_agent_message
 
+from hadoctor.cli import main
 from hadoctor.collect.inputs.saved_facts import load_facts
-from hadoctor.collect.snapshots import Snapshots, make_member
+from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
+from hadoctor.diagnosis.coverage import coverage_of
 from hadoctor.diagnosis.next_command import next_command
 from hadoctor.diagnosis.run import diagnose
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
+from hadoctor.facts.logs.events import Event
+from hadoctor.facts.node.gaps import AWAITS_FENCING, IN_TRANSITION
+from hadoctor.facts.node.log import Log
+from hadoctor.facts.node.unexamined import unexamined_parts
+from hadoctor.facts.node.wording import evidence
 from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
+from hadoctor.finding import Finding, Note
 from hadoctor.target import DEFAULT_TARGETS
 from tests.scheduler.why.clusters import ask, commands, facts
 
@@ -74,6 +83,60 @@ def test_the_next_command_is_not_for_the_lost_node(node):
     diagnosis = diagnose(Snapshots((member,), (lost,)), RULES, Settings())
     assert diagnosis.report.causes[0].finding.on == ("n1",)
     assert next_command(diagnosis).node == ""
+
+
+def printed(node, folder, capsys):
+    (folder / "n2.json").write_text(json.dumps(node))
+    with pytest.raises(SystemExit):
+        main(["diagnose", f"{folder}/n2.json"])
+    return capsys.readouterr().out
+
+
+@pytest.mark.real
+def test_the_report_does_not_ask_for_patience(node, tmp_path, capsys):
+    report = printed(node, tmp_path, capsys)
+    assert report.startswith("n1 was lost; fencing has failed, and this blocks everything")
+    assert re.search(f"{CONFIRM}\n  = or: correct its fence device", report)
+
+
+@pytest.mark.real
+def test_a_fencing_in_progress_is_worth_waiting_for(node, tmp_path, capsys):
+    report = printed(with_pending_fencing(node), tmp_path, capsys)
+    assert report.startswith("n1 was lost and is not fenced yet")
+
+
+def test_the_resources_are_only_said_to_be_moving_until_fencing_fails(node):
+    def gaps(node):
+        node["facts"]["ClusterState"]["at_work"] = True
+        member = make_member("n2", load_facts(json.dumps(node).encode()), DEFAULT_TARGETS)
+        return [unseen.why for unseen in unexamined_parts("n2", member.facts)]
+
+    assert gaps(node) == [AWAITS_FENCING]
+    assert gaps(with_pending_fencing(node)) == [IN_TRANSITION]
+
+
+@pytest.mark.parametrize("online", [False, True])
+def test_all_is_not_suggested_for_a_lost_node(node, online):
+    for state in node["facts"]["ClusterState"]["nodes"]:
+        state["online"] |= online
+    snapshots = local_snapshots(load_facts(json.dumps(node).encode()), DEFAULT_TARGETS)
+    assert coverage_of(snapshots, ()).unexamined == (("n1", ("app",), online),)
+
+
+@pytest.mark.parametrize(("earlier", "times"), [("Unable to connect", 1), ("Timed out", 2)])
+def test_a_message_of_the_agent_is_quoted_once(earlier, times):
+    line = "pacemaker-fenced: warning: fence_lab[7] stderr: [ Unable to connect ]"
+    log = Log(
+        events=(
+            Event(
+                kind="fence-agent", time=1, line=line, origin="log", values={"agent": "fence_lab"}
+            ),
+        )
+    )
+    seen = Note(evidence("log", earlier), "logged when its monitor failed")
+    finding = Finding(f'it failed ("{earlier}")', evidence("crm_mon", ""), notes=(seen,))
+    finding = with_agent_message(finding, log, ["stonith:fence_lab"])
+    assert (finding.message.count("Unable to connect"), len(finding.notes)) == (1, times)
 
 
 def answer(node, folder, name):

@@ -18,9 +18,9 @@ AGENT = "/usr/sbin/fence_lab"
 DUMMY = "/usr/lib/ocf/resource.d/heartbeat/Dummy"
 
 
-def command(said: Said) -> str:
-    """The command at the end of the first next step."""
-    found = re.search(r"= fix: .*: (\w.*)", said.text)
+def command(said: Said, label: str = "fix") -> str:
+    """The command at the end of the first line with this label."""
+    found = re.search(rf"= {label}: .*: (\w.*)", said.text)
     assert found, said.text
     return found[1]
 
@@ -44,7 +44,7 @@ def test_a_fence_device_that_refuses(cluster: Cluster) -> None:
     assert "with 'fence-n2' failed" in said.text
     assert "stonith_admin --query=fence-n2" in said.text
     assert "RUN077 vip and app are down until 'n2' is fenced" in said.text
-    one.sh(command(said), timeout=60, check=True)
+    one.sh(command(said, "or"), timeout=60, check=True)
     cluster.wait_sound(60)
 
 

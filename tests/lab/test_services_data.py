@@ -34,7 +34,7 @@ def commands(text: str) -> Iterator[tuple[str, str]]:
     for line in map(str.strip, text.splitlines()):
         if line.startswith("$ "):
             yield "", line[2:]
-        elif "fix: " in line:
+        elif "fix: " in line or "= or: " in line:
             yield from _COMMAND.findall(line)
 
 

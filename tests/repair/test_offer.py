@@ -12,7 +12,7 @@ from hadoctor.diagnosis.next_command import NextCommand, next_command
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Cause
 from hadoctor.engine.registry import rule_of
-from hadoctor.finding import Applicability, Fix, Reported
+from hadoctor.finding import Applicability, Fix, Reported, Severity
 from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.offer import known_remedies
 from hadoctor.repair.planners.context import symptoms_of
@@ -95,6 +95,16 @@ def test_a_repair_replaces_the_commands_to_do_it_by_hand() -> None:
     remedies = known_remedies(Plan((repair(CAUSE),), ()))
     assert with_next_step(remedies, advised).finding.fix.title == "repair RUN029"
     assert with_next_step(remedies, advised, verbose=True) == advised
+
+
+@pytest.mark.parametrize(
+    ("code", "title"), [("RUN054", "repair the device"), ("RUN056", "confirm; or else repair")]
+)
+def test_a_cleanup_does_not_replace_what_a_person_must_do(code: str, title: str) -> None:
+    cause = reported(code)._replace(severity=Severity.ERROR)
+    own = Fix(title, (), Applicability.GUIDED)
+    advised = cause._replace(finding=cause.finding._replace(fix=own))
+    assert with_next_step(known_remedies(Plan((repair(cause),), ())), advised) == advised
 
 
 def test_without_a_plan_the_page_is_the_next_step() -> None:

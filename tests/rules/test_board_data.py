@@ -46,3 +46,11 @@ def test_fencing_explains_a_missing_node_unless_it_was_back_since(since, link_do
     log = Log(since=since, now=300, link_downs=(LinkDowns(2, 0, 1, "", "log", link_down),))
     (missing,) = found(running, log, FenceHistory((event,)))
     assert ("has fenced" in missing.finding.why) is named
+
+
+@pytest.mark.parametrize(("by", "why"), [("a human", "somebody confirmed"), ("a", "the cluster")])
+def test_a_confirmation_is_not_called_a_fencing(by, why):
+    running = RunningMap({**RUNNING.keys, "runtime.members.2.status": "left"})
+    event = FenceEvent(running.name(2), "off", "success", by, completed="1970-01-01 00:01:00Z")
+    (missing,) = found(running, Log(now=300), FenceHistory((event,)))
+    assert missing.finding.why.startswith(why)

@@ -7,7 +7,9 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from hadoctor.command import Command, sh
+from hadoctor.facts import Unknown
 from hadoctor.facts.compared import ignored_when_comparing_snapshots
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.phrase import listed
 
 
@@ -49,6 +51,11 @@ class FenceEvent(NamedTuple):
         return self.status == "success" and self.action in ("reboot", "off")
 
     @property
+    def is_confirmation(self) -> bool:
+        """Returns whether a person has confirmed that the target is off, so that no device was used."""
+        return self.delegate == "a human"
+
+    @property
     def time(self) -> float | None:
         """Returns `completed`, such as 2026-11-25 04:33:23Z, in seconds since the epoch."""
         from datetime import datetime, timezone
@@ -73,6 +80,14 @@ class FenceHistory(NamedTuple):
         """Returns the latest finished attempt for each node for which it has failed."""
         ended = {event.target: event for event in self.events[::-1] if event.status != "pending"}
         return {target: event for target, event in ended.items() if event.status == "failed"}
+
+
+def unfenced_nodes(cluster: ClusterState, history: FenceHistory | Unknown) -> list[str]:
+    """Returns the nodes that the cluster must fence, and whose last fencing is known to have failed."""
+    if isinstance(history, Unknown) or not cluster.fencing_enabled:
+        return []
+    failures = history.last_failures
+    return [node.name for node in cluster.nodes if node.unclean and node.name in failures]
 
 
 def blocked_recovery(nodes: Sequence[str]) -> str:

@@ -58,6 +58,8 @@ PACEMAKER_DOWN = Unknown("Pacemaker is not running", Missing.NOT_RUNNING)
 STARTING = Unknown("Pacemaker is still starting; try again in a minute", Missing.NO_ANSWER)
 IN_TRANSITION = Unknown("the cluster is still starting or moving them", Missing.NO_ANSWER)
 """The reason why the resources ("them" in the text) cannot be judged yet."""
+AWAITS_FENCING = Unknown("the cluster is blocked, as fencing has failed", Missing.NO_ANSWER)
+TRANSITION_GAPS = (IN_TRANSITION, AWAITS_FENCING)
 
 
 def describe_reason(why: Unknown) -> str:

@@ -8,8 +8,9 @@ from typing import TypeGuard
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.discarded_cibs import DiscardedCibs
-from hadoctor.facts.node.fencing import FenceHistory
+from hadoctor.facts.node.fencing import FenceHistory, unfenced_nodes
 from hadoctor.facts.node.gaps import (
+    AWAITS_FENCING,
     COROSYNC_DOWN,
     IN_TRANSITION,
     PACEMAKER_DOWN,
@@ -80,12 +81,18 @@ def _unexamined_pacemaker_parts(facts: Facts, down: Unknown | None) -> Iterator[
     yield from _part_if_unknown(ClusterPart.FENCING, facts.get(FenceHistory), down)
     if isinstance(cluster, ClusterState):
         if cluster.starting or cluster.in_transition:
-            yield Unseen(ClusterPart.RESOURCES, STARTING if cluster.starting else IN_TRANSITION)
+            why = STARTING if cluster.starting else transition_gap(cluster, facts)
+            yield Unseen(ClusterPart.RESOURCES, why)
         discarded = facts.get(DiscardedCibs)
         # An empty configuration may mean that Pacemaker has discarded the real one. Without the
         # permission to look for discarded files, that cannot be ruled out.
         if not cluster.resources and _is_permission_denied(discarded):
             yield Unseen(ClusterPart.CIB, discarded)
+
+
+def transition_gap(cluster: ClusterState, facts: Facts) -> Unknown:
+    """Returns why the resources of a cluster that is in a transition cannot be judged."""
+    return AWAITS_FENCING if unfenced_nodes(cluster, facts.get(FenceHistory)) else IN_TRANSITION
 
 
 def _is_permission_denied(fact: object) -> TypeGuard[Unknown]:

@@ -97,6 +97,11 @@ def fencing_reason(
     # A link that went down well after the fencing must have been up again, so the node was back.
     if any((down.last or 0) > last.time + LINK_DOWN_SECONDS for down in log.link_downs):
         return None
+    if last.is_confirmation:
+        return AbsenceReason(
+            f"somebody confirmed by hand that {absent.name} is off ({last.completed})",
+            f"make sure that its fence device works, and then switch {absent.name} on",
+        )
     return AbsenceReason(
         f"the cluster has fenced {absent.name} ({last.action}, {last.completed})",
         f"see whether {absent.name} has started corosync since; then look for the reason: {DIAGNOSE_ALL}",

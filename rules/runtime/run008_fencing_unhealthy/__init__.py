@@ -46,9 +46,12 @@ def with_agent_message(finding: Finding, log: Log | Unknown, agents: Iterable[st
     )
     text = " | ".join(error_lines(lines)[-MAX_LINES:]) or strip_log_prefix(last.line)
     note = Note(evidence(last.origin, text), "the message of the fence agent")
-    return finding.quoting(last.values["agent"], quote_best_line(lines))._replace(
-        notes=(*finding.notes, note)
-    )
+    # An earlier failure of the device may have brought the same message into the finding.
+    if (quote := quote_best_line(lines)) not in finding.message:
+        finding = finding.quoting(last.values["agent"], quote)
+    if any(other.at.source.data == note.at.source.data for other in finding.notes):
+        return finding
+    return finding._replace(notes=(*finding.notes, note))
 
 
 def events_by_target(history: FenceHistory) -> dict[str, list[FenceEvent]]:
