@@ -128,7 +128,7 @@ def _fits_agent(resource: Resource, meant: str) -> bool:
 
 
 def _has_swapped_id_and_agent(resource: Resource, class_: str) -> bool:
-    """Returns whether the id is a known agent that has all the parameters. That is no proof if the
+    """Returns whether the id is a known agent that has all the parameters. That proves nothing if the
     agent has another provider, or a name such as `mysql-custom` for the id `mysql`."""
     owner = resource.element
     provider = "heartbeat" if class_ == "ocf" else ""

@@ -52,7 +52,7 @@ _OPERATES_WITH_CRM = (
 
 
 def doubt_about(statement: str, kind: str) -> Doubt | None:
-    """Returns what an unknown word in a statement can change; None if the statement is no part of the
+    """Returns what an unknown word in a statement can change; None if the statement is not part of the
     configuration. Its placeholders must be covered."""
     if kind not in _TOPICS:
         return ANYTHING
