@@ -95,10 +95,6 @@ class Edit(NamedTuple):
     text: str
 
 
-OR_ELSE = "; or else "
-"""Separates the alternatives in the title of a fix."""
-
-
 class Fix(NamedTuple):
     """A proposed correction: a title for the user, and the edits that carry it out."""
 
@@ -107,9 +103,9 @@ class Fix(NamedTuple):
     applicability: Applicability = Applicability.SAFE
 
     @property
-    def alternatives(self) -> list[str]:
+    def alternatives(self) -> tuple[str, ...]:
         """Returns the ways that `title` offers. Most titles have only one."""
-        return self.title.split(OR_ELSE)
+        return (self.title,)
 
     @property
     def with_all_nodes(self) -> str:
@@ -126,6 +122,25 @@ class _FixWithTwoTitles(Fix):
         fix = super()._replace(**fields)
         fix.with_all_nodes = self.with_all_nodes
         return fix
+
+
+class _FixWithAlternatives(Fix):
+    """A fix whose title joins several ways."""
+
+    alternatives: tuple[str, ...] = ()
+
+    def _replace(self, **fields: Any) -> _FixWithAlternatives:
+        fix = super()._replace(**fields)
+        # A new title may hide a secret that the single ways still have.
+        fix.alternatives = self.alternatives if fix.title == self.title else (fix.title,)
+        return fix
+
+
+def guided_choice(*alternatives: str) -> Fix:
+    """Returns a fix without edits that offers the user several ways."""
+    fix = _FixWithAlternatives("; or else ".join(alternatives), (), Applicability.GUIDED)
+    fix.alternatives = alternatives
+    return fix
 
 
 def guided(title: str, *, with_all_nodes: str = "") -> Fix:

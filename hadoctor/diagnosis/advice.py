@@ -15,7 +15,7 @@ from hadoctor.facts.node.packet_paths import PacketPath
 from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.node.wording import evidence
 from hadoctor.facts.unreachable import ConnectionFailure
-from hadoctor.finding import OR_ELSE, Note, Reported, guided
+from hadoctor.finding import Note, Reported, guided, guided_choice
 from hadoctor.hint import HintKind
 from hadoctor.phrase import listed
 from hadoctor.thing import ThingKind
@@ -290,8 +290,8 @@ def with_fencing_way_out(cause: Cause) -> Cause:
         # The title of such a fix describes its edits.
         finding = finding._replace(why=f"{why}. To continue at once, {way_out}")
     else:
-        title = f"{way_out}{OR_ELSE}{finding.fix.title}" if finding.fix else way_out
-        finding = finding._replace(why=why, fix=guided(title))
+        fix = guided_choice(way_out, finding.fix.title) if finding.fix else guided(way_out)
+        finding = finding._replace(why=why, fix=fix)
     return cause._replace(finding=cause.finding._replace(finding=finding))
 
 

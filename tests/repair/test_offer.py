@@ -12,7 +12,7 @@ from hadoctor.diagnosis.next_command import NextCommand, next_command
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Cause
 from hadoctor.engine.registry import rule_of
-from hadoctor.finding import Applicability, Fix, Reported, Severity
+from hadoctor.finding import Applicability, Fix, Reported, Severity, guided, guided_choice
 from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.offer import known_remedies
 from hadoctor.repair.planners.context import symptoms_of
@@ -98,11 +98,11 @@ def test_a_repair_replaces_the_commands_to_do_it_by_hand() -> None:
 
 
 @pytest.mark.parametrize(
-    ("code", "title"), [("RUN054", "repair the device"), ("RUN056", "confirm; or else repair")]
+    ("code", "own"),
+    [("RUN054", guided("repair the device")), ("RUN056", guided_choice("confirm", "repair"))],
 )
-def test_a_cleanup_does_not_replace_what_a_person_must_do(code: str, title: str) -> None:
+def test_a_cleanup_does_not_replace_what_a_person_must_do(code: str, own: Fix) -> None:
     cause = reported(code)._replace(severity=Severity.ERROR)
-    own = Fix(title, (), Applicability.GUIDED)
     advised = cause._replace(finding=cause.finding._replace(fix=own))
     assert with_next_step(known_remedies(Plan((repair(cause),), ())), advised) == advised
 
