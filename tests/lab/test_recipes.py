@@ -170,6 +170,9 @@ def test_a_dead_fence_device(pair: Cluster) -> None:
     assert recipe.type(4) == ""
     assert until(lambda: NGINX.answers(pair), bool, LIMIT)
     assert re.search(r"services: .* on n2", recipe.type(5, may_find=True))
+    assert (
+        'delegate="a human"' in survivor.run("crm_mon", "--output-as=xml", "--fence-history=3").out
+    )
 
     wait_for("fence-n1 start on n2", survivor)
     afterwards = Recipe(pair, "on-call.md", "Afterwards")
