@@ -226,7 +226,7 @@ def test_sbd_quorum_device_and_rpm(tmp_path):
 def test_a_node_is_named_once():
     command = [sys.executable, "-m", "hadoctor", "diagnose", "--format", "nagios"]
     done = subprocess.run([*command, bundle("healthy-crmsh4")], capture_output=True, text=True)
-    assert " - node1: not checked: membership" in done.stdout
+    assert " - node1 and node2: not checked: membership" in done.stdout
 
 
 @pytest.mark.real
