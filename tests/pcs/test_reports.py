@@ -62,7 +62,7 @@ def test_what_is_no_password_stays():
 @pytest.mark.parametrize("form", FORMATS)
 def test_no_format_shows_a_password(cli, files, form):
     result = cli(f"check {files} --format {form}" + " --full" * (form == "human"))
-    assert result.code == 1
+    assert result.code == (2 if form == "nagios" else 1)
     assert SECRET not in result.out + result.err
 
 
