@@ -116,7 +116,7 @@ def answer(finding):
     elif at.source.data and not at.source.name.endswith("cibadmin --query"):
         yield f"{at.line} │"
     if finding.fix and not finding.fix.edits:
-        yield finding.fix.title
+        yield from finding.fix.alternatives
 
 
 @pytest.mark.real
