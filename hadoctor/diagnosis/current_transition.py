@@ -15,7 +15,7 @@ from hadoctor.diagnosis.recent_incidents import (
 from hadoctor.engine import Account
 from hadoctor.facts.logs.incidents import Incident, Trigger
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
-from hadoctor.facts.node.fencing import FenceHistory, blocked_recovery, unfenced_nodes
+from hadoctor.facts.node.fencing import FenceHistory, unfenced_nodes
 from hadoctor.facts.node.instances import by_resource, stopped_resources
 from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.running_corosync import RunningMap
@@ -86,7 +86,7 @@ def with_transition(account: Account, snapshots: Snapshots) -> Account:
     ]
     resources = list(_action_clauses(moves, after_loss=bool(nodes), awaits_fencing=awaits_fencing))
     if unfenced:
-        resources = [f"fencing has failed, and {blocked_recovery(unfenced)}"]
+        resources = ["fencing has failed, so nothing will start or move by itself"]
     elif incident and nodes and not resources:
         resources = list(_result_clauses(incident, state))
     lost = tuple(name for names in nodes.values() for name in names)
