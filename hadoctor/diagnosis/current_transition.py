@@ -86,7 +86,7 @@ def with_transition(account: Account, snapshots: Snapshots) -> Account:
     ]
     resources = list(_action_clauses(moves, after_loss=bool(nodes), awaits_fencing=awaits_fencing))
     if unfenced:
-        resources = ["fencing has failed, so nothing will start or move by itself"]
+        resources = ["fencing has failed, so nothing will start or move automatically"]
     elif incident and nodes and not resources:
         resources = list(_result_clauses(incident, state))
     lost = tuple(name for names in nodes.values() for name in names)
