@@ -54,7 +54,7 @@ _FILES, _LOGS, _SUPPORTCONFIG_FILES = (
     for patterns in (layouts.FILE_PATTERNS, layouts.LOG_PATTERNS, SUPPORTCONFIG_FILES)
 )
 _Condenser = Callable[[Iterable[bytes]], Iterator[bytes]]
-"""Yields the pieces of a file that are to be kept, and at least one for every few chunks that it reads."""
+"""Yields the pieces to keep from a file. It yields at least once for every few chunks that it reads."""
 
 
 def load(path: str, archive_logs: ArchiveLogs | None = None) -> tuple[FileTree, list[str]]:
