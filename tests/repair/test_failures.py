@@ -4,17 +4,23 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.engine import Report
+from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import ClusterState, Failure, NodeState, ResourceState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.planners.sound_peers import SoundPeers, peers_of
 from hadoctor.repair.step import Disruption
 from hadoctor.scheduler.cib_xml import with_attribute
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
+from hadoctor.target import DEFAULT_TARGETS
+from hadoctor.thing import resources
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 from tests.scheduler.verdict import available
 
+from .decisions.fakes import finding
 from .planned import commands, only, planned
 from .planning import settled
 
@@ -136,10 +142,8 @@ def test_only_a_person_starts_a_fence_device_for_a_lost_node(is_lost: bool) -> N
     assert not any("idle" in line for line in lines)
 
 
-@pytest.mark.parametrize(("address", "is_gone"), [("10.0.0.1", False), ("10.0.0.100", True)])
-def test_only_a_person_ends_maintenance_over_a_failure_that_the_cluster_does_not_know(
-    address: str, is_gone: bool
-) -> None:
+def plan_in_maintenance(address: str, holder: str, peers: SoundPeers | None = None) -> Plan:
+    """Returns the plan of n1, while the cluster believes that the holder has the floating address."""
     vip = (
         '<primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="i">'
         f'<nvpair id="i-ip" name="ip" value="{address}"/></instance_attributes></primitive>'
@@ -150,10 +154,10 @@ def test_only_a_person_ends_maintenance_over_a_failure_that_the_cluster_does_not
         "n1",
         quorate=True,
         maintenance=True,
-        nodes=(NodeState("n1", online=True, id="1"),),
-        resources=(ResourceState("vip", "ocf:heartbeat:IPaddr2", "Started", ("n1",)),),
+        nodes=(NodeState("n1", online=True, id="1"), NodeState("n2", online=True, id="2")),
+        resources=(ResourceState("vip", "ocf:heartbeat:IPaddr2", "Started", (holder,)),),
     )
-    plan = planned(
+    return planned(
         world(commands={"crmadmin --status n1": "Controller on n1: S_IDLE\n"}),
         cluster,
         Identity("n1"),
@@ -161,6 +165,25 @@ def test_only_a_person_ends_maintenance_over_a_failure_that_the_cluster_does_not
         conf=CONF.replace("alpha", "n1"),
         addresses=ADDRESSES,
         cib=cib.replace("</cluster_property_set>", maintenance).encode(),
+        peers=peers,
     )
+
+
+@pytest.mark.parametrize(("address", "is_gone"), [("10.0.0.1", False), ("10.0.0.100", True)])
+def test_only_a_person_ends_maintenance_over_a_failure_that_the_cluster_does_not_know(
+    address: str, is_gone: bool
+) -> None:
+    plan = plan_in_maintenance(address, holder="n1")
     assert ("end maintenance mode" in [repair.title for repair in plan.repairs]) != is_gone
     assert any("may then restart vip" in work.why for work in plan.procedures) == is_gone
+
+
+@pytest.mark.parametrize(("failed", "blocks"), [("vip", True), ("other", False)])
+def test_a_failure_on_another_node_also_keeps_the_maintenance(failed: str, blocks: bool) -> None:
+    missing = finding("RUN050")
+    missing = missing._replace(finding=missing.finding._replace(about=resources(failed)))
+    of_cluster = Report("", DEFAULT_TARGETS, (), (missing,), (), (), 0, 0, ())
+    peers = peers_of("n1", {"n1": Facts({})}, lambda _: world(), of_cluster)
+    plan = plan_in_maintenance("10.0.0.100", holder="n2", peers=peers)
+    assert ("end maintenance mode" in [repair.title for repair in plan.repairs]) != blocks
+    assert any("may then restart vip" in work.why for work in plan.procedures) == blocks
