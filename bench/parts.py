@@ -243,13 +243,13 @@ def diagnose(_folder: Path, rounds: int) -> list[Aim]:
 
 
 def diagnose_release(_folder: Path, rounds: int) -> list[Aim]:
-    """On a healthy node, `diagnose` may not be slower than in the last release."""
+    """On a healthy node, `diagnose` may not be slower than in release 0.2.0."""
     found = node.beside_release(rounds)
     if isinstance(found, str):
-        print(f"\ndiagnose compared with the last release: not measured ({found})")
+        print(f"\ndiagnose compared with release 0.2.0: not measured ({found})")
         return []
-    table("a healthy node, compared with the last release", found, node.RELEASE, "s     ")
-    return [Aim("diagnose / last release", found[node.OWN] / found[node.RELEASE], 1.0)]
+    table("a healthy node, compared with release 0.2.0", found, node.RELEASE, "s     ")
+    return [Aim("diagnose / release 0.2.0", found[node.OWN] / found[node.RELEASE], 1.0)]
 
 
 def prediction(folder: Path, rounds: int) -> list[Aim]:
