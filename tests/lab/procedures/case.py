@@ -73,8 +73,9 @@ def followed(cluster: Cluster, case: Case) -> None:
     for path in (CONF, KEY):
         assert len({node.run("sha256sum", path, check=True).out for node in cluster.nodes}) == 1
     for node, was in before.items():
-        changed = [key for key in changes(was, _state(node)) if not key.startswith(case.peers)]
-        assert not changed, changed
+        now = _state(node)
+        changed = [key for key in changes(was, now) if not key.startswith(case.peers)]
+        assert not changed, {key: (was.get(key), now.get(key)) for key in changed}
     one.sh(case.clear, check=True, timeout=90)
 
 
