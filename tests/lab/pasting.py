@@ -30,6 +30,7 @@ NO_INTERFACE = ("finds no interface for the address",)
 REJECTED = ("corosync rejects its configuration",)
 STRANGER = ("is not the address of a node",)
 UNPARSED = ("cannot parse corosync.conf",)
+NO_RING = ("its packets do not get through",)
 RIGHT = {
     "address-with-prefix": NO_INTERFACE,
     "no-such-address": NO_INTERFACE,
@@ -62,6 +63,10 @@ RIGHT = {
     "has-failed": ("Simulated failure",),
     "could-not-start": ("cannot touch '/lab-x/state'",),
     "device-is-down": ("has no quorum device",),
+    "udp-4-all-dropped": NO_RING,
+    "udpu-4-all-dropped": NO_RING,
+    "udpu-6-all-dropped": NO_RING,
+    "knet-6-all-dropped": NO_RING,
 }
 """Words of the true causes that `diagnose` on the node reports under another code."""
 
