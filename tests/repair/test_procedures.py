@@ -22,7 +22,7 @@ from hadoctor.repair.planners.conf_change import (
     parse_conf,
 )
 from hadoctor.repair.planners.context import Context
-from hadoctor.repair.planners.restarts import restart_all
+from hadoctor.repair.planners.restarts import drain_restart, restart_all
 from hadoctor.repair.planners.script import script
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.rollout.actions import Need, Require
@@ -200,6 +200,23 @@ def test_a_line_that_stops_says_why(members: int, said: str) -> None:
     )
     ran = subprocess.run(["bash", "-c", stand_ins + line[2:]], capture_output=True, text=True)
     assert (ran.returncode, ran.stdout.splitlines()[-1]) == (1, said)
+
+
+@pytest.mark.real
+def test_a_standby_ends_only_after_the_node_has_joined_and_the_cluster_is_idle() -> None:
+    """During a join, `crm node online` can write back an old status. Here a node is pending until the
+    first sleep."""
+    line = script(PAIR, drain_restart(PAIR, "n1")).lines[-1]
+    node = '<node online="true" pending="%s" type="member"/>\\n'
+    stand_ins = (
+        "sleep() { echo sleep; slept=1; }; crm_resource() { echo idle; };"
+        ' pcs() { echo "$2"; }; systemctl() { :; };'
+        f" crm_mon() {{ printf '{node}' false $( ((slept)) && echo false || echo true); }};"
+    )
+    ran = subprocess.run(["bash", "-c", stand_ins + line[2:]], capture_output=True, text=True)
+    assert ran.returncode == 0, ran
+    steps = re.findall(r"(?m)^(?:standby|unstandby|idle|sleep)$", ran.stdout)
+    assert steps == ["standby", "idle", "sleep", "idle", "unstandby"]
 
 
 def test_maintenance_mode_that_was_on_stays_on() -> None:

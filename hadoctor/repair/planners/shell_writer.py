@@ -193,7 +193,8 @@ class ShellWriter(NamedTuple):
         shell = self.cluster.shell
         if isinstance(action, OnStandby):
             name = self.cluster.uname(action.node) or "NODE"
-            begin, end = shell.standby(name), [shell.online(name)]
+            # `crm node online` writes back an outdated status if that changes while the command runs.
+            begin, end = shell.standby(name), [_WAIT_FOR_IDLE, shell.online(name)]
             if self.cluster.primaries:
                 yield from self._wait_for_replica(name)
         else:
@@ -225,8 +226,10 @@ class ShellWriter(NamedTuple):
     def _wait_for_rejoin(self, action: WhileStopped) -> Iterator[Command]:
         """Waits for Pacemaker to rejoin the cluster, as systemctl returns before that."""
         if self.cluster.all_are_members:
-            online = self._run_tool(sh("""{} | grep -c 'online="true".*type="member"'""", _MONITOR))
-            yield _wait(sh('test "$({})" = {}', online, len(self.cluster.nodes)), "all nodes")
+            # A node that is still joining is online too, but pending.
+            count = sh("""{} | grep -c 'online="true".*pending="false".*type="member"'""", _MONITOR)
+            joined = self._run_tool(count)
+            yield _wait(sh('test "$({})" = {}', joined, len(self.cluster.nodes)), "all nodes")
             return
         elected = sh("{} | grep 'current_dc present=.true'", _MONITOR)
         yield from (_wait(self._on((node,), elected), "a DC") for node in action.nodes)
