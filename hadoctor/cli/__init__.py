@@ -25,6 +25,7 @@ from hadoctor import __version__
 from hadoctor.cli.exit import Exit, Failed
 from hadoctor.report.terminal import print_text
 from hadoctor.util.memory import is_out_of_memory
+from hadoctor.util.signals import resending_lost_interrupts
 
 if TYPE_CHECKING:
     from collections.abc import Container
@@ -101,7 +102,8 @@ def _run_guarded(arguments: list[str]) -> None:
         # Without free memory, Python cannot even report that it has none, so some is set aside.
         reserve = bytes(1024 * 1024)
         try:
-            _run(arguments)
+            with resending_lost_interrupts():
+                _run(arguments)
         finally:
             del reserve
             sys.stdout.flush()
@@ -110,6 +112,9 @@ def _run_guarded(arguments: list[str]) -> None:
     except KeyboardInterrupt:
         sys.exit(_INTERRUPTED)
     except Exception as error:
+        # Before 3.12, Python wraps a Ctrl-C that arrives while it names the attributes of a new class.
+        if isinstance(error.__cause__, KeyboardInterrupt):
+            sys.exit(_INTERRUPTED)
         if isinstance(error, OSError) and error.errno in DISK_ERRORS:
             _report_and_exit(f"the output cannot be written: {error.strerror}", Exit.USAGE)
         if is_out_of_memory(error):

@@ -1,4 +1,4 @@
-"""Keeps the signals that end the program from interrupting a write or a clean-up."""
+"""Keeps the signals that end the program from interrupting a write or a clean-up, and from being lost."""
 
 from __future__ import annotations
 
@@ -10,6 +10,8 @@ from collections.abc import Iterator
 
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 """The signals with which a user ends the program."""
+_RESEND_DELAY = 0.01
+"""The seconds after which a lost Ctrl-C is sent again. At once, it would be lost in the same place."""
 
 
 @contextlib.contextmanager
@@ -37,3 +39,24 @@ def cleanup_on_signals() -> Iterator[None]:
     finally:
         for number in fatal:
             signal.signal(number, signal.SIG_DFL)
+
+
+@contextlib.contextmanager
+def resending_lost_interrupts() -> Iterator[None]:
+    """Sends Ctrl-C again if it arrives in a finalizer or in the callback of a weak reference, which every
+    import runs. Python cannot raise KeyboardInterrupt from there, and would print it and go on."""
+    previous_hook = sys.unraisablehook
+
+    def resend(lost: sys.UnraisableHookArgs) -> None:
+        if not issubclass(lost.exc_type, KeyboardInterrupt):
+            previous_hook(lost)
+            return
+        # A signal for the main thread alone still waits for the end of `deferred_signals`.
+        arguments = (threading.main_thread().ident, signal.SIGINT)
+        threading.Timer(_RESEND_DELAY, signal.pthread_kill, arguments).start()
+
+    sys.unraisablehook = resend
+    try:
+        yield
+    finally:
+        sys.unraisablehook = previous_hook

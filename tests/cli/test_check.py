@@ -202,3 +202,43 @@ def test_ctrl_c_during_the_first_imports_gives_no_traceback(monkeypatch):
         main(["--version"])
     gc.enable()
     assert ended.value.code == 130
+
+
+PLACES_OF_CTRL_C = {
+    "weakref callback": "lock = set(); reference = weakref.ref(lock, interrupt); del lock",
+    "finalizer": "type('File', (), {'__del__': interrupt})()",
+    "new class": "type('Owner', (), {'field': type('Field', (), {'__set_name__': interrupt})()})",
+}
+COMMAND_THAT_WAITS = """
+import signal, time, weakref
+import hadoctor.cli
+
+def interrupt(*_):
+    signal.raise_signal(signal.SIGINT)
+
+def command(_arguments):
+    {}
+    time.sleep(20)
+
+hadoctor.cli._run = command
+hadoctor.cli.main()
+"""
+
+
+def run_command_that_waits(statement):
+    program = COMMAND_THAT_WAITS.format(statement)
+    return subprocess.run([sys.executable, "-c", program], capture_output=True, text=True)
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("place", PLACES_OF_CTRL_C)
+def test_ctrl_c_ends_the_command_where_python_would_drop_or_wrap_it(place):
+    done = run_command_that_waits(PLACES_OF_CTRL_C[place])
+    assert (done.returncode, done.stderr) == (130, "")
+
+
+@pytest.mark.real
+def test_another_error_in_a_finalizer_is_still_shown():
+    done = run_command_that_waits("type('File', (), {'__del__': lambda _: 1 / 0})(); return")
+    assert done.returncode == 0
+    assert "ZeroDivisionError" in done.stderr
