@@ -276,7 +276,8 @@ class TestSavedFacts:
         assert text in str(stop["objections"])
 
     def test_the_standby_is_ended_from_a_node_that_has_stayed(self, saved):
-        assert {"command": "crm node online n1", "node": "n2"} in saved()["commands"]["return"]
+        end_of_standby = {"command": "crm_standby --node n1 --delete", "node": "n2"}
+        assert end_of_standby in saved()["commands"]["return"]
 
     def test_a_doubt_about_the_reboot_is_in_the_first_line(self, saved, plan):
         saved(n1={"NextBoot": {"new_key": "/etc/corosync/authkey"}})

@@ -435,7 +435,7 @@ def test_a_sign_that_a_stop_may_fail(ask, row):
 def test_a_move_begins_with_a_standby_that_a_staying_node_ends(ask):
     plan = ask(cluster(3), "n1", crm=WEB, handover=WEB_MOVES)
     assert plan.stop_commands[0] == ("crm node standby n1", "")
-    assert ("crm node online n1", "n2") in plan.return_commands
+    assert ("crm_standby --node n1 --delete", "n2") in plan.return_commands
     assert "--wait" in plan.return_commands[-1].command
 
 
@@ -648,7 +648,7 @@ def test_after_the_standby_the_sites_request_must_be_tried(ask, row):
 @pytest.mark.parametrize("standby", [True, False])
 def test_the_answer_after_the_standby_ends_it_too(ask, standby):
     plan = ask(with_standby(standby=standby), "n1")
-    assert (("crm node online n1", "n2") in plan.return_commands) is standby
+    assert (("crm_standby --node n1 --delete", "n2") in plan.return_commands) is standby
 
 
 @pytest.mark.parametrize("findings", [[], [finding(Severity.WARNING)]])

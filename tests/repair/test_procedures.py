@@ -203,9 +203,8 @@ def test_a_line_that_stops_says_why(members: int, said: str) -> None:
 
 
 @pytest.mark.real
-def test_a_standby_ends_only_after_the_node_has_joined_and_the_cluster_is_idle() -> None:
-    """During a join, `crm node online` can write back an old status. Here a node is pending until the
-    first sleep."""
+def test_a_standby_ends_only_after_the_node_has_joined() -> None:
+    """Here a node is pending until the first sleep."""
     line = script(PAIR, drain_restart(PAIR, "n1")).lines[-1]
     node = '<node online="true" pending="%s" type="member"/>\\n'
     stand_ins = (
@@ -216,7 +215,17 @@ def test_a_standby_ends_only_after_the_node_has_joined_and_the_cluster_is_idle()
     ran = subprocess.run(["bash", "-c", stand_ins + line[2:]], capture_output=True, text=True)
     assert ran.returncode == 0, ran
     steps = re.findall(r"(?m)^(?:standby|unstandby|idle|sleep)$", ran.stdout)
-    assert steps == ["standby", "idle", "sleep", "idle", "unstandby"]
+    assert steps == ["standby", "idle", "sleep", "unstandby"]
+
+
+@pytest.mark.parametrize("all_are_members", [True, False])
+def test_crmsh_does_not_end_the_standby_after_a_restart(all_are_members: bool) -> None:
+    """During a join, `crm node online` can write back an old status."""
+    cluster = PAIR._replace(shell=Shell.CRM, all_are_members=all_are_members)
+    line = script(cluster, drain_restart(cluster, "n1")).lines[-1]
+    assert "crm node standby n1" in line
+    assert "crm_standby --node n1 --delete" in line
+    assert "crm node online" not in line
 
 
 def test_maintenance_mode_that_was_on_stays_on() -> None:

@@ -88,10 +88,11 @@ def _with_commands(plan: StopPlan, cluster: ExaminedCluster) -> StopPlan:
         *(node.name for node in state.nodes if node.name in plan.nodes and node.standby),
     ]
     starts = [StopCommand(shell.start_here, name) for name in plan.nodes]
+    # A node that has only just started may not have the current CIB yet, so a peer ends its standby.
+    ends = [StopCommand(shell.online_after_start(name), peer) for name in idle]
     return plan._replace(
         shutdown_commands=tuple(StopCommand(shell.stop_here, name) for name in plan.nodes),
-        # On a node that has only just started, `crm node online` reports success but has no effect.
-        return_commands=(*starts, *(StopCommand(shell.online(name), peer) for name in idle)),
+        return_commands=(*starts, *ends),
     )
 
 

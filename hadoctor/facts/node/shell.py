@@ -234,6 +234,11 @@ class Shell(Enum):
             tools="crm_standby --node {} --delete",
         )
 
+    def online_after_start(self, node: str) -> Command:
+        """Ends `standby` while the node may still be joining. `crm node online` reads the CIB twice and
+        writes back the difference, so it would revert a status that has changed in between."""
+        return (Shell.NONE if self is Shell.CRM else self).online(node)
+
     def end_transient(self, node: str, state: str) -> Command:
         """Ends a standby or maintenance that lasts until Pacemaker restarts. `pcs node unstandby`
         and `crm node ready` succeed without ending it."""

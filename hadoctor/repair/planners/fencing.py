@@ -76,7 +76,7 @@ def set_up_fencing(
         "At a quiet time, fence each node once from another node, and check that the right machine restarts:",
         f"  {cluster.shell.standby('NODE')} && crm_resource --wait && stonith_admin --reboot NODE",
         "When it has rejoined the cluster, and before you test the next node:",
-        f"  {cluster.shell.online('NODE')}",
+        f"  {cluster.shell.online_after_start('NODE')}",
         *(_enable_lines(cluster.shell, pacemaker) if pacemaker.is_fencing_enabled is False else ()),
         cures=cures,
     )

@@ -193,8 +193,7 @@ class ShellWriter(NamedTuple):
         shell = self.cluster.shell
         if isinstance(action, OnStandby):
             name = self.cluster.uname(action.node) or "NODE"
-            # `crm node online` writes back an outdated status if that changes while the command runs.
-            begin, end = shell.standby(name), [_WAIT_FOR_IDLE, shell.online(name)]
+            begin, end = shell.standby(name), [shell.online_after_start(name)]
             if self.cluster.primaries:
                 yield from self._wait_for_replica(name)
         else:
