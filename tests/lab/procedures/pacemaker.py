@@ -141,13 +141,16 @@ CASES = (
             "planners.fencing.set_up_fencing",
             "set up fencing",
             f"{system}; {_NO_DEVICES}",
-            (f"  {shell} ",),
+            (f"  {shell} ", end_of_standby),
             {"AGENT": "fence_lab", "PARAMETERS": "pcmk_delay_max=1", "NODE": "n2"},
             told={"has rejoined": _REJOINED},
             peers=("processes",),
             options=("--select", "FEN,QUO"),
             clear=clear,
         )
-        for shell, system, clear in (("crm", "true", "true"), ("pcs", AS_RHEL, AS_BEFORE))
+        for shell, end_of_standby, system, clear in (
+            ("crm", "crm_standby", "true", "true"),
+            ("pcs", "unstandby", AS_RHEL, AS_BEFORE),
+        )
     ),
 )
