@@ -99,7 +99,8 @@ def test_maintenance_does_not_end_unasked_over_an_address_that_is_gone(lab: Lab)
 
 class TestWebServer:
     @pytest.fixture(scope="class")
-    def cluster(self, lab: Lab) -> Iterator[Cluster]:
+    @classmethod
+    def cluster(cls, lab: Lab) -> Iterator[Cluster]:
         with built(lab, Layout(nginx=True)) as cluster:
             yield cluster
 
