@@ -223,6 +223,7 @@ def command(_arguments):
 hadoctor.cli._run = command
 hadoctor.cli.main()
 """
+"""The sleep stands for the rest of a command. It runs to its end only if Ctrl-C is lost."""
 
 
 def run_command_that_waits(statement):
