@@ -25,6 +25,10 @@ pytestmark = [
 TOTEM = "totem {\n    config_version: 5\n    interface {\n        linknumber: 0\n    }"
 FILES = {CONF: corosync_conf(Plan(nodes=3)).replace("totem {", TOTEM)}
 REJECTED = "s/ version: 2/ version: 1/"
+MEMBERS = "/etc/pve/.members"
+# pmxcfs shows the members in one file, and counts their changes in the other.
+MEMBERSHIP = (f"file {MEMBERS}", "file /etc/pve/.version")
+ALL_ONLINE = f"until grep -c '\"online\": 1' {MEMBERS} | grep -qx 3; do sleep 1; done"
 
 
 def shared(change):
@@ -43,7 +47,7 @@ CASES = {
     "read-only": shared("/provider/a expected_votes: 9"),
     "rejected-everywhere": shared(REJECTED),
     "rejected-here": local("true", "sha256sum"),
-    "down-here": local("systemctl restart corosync", "diff"),
+    "down-here": local("systemctl restart corosync", "diff")._replace(peers=MEMBERSHIP),
 }
 
 
@@ -54,4 +58,4 @@ def test_followed(lab, name):
         for node in cluster.nodes:
             node.sh(f"mkdir /etc/pve /var/lib/pve-cluster; {shlex.quote(PMXCFS)}", check=True)
         cluster["n1"].sh("until touch /etc/pve/ready; do sleep 1; done", check=True, timeout=30)
-        followed(cluster, CASES[name]._replace(check=f"cmp {SHARED} {CONF}"))
+        followed(cluster, CASES[name]._replace(check=f"{ALL_ONLINE}; cmp {SHARED} {CONF}"))
