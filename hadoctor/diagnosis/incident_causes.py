@@ -298,6 +298,10 @@ class _IncidentLinker:
         # The incident replaces the rule's assumption about the cause.
         if isinstance(finding.data, Alive) and not orderly:
             return finding._replace(guess="", by_exclusion=False)
+        # A log line shows one fencing, but the fencer's history shows a loop, which a start would continue.
+        role = causal_role(root)
+        if role.shows & Condition.FENCED and role.evidence == OBSERVED:
+            return finding
         start = sh("systemctl start pacemaker")
         later = f"; then {advice}" if advice else ""
         return finding._replace(

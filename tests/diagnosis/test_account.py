@@ -16,6 +16,7 @@ from hadoctor.facts.logs.incidents import History, Incident, Trigger
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.finding import guided
 from hadoctor.target import DEFAULT_TARGETS
+from hadoctor.thing import node as about_node
 
 from .recorded import recorded
 from .test_cause import found
@@ -119,3 +120,18 @@ def test_the_start_of_a_fenced_node_comes_before_the_advice_for_later():
     down = down._replace(finding=down.finding._replace(fix=guided("start it")))
     (cause,), _ = with_incidents([Cause(down, ())], history, snapshots, Roster(snapshots.members))
     assert cause.finding.finding.fix.title == "start it; then add a link"
+
+
+@pytest.mark.parametrize(("code", "advises_a_start"), [("RUN029", True), ("RUN057", False)])
+def test_a_node_that_is_fenced_again_and_again_is_not_to_be_started(code, advises_a_start):
+    node = load_facts(json.dumps(recorded("healthy")["n1"]).encode())
+    snapshots = local_snapshots(node, DEFAULT_TARGETS)
+    loss = Incident(Trigger.FAILURE, "n2 was fenced", "n2", 0, 1, (), fenced=("n2",))
+    history = History((loss._replace(lost=("n2",), absent=("n2",)),), ("n1",), 0, 2)
+    root = found(code, about_node("n2"))._replace(on=("n1",))
+    root = root._replace(finding=root.finding._replace(fix=guided("the rule's advice")))
+    (cause,), _ = with_incidents([Cause(root, ())], history, snapshots, Roster(snapshots.members))
+    finding = cause.finding.finding
+    assert finding.message.startswith("n2 was fenced")
+    assert ("systemctl start pacemaker" in finding.fix.title) == advises_a_start
+    assert (finding.fix == root.finding.fix) != advises_a_start
