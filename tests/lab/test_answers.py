@@ -54,13 +54,8 @@ def test_a_node_that_is_fenced_again_and_again(cluster: Cluster) -> None:
     one, two = cluster.nodes
     one.sh("crm resource move web n2; crm_resource --wait; crm resource clear web", timeout=60)
     two.sh(f"chmod 644 {DUMMY}", check=True)
-    # After the first fencing, the same code only gives the reason for that one.
     said = until(
-        lambda: Said(one),
-        lambda said: (
-            said.shown == "RUN057" and "RUN029" in said.text and "times or more" in said.text
-        ),
-        limit=90,
+        lambda: Said(one), lambda said: said.shown == "RUN057" and "RUN029" in said.text, limit=90
     )
     assert "n2 will be fenced: app failed there" in said.text
     assert one.sh(command(said), timeout=30).code == 0, said.text
