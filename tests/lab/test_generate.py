@@ -179,7 +179,9 @@ def boots_again(cluster: Cluster) -> None:
     """Everything still works after a reboot: the rules, the clock, the cluster."""
     last = cluster.nodes[-1]
     before = rules(last)
-    last.power("reboot")
+    # Its fencing switches it on again. The lab's own reboot is shorter than the generated cluster takes
+    # to notice the loss, so it would race with the fencing.
+    last.power("off")
     cluster.wait_sound(LIMIT)
     assert rules(last) == before
 
