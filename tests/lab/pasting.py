@@ -38,6 +38,8 @@ RIGHT = {
     "agent-from-windows": ("Failed to retrieve meta-data", "unable to execute file"),
     "agent-without-library": ("Failed to retrieve meta-data",),
     "program-missing": ("is not installed",),
+    # Only n1 masks the unit. On n2 it is really missing.
+    "unit-masked": ("on n2): expected 'ok' but got 'not installed'",),
     "shared-memory-full": ("/dev/shm is full",),
     "junk-line": UNPARSED,
     "unclosed": UNPARSED,
