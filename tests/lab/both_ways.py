@@ -18,6 +18,7 @@ from hadoctor.collect.remote.route import READY, SshRoute
 from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.collect.snapshots import local_snapshots
 from hadoctor.diagnosis.run import diagnose
+from hadoctor.facts.node.gaps import Gaps, timed_out
 from hadoctor.repair.node_plan import plan_node
 from hadoctor.repair.reversibility import planned_reversibility
 from hadoctor.repair.sessions import NodeSession
@@ -45,6 +46,11 @@ def described(repair):
     return repr(repair._replace(cures=tuple(one.key for one in repair.cures)))
 
 
+def timeouts(facts):
+    """Returns the queries that got no answer in time. A plan lacks the repairs that depend on them."""
+    return [gap.why for gap in facts.get(Gaps).by_fact.values() if timed_out(gap)]
+
+
 def main(code: str, python: str) -> None:
     route.PYTHONS = python
     looker = Collector(Options())
@@ -68,6 +74,7 @@ def main(code: str, python: str) -> None:
         "broken": [*direct.broken, *remote.broken],
         "direct": list(map(described, direct.repairs)),
         "remote": list(map(described, remote.repairs)),
+        "timeouts": {"direct": timeouts(node.facts), "remote": timeouts(there.facts)},
         "by_hand": [one.why for one in remote.procedures],
         "results": [],
     }

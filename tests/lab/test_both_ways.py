@@ -46,7 +46,7 @@ def same(node, code, notes=()):
     # A fault may take a while to appear, like the rules of firewalld after its start.
     until(lambda: Fixed(node, "--dry-run", "-v").planned, lambda planned: group(code) in planned)
     found = until(attempt, lambda one: one["results"])
-    assert found["remote"] == found["direct"]
+    assert found["remote"] == found["direct"], f"timeouts: {found['timeouts']}"
     assert (found["bypassed"], found["broken"]) == ([], [])
     assert found["results"]
     for begun, ended, expected, *why in found["results"]:
