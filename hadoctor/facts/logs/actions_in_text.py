@@ -21,7 +21,7 @@ from hadoctor.facts.logs.failures import read_action
 from hadoctor.facts.logs.records import Record
 from hadoctor.facts.logs.service_logs import service_time
 from hadoctor.facts.logs.timestamps import DAY, QUARTER_HOUR
-from hadoctor.facts.logs.unit_runs import UNIT_FAILS, UNIT_STARTS
+from hadoctor.facts.logs.unit_runs import UNIT_FAILS, UNIT_STARTS, first_line_of_run
 from hadoctor.host_name import short_name
 
 MAX_EXPLAINED_ACTIONS = 20
@@ -112,7 +112,8 @@ def _processes_of_unit(records: Sequence[Record], unit: re.Pattern[str]) -> set[
         elif not unit.search(record.line):
             other_units.update(_UNIT_NAME.findall(record.line))
         elif UNIT_FAILS.search(record.line):
-            runs.append((began, number))
+            has_start = began >= 0 and UNIT_STARTS.search(records[began].line)
+            runs.append((first_line_of_run(records, began) if has_start else began, number))
             began = number
         elif UNIT_STARTS.search(record.line) and (
             began < 0 or "Starting " not in records[began].line
@@ -122,7 +123,7 @@ def _processes_of_unit(records: Sequence[Record], unit: re.Pattern[str]) -> set[
         process
         for process, last in last_line.items()
         for began, ended in runs[-MAX_EXPLAINED_ACTIONS:]
-        if began < first_line[process] <= last < ended
+        if began <= first_line[process] <= last < ended
         and records[ended].time - records[last].time <= FINAL_SECONDS
         and process[0] not in other_units
     }

@@ -23,10 +23,25 @@ UNIT_FAILS = re.compile(r"Failed with result|Failed to start|Dependency failed")
 UNIT_STARTS = re.compile(r"Start(?:ing|ed) (?!request)")
 _UNIT_ENDS = re.compile(r"Stopped |Deactivated successfully|Succeeded\.")
 _UNIT_STOPS = re.compile(r"Stopping ")
+_MAX_START_MESSAGE_DELAY = 0.5
+"""The maximum seconds between the first output of a unit and systemd's message about its start."""
 
 
 def _is_from_systemd(record: Record, pattern: re.Pattern[str]) -> bool:
     return record.program == "systemd" and bool(pattern.search(record.line))
+
+
+def first_line_of_run(records: Sequence[Record], start: int) -> int:
+    """Returns the index of the first record of the run whose start systemd logs in `records[start]`.
+
+    systemd spawns the process before it logs that, so the first output can precede its message. A line that
+    is at least as near in time to systemd's previous message may be late output of an earlier run."""
+    first, started = start, records[start].time
+    while first and records[first - 1].program != "systemd":
+        first -= 1
+    previous = records[first - 1].time if first else 0.0
+    earliest = max(started - _MAX_START_MESSAGE_DELAY, (previous + started) / 2)
+    return next((n for n in range(first, start) if earliest < records[n].time <= started), start)
 
 
 def unit_run(
@@ -54,8 +69,11 @@ def unit_run(
     starts = [n for n in range(end) if _is_from_systemd(records[n], UNIT_STARTS)]
     # A unit that systemd considers started at once logs "Starting", its first lines, and "Started".
     begin = starts[-1] if starts else 0
-    if action.task == "start" and starts[1:] and "Starting " in records[starts[-2]].line:
-        begin = starts[-2] if "Started " in records[begin].line else begin
+    if starts[1:] and "Starting " in records[starts[-2]].line and "Started " in records[begin].line:
+        if action.task == "start":
+            begin = first_line_of_run(records, starts[-2])
+    else:
+        begin = first_line_of_run(records, begin)
     run = list(records[begin : end + 1])
     if action.task != "start":
         # A service that was running may have logged old errors.

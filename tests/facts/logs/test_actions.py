@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 
+from hadoctor.facts.logs.actions_in_text import read_action_in_text
 from hadoctor.facts.logs.failed_actions import CRASHED, STOPPED, FailedAction, LogRecords
 from hadoctor.facts.logs.failures import read_action
 from hadoctor.facts.logs.records import Record, read_text_log
@@ -109,6 +110,56 @@ def test_the_run_of_a_unit_that_is_nearest_in_time():
     assert texts(unit(*lines)) == ("expired", "loading")
     assert texts(unit(*lines, when=201)) == ("error",)
     assert texts(unit(*lines, when=2000)) == ()
+
+
+UNIT_FAILED = "systemd: shop.service: Failed with result 'exit-code'."
+
+
+@pytest.mark.parametrize("verb", ["Starting", "Started"])
+@pytest.mark.parametrize("earlier", [[], [(98.9, UNIT_FAILED)]], ids=["first run", "second run"])
+def test_a_unit_can_write_before_systemd_logs_its_start(verb, earlier):
+    """The journal of systemd 252 often has this order on a busy node."""
+    lines = (
+        *earlier,
+        (99.001, "sh: loading"),
+        (99.002, "sh: the licence expired"),
+        (99.004, f"systemd: {verb} shop.service"),
+        (100, UNIT_FAILED),
+    )
+    action = FailedAction("a", "start", 100)
+    in_text = read_action_in_text(action, *journal(*lines), agent="systemd:shop")
+    assert texts(unit(*lines)) == texts(in_text) == ("the licence expired", "loading")
+
+
+@pytest.mark.parametrize(
+    ("ended", "written"),
+    [
+        pytest.param(98.9, 98.901, id="just after the end"),
+        pytest.param(50, 98, id="a second before the start"),
+        pytest.param(99, 99, id="whole seconds"),
+    ],
+)
+def test_a_late_line_of_an_earlier_run_is_not_the_cause(ended, written):
+    log = unit(
+        (ended, UNIT_FAILED),
+        (written, "sh: an old error"),
+        (99, "systemd: Starting shop.service..."),
+        (99, "sh: the licence expired"),
+        (100, UNIT_FAILED),
+    )
+    assert texts(log) == ("the licence expired",)
+
+
+def test_an_error_during_a_successful_start_does_not_explain_a_crash():
+    log = unit(
+        (97, "systemd: Starting shop.service..."),
+        (98.999, "sh: error in an optional plugin"),
+        (99, "systemd: Started shop.service."),
+        (100, "sh: the licence expired"),
+        (100, UNIT_FAILED),
+        task="monitor",
+    )
+    assert texts(log) == ("the licence expired",)
 
 
 def test_old_errors_of_a_service_that_ran_are_not_its_last_words():
