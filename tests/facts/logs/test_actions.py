@@ -115,15 +115,15 @@ def test_the_run_of_a_unit_that_is_nearest_in_time():
 UNIT_FAILED = "systemd: shop.service: Failed with result 'exit-code'."
 
 
-@pytest.mark.parametrize("verb", ["Starting", "Started"])
+@pytest.mark.parametrize("verbs", [["Starting"], ["Started"], ["Starting", "Started"]])
 @pytest.mark.parametrize("earlier", [[], [(98.9, UNIT_FAILED)]], ids=["first run", "second run"])
-def test_a_unit_can_write_before_systemd_logs_its_start(verb, earlier):
+def test_a_unit_can_write_before_systemd_logs_its_start(verbs, earlier):
     """The journal of systemd 252 often has this order on a busy node."""
     lines = (
         *earlier,
         (99.001, "sh: loading"),
         (99.002, "sh: the licence expired"),
-        (99.004, f"systemd: {verb} shop.service"),
+        *((99.004, f"systemd: {verb} shop.service") for verb in verbs),
         (100, UNIT_FAILED),
     )
     action = FailedAction("a", "start", 100)
