@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from functools import partial
 
@@ -29,6 +30,12 @@ def shown(node: Node, code: str, also: tuple[str, ...], heal: Callable[[], objec
     assert said.errors <= {code, *also}, said.text
 
 
+def worst_latency_ms(node: Node) -> float:
+    """Returns the highest average latency that knet reports for a link of the node."""
+    stats = node.run("corosync-cmapctl", "-m", "stats", check=True).out
+    return max(map(int, re.findall(r"\.latency_ave \(u32\) = (\d+)", stats))) / 1000
+
+
 class TestPlain:
     """Three nodes with two links, without Pacemaker."""
 
@@ -38,6 +45,8 @@ class TestPlain:
 
     def test_sound(self, cluster: Cluster) -> None:
         for node in cluster.nodes:
+            # Just after the start, one late reply dominates the average, and the link looks slow.
+            until(partial(worst_latency_ms, node), lambda latency: latency < 50)
             said = Said(node)
             assert not said.codes, said.text
 
