@@ -4,6 +4,7 @@
 # make lab            on real clusters, run all tests against harm, and one for each kind of cluster and service
 # make lab LAB=all    run every test; this takes hours, and TESTS=FILE... runs a part
 # make mutants        measure the tests of the code that guards against harm
+# make portable       build an archive that runs on any node, with its own Python
 #
 # Each target installs what it needs. tests/README.md describes the marks that choose the tests.
 
@@ -30,7 +31,7 @@ LAB_COMMANDS := corosync-qdevice corosync-qnetd $(if $(ALL),qemu-system-x86_64)
 DEBIAN := $(VENV)/debian
 ASIDE := iptables-persistent netfilter-persistent pacemaker-remote
 
-.PHONY: demo quick test test-python lint lab packages bench programs lab-programs old-python stack services bytecode clean
+.PHONY: demo quick test test-python lint lab packages portable bench programs lab-programs old-python stack services bytecode clean
 
 demo: $(BIN)/hadoctor
 	@PATH="$(abspath $(BIN)):$$PATH" fixtures/demo/demo.sh
@@ -82,6 +83,9 @@ packages: $(BIN)/hadoctor
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check --editable ".[packages]"
 	rm -rf dist/html dist/*.deb dist/*.rpm
 	$(BIN)/python packaging dist --release $(RELEASE)
+
+portable: $(BIN)/hadoctor
+	$(BIN)/python packaging/portable.py dist $(if $(PORTABLE_PYTHON),--python $(PORTABLE_PYTHON))
 
 # How many small deliberate bugs the tests catch in the code that guards against harm. MODULES=FILE and TESTS=FILE
 # choose less; SURVIVORS=1 skips the mutants that were caught before.
