@@ -41,9 +41,9 @@ class FixDialogue:
     ) -> None:
         self._is_preview = options.diff
         confirm = _confirm_fix if options.ask else None
-        self.fixer = Fixer(
-            rules, targets, settings, FixOptions(options.unsafe_fixes, options.diff, confirm)
-        )
+        with_infos = options.shows_infos or bool(options.select)
+        wanted = FixOptions(options.unsafe_fixes, options.diff, confirm, with_infos)
+        self.fixer = Fixer(rules, targets, settings, wanted)
 
     def print_stdin_text(self) -> bool:
         """Prints the text of standard input, followed by the part that was too large to read. Returns

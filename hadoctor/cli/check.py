@@ -101,7 +101,9 @@ def check(
     statistics: Annotated[
         bool, typer.Option("--statistics", help="Also count the findings by rule.")
     ] = False,
-    fix: Annotated[bool, typer.Option("--fix", help="Apply the safe fixes.")] = False,
+    fix: Annotated[
+        bool, typer.Option("--fix", help="Apply the safe fixes; with -v, also for info findings.")
+    ] = False,
     unsafe_fixes: Annotated[
         bool,
         typer.Option(

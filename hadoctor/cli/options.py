@@ -170,6 +170,10 @@ class Options(NamedTuple):
     """The value of --probe, which only `diagnose` has."""
 
     @property
+    def shows_infos(self) -> bool:
+        return self.verbose or self.full or self.pedantic or self.fail_on == "info"
+
+    @property
     def names(self) -> list[str]:
         """Returns the paths, with the value of --stdin-name in place of `-`."""
         return [self.stdin_name if path == "-" else path for path in self.paths]

@@ -81,7 +81,7 @@ def write_report(
             stream,
             color=use_color(options.color),
             verbose=options.verbose,
-            infos=options.fail_on == "info" or options.pedantic,
+            infos=options.shows_infos,
             full=options.full,
             stops_commit=failing_severity(options)
             if options.pre_commit and not options.diff

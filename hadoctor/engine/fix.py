@@ -68,9 +68,12 @@ class Fixed(NamedTuple):
     """The text with the fixes applied."""
     applied: tuple[Reported, ...]
     dropped: tuple[Reported, ...]
-    """Fixes that would have caused a new error, or not removed their finding."""
+    """Fixes that would have caused a new error, or not removed their finding, and those in `held_back`."""
     report: Report
     """The report on the new text."""
+    held_back: tuple[Reported, ...] = ()
+    """Fixes that were not tried, as they remove lines from a text that corosync cannot read."""
+    removed_suppressions: int = 0
 
 
 def fix(
@@ -78,18 +81,25 @@ def fix(
     check: Check,
     applicabilities: frozenset[Applicability],
     confirm: Confirm | None = None,
+    lowest: Severity = Severity.INFO,
 ) -> Fixed:
-    """Applies the fixes with the given `applicabilities`, such as the safe ones, to a text."""
+    """Applies the fixes with the given `applicabilities`, such as the safe ones, to a text. Findings below
+    the severity `lowest` stay."""
     report = check(data)
     applied: list[Reported] = []
     refused: set[tuple[object, ...]] = set()
     dropped: list[Reported] = []
-    for _ in range(MAX_PASSES if confirm is None else MAX_INTERACTIVE_PASSES):
-        waiting = [
+    held_back: list[Reported] = []
+
+    def open_findings() -> list[Reported]:
+        return [
             reported
             for reported in fixable_findings(report, applicabilities)
-            if reported.identity not in refused
+            if reported.severity >= lowest and reported.identity not in refused
         ]
+
+    for _ in range(MAX_PASSES if confirm is None else MAX_INTERACTIVE_PASSES):
+        waiting = open_findings()
         if _has_syntax_errors(report):
             # A line may only seem useless because another one cannot be read. So fixes that remove lines
             # come last, and only if unsafe fixes are allowed.
@@ -98,6 +108,7 @@ def fix(
                 waiting = harmless
         batch = non_overlapping(waiting)
         if not batch:
+            held_back = open_findings()
             break
         if confirm is not None:
             batch = [_covering_finding(batch[0], waiting)]
@@ -116,13 +127,8 @@ def fix(
             data, report = good[0].data, good[0].report
     else:
         # The passes are used up, so the fixes that are left count as dropped.
-        remaining = (
-            reported
-            for reported in fixable_findings(report, applicabilities)
-            if reported.identity not in refused
-        )
-        dropped += remaining
-    return Fixed(data, tuple(applied), tuple(dropped), report)
+        dropped += open_findings()
+    return Fixed(data, tuple(applied), (*dropped, *held_back), report, tuple(held_back))
 
 
 def _has_syntax_errors(report: Report) -> bool:
@@ -171,7 +177,9 @@ def without_unused_suppressions(fixed: Fixed, check: Check) -> Fixed:
         line for number, line in enumerate(fixed.data.split(b"\n"), 1) if number not in lines
     )
     after = check(data)
-    return fixed if new_errors(report, after) else fixed._replace(data=data, report=after)
+    if new_errors(report, after):
+        return fixed
+    return fixed._replace(data=data, report=after, removed_suppressions=len(lines))
 
 
 class _Step(NamedTuple):

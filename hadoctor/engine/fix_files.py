@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.collect.inputs.local_files import is_local_conf
-from hadoctor.collect.inputs.notations import is_template
+from hadoctor.collect.inputs.notations import CONF, NOTATIONS, is_template
 from hadoctor.collect.probe.local_releases import with_installed_releases
 from hadoctor.engine.fix import (
     Confirm,
     Fixed,
     fix,
-    fixable_findings,
     make_checker,
     without_unused_suppressions,
 )
@@ -21,7 +21,7 @@ from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import Input, Subject, allow_no_edit
 from hadoctor.facts.subject_streams import mark_uncounted, split_uncounted
-from hadoctor.finding import Applicability
+from hadoctor.finding import Applicability, Severity
 from hadoctor.target import DEFAULT_TARGETS, Targets
 from hadoctor.util.safe_write import ChangedError, replace
 from hadoctor.util.signals import deferred_signals
@@ -33,6 +33,8 @@ class FixOptions(NamedTuple):
     allow_unsafe: bool
     preview: bool
     confirm: Confirm | None
+    with_infos: bool = False
+    """Whether the user has asked for info findings, or for certain rules."""
 
     @property
     def applicabilities(self) -> frozenset[Applicability]:
@@ -69,7 +71,7 @@ class Fixer:
         self.failures: list[str] = []
         """A message for each file whose fixes could not be written."""
         self.log: list[str | Preview] = []
-        """The previews, and notes such as why a fix was not applied."""
+        """The previews, and notes that name each fix, or say why it was not applied."""
         self.stdin_text: bytes | None = None
         """The text from standard input, fixed or as it was."""
 
@@ -120,6 +122,7 @@ class Fixer:
             return subject
         if not write(path, data, fixed.data, "template" if is_template(path) else kind):
             return subject
+        self.log += _describe_fixes(path, fixed)
         after = from_bytes(
             path, fixed.data, self.targets, subject.companion_folder, kind, subject.search_root
         )
@@ -136,7 +139,8 @@ class Fixer:
             subject.uncounted_notations,
             subject.search_root,
         )
-        fixed = fix(data, check, self.options.applicabilities, self.options.confirm)
+        lowest = Severity.INFO if self._fixes_infos(subject.input.kind) else Severity.WARNING
+        fixed = fix(data, check, self.options.applicabilities, self.options.confirm, lowest)
         # Removing a suppression comment that hides nothing is an unsafe fix, as the comment may be needed for
         # another release or platform. It is not done with --ask or --fixable, or in a file that allows only
         # some edits, such as a script.
@@ -146,16 +150,20 @@ class Fixer:
             fixed = without_unused_suppressions(fixed, check)
         return fixed
 
+    def _fixes_infos(self, kind: str) -> bool:
+        """Returns whether info findings are fixed in this kind of text. Many of them modernise a file, which
+        then no longer works on an older release. So a release that is only assumed is not enough."""
+        programs = NOTATIONS.get(kind, NOTATIONS[CONF]).programs
+        return self.options.with_infos or any(
+            getattr(self.targets, program).origin == "chosen" for program in programs
+        )
+
     def _why_not_fixed(self, path: str, fixed: Fixed) -> Iterator[str]:
-        for dropped in fixed.dropped:
+        untried = {reported.identity for reported in fixed.held_back}
+        for dropped in (item for item in fixed.dropped if item.identity not in untried):
             title = dropped.finding.fix and dropped.finding.fix.title
             yield f"{path}: {dropped.code}: not fixed: '{title}' would not help, or cause a new error"
-        # While corosync cannot read some line, `fix` holds back the fixes that remove lines. They are
-        # recognised here as the fixes that are still open, but were neither dropped nor declined.
-        still_open = fixable_findings(fixed.report, self.options.applicabilities)
-        held_back = {reported.code for reported in still_open}
-        held_back -= {dropped.code for dropped in fixed.dropped}
-        if held_back and not self.options.confirm:
+        if held_back := {reported.code for reported in fixed.held_back}:
             yield (
                 f"{path}: {', '.join(sorted(held_back))}: not fixed: no lines are removed"
                 " until corosync can read all others"
@@ -185,6 +193,18 @@ class Fixer:
         self.stdin_text = after
         self.changed_kinds.append(kind)
         return True
+
+
+def _describe_fixes(path: str, fixed: Fixed) -> Iterator[str]:
+    """Yields a line for each fix that was applied. It has no line number, as earlier fixes move the lines."""
+    names = [
+        f"{reported.code}: fixed: {reported.finding.fix.title}"
+        for reported in fixed.applied
+        if reported.finding.fix
+    ]
+    names += ["fixed: remove an unused suppression"] * fixed.removed_suppressions
+    for name, count in Counter(names).items():
+        yield f"{path}: {name}" + (f" ({count} times)" if count > 1 else "")
 
 
 def _precedes_upgrade(path: str, targets: Targets) -> bool:

@@ -254,13 +254,16 @@ def fixable_files(report: Report) -> frozenset[str]:
 def _describe_fixes(shown: Sequence[ShownFinding], fixable: frozenset[str]) -> str:
     """Returns a line that says how many of the shown findings can be fixed, and how."""
     safe = unsafe = 0
+    option = "--fix"
     for entry in shown:
         kind = fix_applicability(entry.reported, fixable)
         safe += kind is Applicability.SAFE
         unsafe += kind is Applicability.UNSAFE
-    parts = [f"{safe} can be fixed with --fix"] if safe else []
+        if kind and entry.reported.severity is Severity.INFO:
+            option = "--fix -v"
+    parts = [f"{safe} can be fixed with {option}"] if safe else []
     if unsafe:
-        parts.append(f"{unsafe} {'more' if safe else 'can be fixed'} with --fix --unsafe-fixes")
+        parts.append(f"{unsafe} {'more' if safe else 'can be fixed'} with {option} --unsafe-fixes")
     return ", ".join(parts)
 
 

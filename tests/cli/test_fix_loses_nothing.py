@@ -217,7 +217,7 @@ def test_line_ends_stay(tmp_path: Path) -> None:
     text = (CORPUS.parent / "crm" / "cluster-web-vip-two-nodes.crm").read_text()
     xml = hadoctor("convert", "-", "--to", "cib", "--stdin-name", "a.crm", stdin=text.encode())
     path.write_bytes(xml.stdout.replace(b"\n", b"\r\n"))
-    done = hadoctor("check", "--fix", "--unsafe-fixes", path)
+    done = hadoctor("check", "--fix", "--unsafe-fixes", "-v", path)
     assert b"changed 1 file" in done.stderr
     after = path.read_bytes()
     assert after.count(b"\n") == after.count(b"\r\n") > xml.stdout.count(b"\n")

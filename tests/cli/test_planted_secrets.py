@@ -101,7 +101,7 @@ def test_no_command_shows_it(cli, seed):
     name = fixture.name.replace(" ", "_")
     Path(name).write_text(planted(fixture.read_text(errors="replace")[:MAX_SIZE], chance))
     lines = [
-        f"check --no-config --diff --unsafe-fixes {name}",
+        f"check --no-config --diff --unsafe-fixes -v {name}",
         *(f"{command} --format {chance.choice(FORMATS[command])} {name}" for command in FORMATS),
     ]
     for line in lines:

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 import pytest
-from hypothesis import HealthCheck, given, settings
+from hypothesis import HealthCheck, example, given, settings
 from hypothesis import strategies as st
 
 from hadoctor.edit import apply
@@ -18,6 +18,7 @@ from hadoctor.source import Source, Span
 from hadoctor.target import COROSYNC_TARGETS
 from tests.daemon.fixtures import CORPUS
 from tests.differential.strategies import FILES, configurations
+from tests.distributions import FIXTURES
 from tests.examples import check
 from tests.generated import rounds
 
@@ -62,6 +63,7 @@ EXAMPLES = settings(deadline=None, max_examples=rounds(25), suppress_health_chec
 @pytest.mark.parametrize("classes", [SAFE, BOTH], ids=["safe", "unsafe"])
 @EXAMPLES
 @given(data=MUTATED)
+@example(data=(FIXTURES / "fixes" / "long-comment.conf").read_bytes())
 def test_whatever_the_file(classes: frozenset[Applicability], data: bytes) -> None:
     before = check(data)
     fixed = fix(data, check, classes)

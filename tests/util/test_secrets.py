@@ -116,7 +116,7 @@ def test_no_format_shows_a_damaged_secret(form):
 )
 def test_no_option_shows_a_secret(cli, name, text):
     Path(name).write_bytes(text.encode())
-    for options in ("--full -v", "--diff --unsafe-fixes", "--format html", "--format json"):
+    for options in ("--full -v", "--diff --unsafe-fixes -v", "--format html", "--format json"):
         done = cli(f"check {options} {name}")
         assert done.code in (0, 1)
         assert leaks(done.out + done.err) == [], options
