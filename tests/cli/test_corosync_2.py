@@ -92,7 +92,7 @@ def test_people_see_one_info_finding(check):
         assert out.count("corosync 3 would reject this file") == 1
         assert "info TOT005 corosync 3 would reject this file" in out
         assert "blocking" not in out
-    assert (done.code, check(OLD, "--diff").code) == (0, 0)
+    assert (done.code, check(OLD, "--diff -v").code) == (0, 0)
 
 
 def test_a_chosen_severity_stays(check):
@@ -209,7 +209,7 @@ def test_the_file_of_this_node_is_for_its_release(check, monkeypatch, tmp_path):
 
 
 def test_only_a_target_lets_fixes_migrate_the_file(check):
-    check(OLD, "--fix --unsafe-fixes")
+    check(OLD, "--fix --unsafe-fixes -v")
     assert Path("corosync.conf").read_text() == OLD
     check(OLD, "--fix --unsafe-fixes --target corosync=3.1")
     assert "rrp_mode" not in Path("corosync.conf").read_text()

@@ -69,7 +69,7 @@ def test_no_format_fails_and_nothing_is_changed(folder, tmp_path_factory):
     (folder / "broken.yml").write_text(f"- shell: {COMMAND}  x: [\n")
     formats = ("json", "sarif", "junit", "github", "gitlab", "nagios", "brief", "html")
     also = [f"--output={name}={out / name}" for name in formats]
-    done = check(folder, ".", "--fix", "--unsafe-fixes", *also)
+    done = check(folder, ".", "-v", "--fix", "--unsafe-fixes", *also)
     assert done.returncode == 0
     assert "read 6 files: corosync.conf (3), pcs commands (3)" in done.stdout
     assert "mistakes that only fail the hook:" in done.stdout

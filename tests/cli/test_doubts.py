@@ -104,7 +104,7 @@ def test_fencing_that_another_file_turns_on(first, other, text, reported, write)
 def test_what_is_not_checked_is_not_fixed(write):
     text = f"# Wrong:\n{CRM} cidr_netmaks=24\n"
     folder = write({"a.txt": text})
-    check(folder, ".", "--fix", "--unsafe-fixes")
+    check(folder, ".", "-v", "--fix", "--unsafe-fixes")
     assert (folder / "a.txt").read_text() == text
     check(folder, "a.txt", "--fix", "--unsafe-fixes")
     assert "cidr_netmask" in (folder / "a.txt").read_text()

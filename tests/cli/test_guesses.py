@@ -46,7 +46,7 @@ def test_words_that_a_script_fills_in(write):
     assert {one.code for one in report.findings} == {"COR005"}
     assert "what depends on 'IS_PAIR', 'ALL_NODES'" in {skipped.why for skipped in report.skipped}
     assert {"COR003", "COR006"} <= errors(folder / "etc/corosync.conf")
-    check(folder, ".", "--fix", "--unsafe-fixes")
+    check(folder, ".", "-v", "--fix", "--unsafe-fixes")
     assert (folder / "etc/corosync.conf").read_text() == FILLED.replace("tokn", "token")
 
 

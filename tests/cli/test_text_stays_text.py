@@ -56,7 +56,7 @@ def test_reports(paths, name):
         "check -v --full",
         "check --statistics",
         "check --show-files",
-        "check --fix --unsafe-fixes",
+        "check --fix --unsafe-fixes -v",
         "show config",
         "diagnose",
     ],
