@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import Options
 from hadoctor.cli.progress import counting_progress, showing_progress
-from hadoctor.cli.settings import load_config_and_rules
+from hadoctor.cli.settings import ConfigAndRules, load_config_and_rules
 from hadoctor.cli.targets import parse_targets, targets_for_node
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.recent_log import with_recent_log
@@ -35,7 +35,8 @@ class Collector:
     now: the incidents in the logs of live nodes, and Pacemaker's running transition. Repairs do not need
     that. With `for_planned_work`, it also asks the controller whether it is idle and PostgreSQL about its
     replicas, and leaves it to the caller to say why no node answers. With `with_requests`, this node
-    makes the requests of clients even without --probe."""
+    makes the requests of clients even without --probe. `loaded` has the settings, if the command has read
+    them already."""
 
     def __init__(
         self,
@@ -46,10 +47,11 @@ class Collector:
         account: bool = False,
         for_planned_work: bool = False,
         with_requests: bool = False,
+        loaded: ConfigAndRules | None = None,
     ) -> None:
         self.options, self.on, self.bundles, self.account = options, on, bundles, account
         self.for_planned_work, self.with_requests = for_planned_work, with_requests
-        config, self.rules = load_config_and_rules(options)
+        config, self.rules = loaded or load_config_and_rules(options)
         self.settings = config.settings()
 
     def poll(self, *, progress: bool = False, thorough: bool = False) -> Diagnosis:

@@ -12,6 +12,7 @@ from hadoctor.cli.diagnose_watch import WATCH_INTERVAL, run_watch
 from hadoctor.cli.exit import Exit, fail, warn_ineffective
 from hadoctor.cli.options import (
     DEFAULT_OPTIONS,
+    DEFAULT_PATHS,
     AllNodes,
     Color,
     ConfigFile,
@@ -28,7 +29,6 @@ from hadoctor.cli.options import (
     Select,
     Target,
     Verbose,
-    with_diagnosis_paths,
 )
 from hadoctor.repair.step import Disruption
 
@@ -155,6 +155,8 @@ def diagnose(
     verbose: Verbose = False,
 ) -> None:
     options = Options(
+        # --output must not overwrite these.
+        paths=() if bundles or on else DEFAULT_PATHS,
         platform=platform,
         profile=profile,
         config=config,
@@ -169,8 +171,8 @@ def diagnose(
         color=color,
         verbose=verbose,
         probe=probe,
+        is_for_this_node=not (bundles or on),
     )
-    options = with_diagnosis_paths(options, is_other_host=bool(bundles or on))
     allowed = [_parse_disruption(word) for words in allow or () for word in words.split(",")]
     if stop_cluster is not None and not fix_cluster:
         fail("--stop-cluster needs --fix-cluster", Exit.USAGE)

@@ -70,7 +70,14 @@ def drill(
     if color not in ("auto", "always", "never"):
         fail(f"--color takes auto, always or never, not {color!r}", Exit.USAGE)
     warn_ineffective({"--yes with --dry-run": yes and dry_run})
-    options = Options(format=format_, ignore=tuple(ignore or ()), color=color, config=config)
+    options = Options(
+        paths=(),
+        format=format_,
+        ignore=tuple(ignore or ()),
+        color=color,
+        config=config,
+        is_for_this_node=True,
+    )
     from hadoctor.repair.drill_start import DrillRequest
 
     _run(options, DrillRequest(node, limit, dry_run, yes, allow_down, options.ignore))

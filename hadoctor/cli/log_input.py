@@ -56,7 +56,7 @@ def _read_node_logs(on: Sequence[str] | None, period: Period) -> Logs:
     from hadoctor.collect.logs.live import fetch_logs, join_live_logs
     from hadoctor.engine.site_rules import load_site_services
 
-    load_site_services()
+    load_site_services(is_for_this_node=not on)
     if on is None:
         from hadoctor.collect.probe.machine import Machine
 

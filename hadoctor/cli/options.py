@@ -168,6 +168,8 @@ class Options(NamedTuple):
     """The values of --count: further kinds of files in folders whose findings affect the exit code."""
     probe: bool = False
     """The value of --probe, which only `diagnose` has."""
+    is_for_this_node: bool = False
+    """Whether the command examines this node or its cluster, so that the node's settings apply."""
 
     @property
     def shows_infos(self) -> bool:
@@ -180,10 +182,3 @@ class Options(NamedTuple):
 
 
 DEFAULT_OPTIONS = Options()
-
-
-def with_diagnosis_paths(options: Options, *, is_other_host: bool) -> Options:
-    """Returns the options with the paths at which `diagnose` looks for a settings file. `is_other_host` says
-    that another machine is diagnosed. There are no paths then, as the settings next to this node's
-    corosync.conf do not apply to that machine."""
-    return options._replace(paths=() if is_other_host else DEFAULT_PATHS)

@@ -123,6 +123,7 @@ def plan(
         stdin_name=stdin_name,
         color=color,
         verbose=verbose,
+        is_for_this_node=not (against or on),
     )
     predictor = Predictor(options, against or [], on or ([] if all_ else None))
     try:

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 
 from hadoctor.cli.cluster_input import ClusterInput, read_cluster
-from hadoctor.cli.exit import Exit, fail
+from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import Options
 from hadoctor.cli.plan_findings import (
     FindingChanges,
@@ -71,14 +71,16 @@ class Predictor:
         names = [options.stdin_name if path == "-" else path for path in against]
         self.name = ", ".join(names or on or ()) or "the live cluster"
         """What the report calls the current configuration."""
-        config, self.rules = load_config_and_rules(options)
+        config, self.rules = self._loaded = load_config_and_rules(options)
         self.settings, self.targets = (
             config.settings(),
             targets_for_files(options.target, config.targets),
         )
 
     def stop(self, name: str, nodes: Sequence[str]) -> Forecast:
-        answer = answer_stop(nodes, self.options, self.against, self.on, self._old_subjects)
+        answer = answer_stop(
+            nodes, self.options, self.against, self.on, self._old_subjects, self._loaded
+        )
         return Forecast(name, self.name, {"stop": answer})
 
     def forecast(self, mode: LoadMode | None) -> Forecast:
@@ -97,6 +99,8 @@ class Predictor:
         # The standby of a named node in a file is an edit of the CIB, whose JSON programs rely on.
         if request and (is_command or not request.only_standby or THIS_NODE in request.nodes):
             return self.stop(name, request.nodes)
+        for entry in self.rules.unloadable_site_rules:
+            say(f"{entry.path}: {entry.error}")
         subjects = _readable_subjects(inputs)
         if any(subject.scope == NODE for subject in subjects):
             fail(f"{name}: saved facts are not a change; pass them with --against", Exit.INPUT)
@@ -194,7 +198,8 @@ class Predictor:
         if not self._old_subjects:
             from hadoctor.cli.collector import Collector
 
-            snapshots = Collector(self.options, self.on, self.against).poll().snapshots
+            collector = Collector(self.options, self.on, self.against, loaded=self._loaded)
+            snapshots = collector.poll().snapshots
             inputs = (entry for member in snapshots.members for entry in member.inputs)
             current = CurrentConfiguration(self.name, _readable_subjects(inputs), snapshots)
         part = predict_corosync(new, current, why_rejected)

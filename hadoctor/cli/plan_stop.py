@@ -7,9 +7,10 @@ from functools import reduce
 from typing import TYPE_CHECKING
 
 from hadoctor.cli.cluster_input import ClusterInput, cluster_of, most_reliable
-from hadoctor.cli.exit import Exit, fail
+from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import Options
 from hadoctor.cli.progress import showing_progress
+from hadoctor.cli.settings import ConfigAndRules, load_config_and_rules
 from hadoctor.cli.stop_commands import ALL_NODES, THIS_NODE
 from hadoctor.command import sh
 from hadoctor.diagnosis.examined_nodes import examined_nodes
@@ -38,13 +39,19 @@ def answer_stop(
     against: Sequence[str],
     on: Sequence[str] | None,
     configurations: Sequence[Subject],
+    loaded: ConfigAndRules | None = None,
 ) -> StopPlan:
     """Returns whether the named nodes may be stopped. `configurations` are the subjects of `against` if
-    those are plain files. Ends the program if the cluster cannot be read."""
+    those are plain files. `loaded` has the settings. Ends the program if the cluster cannot be read."""
     from hadoctor.diagnosis.stop import ExaminedCluster
     from hadoctor.diagnosis.stop.plan import plan_stop
+    from hadoctor.engine.site_rules import may_have_requests
 
-    diagnosis = None if configurations else _diagnose(options, on, against)
+    loaded = loaded or load_config_and_rules(options)
+    unloaded: list[str] = []
+    for entry in loaded[1].unloadable_site_rules:
+        (unloaded.append if may_have_requests(entry) else say)(f"{entry.path}: {entry.error}")
+    diagnosis = None if configurations else _diagnose(options, on, against, loaded)
     cluster = (
         most_reliable(list(_cluster_views(diagnosis.snapshots)))
         if diagnosis
@@ -90,7 +97,14 @@ def answer_stop(
             settings = ("--config", options.config) if options.config else ()
             facts = cluster.facts.with_({ClusterState: state})
             examined = ExaminedCluster(
-                situation, state, facts, nodes, cluster.shell, cluster.live, (*source, *settings)
+                situation,
+                state,
+                facts,
+                nodes,
+                cluster.shell,
+                cluster.live,
+                (*source, *settings),
+                unloaded_requests=tuple(unloaded),
             )
             plan = plan_stop(scheduler, examined, leaving)
     except SchedulerError as error:
@@ -108,12 +122,16 @@ def is_safe(part: ForecastPart) -> bool:
     return isinstance(part, StopPlan) and part.answer <= StopAnswer.MOVES
 
 
-def _diagnose(options: Options, on: Sequence[str] | None, against: Sequence[str]) -> Diagnosis:
+def _diagnose(
+    options: Options, on: Sequence[str] | None, against: Sequence[str], loaded: ConfigAndRules
+) -> Diagnosis:
     from hadoctor.cli.all_nodes import NoNodeAnswers, say_unreachable
     from hadoctor.cli.collector import Collector
     from hadoctor.diagnosis.stop.takeover import MAY_BE_INTENDED
 
-    collector = Collector(options, on, against, account=not against, for_planned_work=True)
+    collector = Collector(
+        options, on, against, account=not against, for_planned_work=True, loaded=loaded
+    )
     selected = {code for scope in (PACEMAKER, PEERS) for code, _ in collector.rules.names(scope)}
     settings = collector.settings
     # A fault that the settings hide from reports would still take a service down. But only the user knows

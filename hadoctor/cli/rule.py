@@ -12,8 +12,8 @@ import typer
 
 from hadoctor.cli.completion import complete_codes
 from hadoctor.cli.exit import Exit, fail, say
-from hadoctor.cli.options import DEFAULT_PATHS, ConfigFile
-from hadoctor.engine.config import Config, ConfigError, discover, load
+from hadoctor.cli.options import ConfigFile
+from hadoctor.engine.config import Config, ConfigError, find_config
 from hadoctor.engine.registry import SiteRule
 from hadoctor.engine.site_rules import load_rule_folders, load_site_rules
 from hadoctor.engine.site_trust import trust, trust_list_path, why_unsafe
@@ -131,7 +131,7 @@ def site_rules(settings: str | None) -> list[SiteRule]:
     """Returns the site rules. Errors are only printed: broken settings must not keep anybody from reading
     the built-in rules."""
     try:
-        config = _load_config(settings)
+        config = find_config(settings, is_for_this_node=True)
     except ConfigError as error:
         say(str(error))
         return []
@@ -181,14 +181,10 @@ def run_trust(settings: str | None) -> NoReturn:
     sys.exit(Exit.CLEAN)
 
 
-def _load_config(settings: str | None) -> Config:
-    return load(settings) if settings else discover(DEFAULT_PATHS)
-
-
 def _load_config_with_rules(settings: str | None) -> Config:
     """Returns the settings. Ends the program if they name no site rules."""
     try:
-        config = _load_config(settings)
+        config = find_config(settings, is_for_this_node=True)
     except ConfigError as error:
         fail(str(error), Exit.USAGE)
     if not config.rules:

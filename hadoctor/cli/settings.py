@@ -8,16 +8,17 @@ from hadoctor.engine.config import (
     FOUND_ABOVE_INPUT,
     Config,
     ConfigError,
-    discover,
-    load,
+    find_config,
     parse_count,
     parse_platform,
     parse_profile,
 )
 from hadoctor.engine.registry import RuleSelection, UnknownCodeError, select_rules, split_codes
 
+ConfigAndRules = tuple[Config, RuleSelection]
 
-def load_config_and_rules(options: Options) -> tuple[Config, RuleSelection]:
+
+def load_config_and_rules(options: Options) -> ConfigAndRules:
     """Returns the settings and the rules of a run. Ends the program if they are invalid."""
     try:
         config = _load_config(options)
@@ -40,7 +41,9 @@ def _load_config(options: Options) -> Config:
     """Returns the settings from the settings file, overridden by the command line."""
     config = Config()
     if not options.no_config:
-        config = load(options.config) if options.config else discover(options.names)
+        config = find_config(
+            options.config, options.names, is_for_this_node=options.is_for_this_node
+        )
     for path, why in config.unused_files:
         say(f"{path} is not used: {why}")
     for key in config.unknown_keys:

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from hadoctor.diagnosis.member_view import MemberView, best_member_view
 from hadoctor.engine import Unmet
 from hadoctor.engine.registry import rule_of
+from hadoctor.engine.site_rules import may_have_requests
 from hadoctor.facts import Unknown
 from hadoctor.facts.invariants import Status
 from hadoctor.facts.node.cluster import ClusterState
@@ -92,7 +93,7 @@ def _unusable_services(diagnosis: Diagnosis) -> Iterator[Unmet]:
 def unloaded_requests(diagnosis: Diagnosis) -> Iterator[str]:
     """Yields why files that may have requests of the site were not loaded."""
     for entry in diagnosis.report.unreadable:
-        if entry.kind == "rule" and entry.path.endswith(CATALOGUE_NAME):
+        if may_have_requests(entry):
             yield f"{entry.path}: {entry.error}"
 
 

@@ -12,7 +12,7 @@ from hadoctor.collect.inputs.file_content import too_large_message
 from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
 from hadoctor.collect.probe.local_releases import with_installed_releases
-from hadoctor.engine.config import Config, discover
+from hadoctor.engine.config import Config, find_config
 from hadoctor.engine.inputs import Inputs, without_other_text
 from hadoctor.engine.registry import RuleSelection, select_rules
 from hadoctor.engine.settings import Settings
@@ -34,7 +34,7 @@ class Setup(NamedTuple):
 def setup_for(path: str | None, *, defaults: bool = False) -> Setup:
     """Returns the user's settings for a file, or for a text without a file if `path` is None. With
     `defaults`, no settings file is read. Raises ValueError if the settings are invalid."""
-    config = Config() if defaults else discover([path] if path else [])
+    config = Config() if defaults else find_config(paths=[path] if path else [])
     # Site rules never run here. Their folders are passed as rules that could not be loaded, so that
     # `select_rules` accepts their codes in the settings. `without_site` then drops them without an error.
     site = [Input(folder, "rule") for folder in config.rules]

@@ -6,7 +6,7 @@
     target = { corosync = "3.0", pacemaker = "3.0", crmsh = "5", pcs = "0.12" }
     per-file-ignores = { "lab/*" = ["FEN"] }
 
-hadoctor.schema.json describes all of them. A run has one settings file (see `discover`). Options on
+hadoctor.schema.json describes all of them. A run has one settings file (see `find_config`). Options on
 the command line take precedence.
 """
 
@@ -29,6 +29,8 @@ SIZE_MAX = 1024 * 1024
 NAMED_BY_OPTION = "named by --config"
 FOUND_ABOVE_CWD = "nearest to the working directory"
 FOUND_ABOVE_INPUT = "nearest to the input"
+FOUND_ON_NODE = "the settings of this node"
+NODE_FOLDER = "/etc/corosync"
 KEYS = (
     "profile",
     "select",
@@ -71,7 +73,7 @@ class Config(NamedTuple):
     raw_table: Mapping[str, Any] = {}
     """The table that these values come from."""
     origin: str = NAMED_BY_OPTION
-    """How the file was found: `NAMED_BY_OPTION`, `FOUND_ABOVE_CWD` or `FOUND_ABOVE_INPUT`."""
+    """How the file was found: `NAMED_BY_OPTION`, or one of the `FOUND_` texts."""
     unused_files: tuple[tuple[str, str], ...] = ()
     """Settings files above the inputs that are not used, with the reason."""
     unknown_keys: tuple[str, ...] = ()
@@ -98,16 +100,36 @@ class Config(NamedTuple):
         )
 
 
-def discover(paths: Sequence[str]) -> Config:
+def find_config(
+    named: str | None = None, paths: Sequence[str] = (), *, is_for_this_node: bool = False
+) -> Config:
+    """Loads the settings of any command: the named file, or the one for the inputs at `paths`, or else those
+    of this node. The latter do not apply to files or to other machines. Raises ConfigError."""
+    if named:
+        return load(named)
+    config = _discover(paths)
+    if not is_for_this_node:
+        return config
+    node = _discover([NODE_FOLDER])
+    unused = dict((*config.unused_files, *node.unused_files))
+    if not config.path:
+        config = node._replace(origin=FOUND_ON_NODE)
+    elif node.path and not os.path.samefile(node.path, config.path):
+        unused[node.path] = f"{config.path} takes precedence"
+    return config._replace(unused_files=tuple(unused.items()))
+
+
+def _discover(paths: Sequence[str]) -> Config:
     """Loads the nearest settings above the working directory, otherwise above the folder that holds all
     `paths`.
 
     The working directory comes first, because the inputs may be untrusted."""
+    origin = FOUND_ABOVE_CWD
     try:
-        used, origin = find(os.getcwd()), FOUND_ABOVE_CWD
+        used = find(os.getcwd())
         absolute = [os.path.abspath(path) for path in paths]
     except FileNotFoundError:  # somebody has removed the folder that we are in
-        return Config()
+        used, absolute = None, [path for path in paths if os.path.isabs(path)]
     folders = {path if os.path.isdir(path) else os.path.dirname(path) for path in absolute}
     # The settings files above the inputs, each with the reason why it is not used, once that is known.
     candidates = dict.fromkeys(sorted(filter(None, map(_find_above_input, folders))), "")

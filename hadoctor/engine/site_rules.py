@@ -15,7 +15,7 @@ from types import ModuleType
 
 from hadoctor.condition import Condition
 from hadoctor.engine.apply_rule import MAX_FINDINGS, describe_exception
-from hadoctor.engine.config import Config, discover
+from hadoctor.engine.config import Config, find_config
 from hadoctor.engine.old_names import install_old_names
 from hadoctor.engine.registry import SITE_PACKAGE, SiteRule
 from hadoctor.engine.site_trust import why_unsafe, why_untrusted
@@ -70,12 +70,19 @@ def _unloaded_requests(folders: Iterable[str], why: str) -> Iterator[Input]:
             yield Input(os.path.join(folder, CATALOGUE_NAME), "rule", f"requests not loaded: {why}")
 
 
-def load_site_services() -> None:
+def may_have_requests(entry: Input) -> bool:
+    """Returns whether an input that was not loaded is a site's catalogue, or a folder that is missing."""
+    return entry.kind == "rule" and (
+        entry.path.endswith(CATALOGUE_NAME) or not os.path.exists(entry.path)
+    )
+
+
+def load_site_services(*, is_for_this_node: bool) -> None:
     """Loads only the site's entries for the catalogue of services, for a command that runs no rules. Errors
     are ignored here, as `check` and `diagnose` report them."""
     services: list[ServiceEntry] = []
     with suppress(ValueError, OSError):
-        config = discover(())
+        config = find_config(is_for_this_node=is_for_this_node)
         if config.rules and not why_untrusted(config):
             for folder in config.rules:
                 if not why_unsafe(folder):

@@ -153,3 +153,5 @@ class ExaminedCluster(NamedTuple):
     """The findings that the user's settings show."""
     unfit_replicas: Mapping[tuple[str, str], str] | None = None
     """Why copies must not be promoted, by resource and node, if that is newer than `facts`."""
+    unloaded_requests: tuple[str, ...] = ()
+    """Why files that may have requests of the site were not loaded."""

@@ -47,7 +47,10 @@ def plan_stop(scheduler: Scheduler, cluster: ExaminedCluster, nodes: Sequence[st
     cluster = cluster._replace(state=with_stopped_offline(cluster.state, cluster.situation.cib))
     predict = partial(predict_handover, scheduler, cluster.situation, cluster.state, tuple(nodes))
     plan = judge_stop(cluster, nodes, StopKind.SHUTDOWN, predict)
-    plan = plan._replace(down_now=tuple(service.name for service in services_down(cluster)))
+    plan = plan._replace(
+        unknown=(*cluster.unloaded_requests, *plan.unknown),
+        down_now=tuple(service.name for service in services_down(cluster)),
+    )
     wait = sh("hadoctor diagnose {} --wait {}", cluster.source_options, WAIT_SECONDS)
     if plan.answer > StopAnswer.MOVES:
         command = sh("hadoctor diagnose {}", cluster.source_options) if plan.handover else wait
