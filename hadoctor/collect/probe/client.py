@@ -10,7 +10,7 @@ import socket
 import time
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, suppress
 from typing import Any
 
 from hadoctor.collect.probe.programs import find_program, run_program
@@ -29,6 +29,12 @@ _REDIS_ERROR = re.compile(
 default user."""
 _REDIS_CLIENT = re.compile(r"(?:redis|valkey)-cli")
 _STATUS_LINE = re.compile(rb"(?m)^HTTP/1\.[01] ([2-5][0-9][0-9])")
+_CA_BUNDLES = (
+    "/etc/ssl/certs/ca-certificates.crt",
+    "/etc/pki/tls/certs/ca-bundle.crt",
+    "/etc/ssl/ca-bundle.pem",
+)
+"""The issuers that a node trusts, in the places where the distributions keep them."""
 
 
 def request(
@@ -127,6 +133,12 @@ def _handshake(
     import ssl
 
     context = ssl.create_default_context()
+    defaults = ssl.get_default_verify_paths()
+    if not (defaults.cafile or defaults.capath):
+        # The OpenSSL of the portable archive was not built for this distribution.
+        for bundle in _CA_BUNDLES:
+            with suppress(OSError):
+                context.load_verify_locations(bundle)
     context.check_hostname = False
     try:
         return context.wrap_socket(connection, server_hostname=name or None), True
