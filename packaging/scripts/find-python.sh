@@ -10,5 +10,7 @@ if [ -z "$python" ]; then
 fi
 if ! command -v "$python" >/dev/null; then
     echo "hadoctor: needs Python 3.10 or newer: install it, or set HADOCTOR_PYTHON to its path" >&2
+    echo "The portable archive has its own: 'make portable' builds hadoctor-*-linux-*.tar.xz." >&2
+    echo "With Python 3.6 here, another computer can run: hadoctor diagnose --on USER@NODE" >&2
     exit 2
 fi

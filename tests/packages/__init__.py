@@ -1,1 +1,1 @@
-"""The .deb, the .rpm, the zip and the web pages."""
+"""The .deb, the .rpm, the zip, the portable archive and the web pages."""

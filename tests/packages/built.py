@@ -8,6 +8,7 @@ import sys
 
 import pytest
 
+from tests.required import require
 from tests.stacks.stack import CHECKOUT
 
 INSTALLED = (
@@ -34,6 +35,11 @@ def _build(folder):
     subprocess.run(command, check=True, env={**os.environ, "PYTHONPATH": str(CHECKOUT)})
 
 
+def _build_archive(folder):
+    command = [sys.executable, CHECKOUT / "packaging/portable.py", folder, "--compression=0"]
+    subprocess.run(command, check=True, env={**os.environ, "PYTHONPATH": str(CHECKOUT)})
+
+
 def _commit(folder):
     def git(*words, cwd=folder):
         env = {name: value for name, value in os.environ.items() if not name.startswith("GIT_")}
@@ -54,6 +60,14 @@ def _commit(folder):
 def dist(tmp_path_factory):
     """The packages, the zip and the web pages. `stage`, next to it, has the packages' contents."""
     return _once("packages", _build, tmp_path_factory) / "dist"
+
+
+@pytest.fixture(scope="session")
+def archive(tmp_path_factory):
+    """The portable archive, with the fastest compression."""
+    require(None if shutil.which("micromamba") else "the portable archive needs micromamba")
+    (path,) = _once("portable", _build_archive, tmp_path_factory).iterdir()
+    return path
 
 
 @pytest.fixture(scope="session")

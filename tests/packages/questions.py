@@ -46,7 +46,7 @@ QUESTIONS = (
 )
 
 
-def script(program, folder):
+def script(program, folder, questions=QUESTIONS):
     """Copies the inputs to `folder`. Returns shell commands to run there, which save the answers."""
     available.require()
     for name, source in INPUTS.items():
@@ -55,12 +55,12 @@ def script(program, folder):
     (folder / "incomplete.sh").write_text("pcs resource op add web\n")
     return "\n".join(
         f"(set +ex; LC_ALL=C.UTF-8 {program} {one.arguments}; echo exit $?) > answer{number} 2>&1"
-        for number, one in enumerate(QUESTIONS)
+        for number, one in enumerate(questions)
     )
 
 
-def assert_answered(folder):
-    for number, one in enumerate(QUESTIONS):
+def assert_answered(folder, questions=QUESTIONS):
+    for number, one in enumerate(questions):
         said = (folder / f"answer{number}").read_text("utf-8")
         assert one.answer in said, said
         assert said.endswith(f"exit {one.code}\n"), said
