@@ -1,8 +1,9 @@
-"""The README begins with three uses, and `make demo` shows them. tests/docs checks the rest of the README."""
+"""The README gets a new user started, and `make demo` begins the tour. tests/docs types their commands."""
 
 from __future__ import annotations
 
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -11,12 +12,15 @@ import pytest
 
 from hadoctor.scheduler import simulate
 from tests.cli.here import hadoctor
-from tests.docs.pages import ROOT, blocks, shows, tokens
-from tests.docs.readme import REPAIR, REPAIR_COMMAND
+from tests.docs.pages import ROOT, TOUR, blocks, shows, tokens
+from tests.docs.readme import REPAIR_COMMAND, REPAIR_OUTPUT, SIMPLE_OUTPUT
+from tests.packages.built import origin
+
+__all__ = ["origin"]
 
 SHOWN = {
     one.text: one.shown
-    for block in blocks("README.md")
+    for block in blocks(TOUR)
     if block.kind == "transcript"
     for one in block.commands
 }
@@ -32,14 +36,47 @@ WITHOUT_SCHEDULER = {
     """,
 }
 CHECK, HOOK, *QUESTIONS = SHOWN
+INSTALL, *FIRST_SCREEN = (
+    one.text for block in sorted(blocks("README.md")) if block.line <= 25 for one in block.commands
+)
 
 
 def test_the_first_screen_has_the_three_uses() -> None:
-    assert CHECK.startswith("hadoctor check ")
-    assert HOOK.startswith("hadoctor check --pre-commit")
-    assert REPAIR_COMMAND == "hadoctor diagnose --fix"
-    (repair,) = (token for token in tokens("README.md") if token.content == REPAIR)
-    assert repair.map[1] <= 45
+    assert FIRST_SCREEN == [
+        "hadoctor check corosync.conf cluster.crm",
+        "hadoctor check --pre-commit",
+        "hadoctor diagnose --on admin@n1",
+        "hadoctor diagnose --on admin@n1 --fix",
+        "make demo",
+        "make test",
+    ]
+
+
+@pytest.mark.real
+def test_the_command_that_installs_it(origin: Path, tmp_path: Path) -> None:
+    script = (
+        f"git clone --quiet {origin} . && {INSTALL} && command -v hadoctor && hadoctor --version"
+    )
+    path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
+    env = os.environ | {"PATH": path, "PYTHONPATH": ""}
+    printed = subprocess.check_output(["sh", "-c", script], cwd=tmp_path, env=env, text=True)
+    assert f"{tmp_path}/.venv/bin/hadoctor\nhadoctor " in printed
+
+
+def test_the_answers_are_whole_and_need_no_pacemaker(monkeypatch: pytest.MonkeyPatch) -> None:
+    ((diagnosis,),) = (one.commands for one in blocks("README.md") if one.kind == "transcript")
+    assert "…" not in diagnosis.shown + SIMPLE_OUTPUT
+    monkeypatch.setattr(simulate, "PROGRAM_FOLDERS", ())
+    printed = hadoctor(*diagnosis.text.split()[1:], cwd=ROOT).stdout
+    # Without the scheduler, one more check is skipped.
+    expected = re.sub(r"\d+(?= skipped)", lambda count: str(int(count[0]) + 1), diagnosis.shown)
+    assert shows(expected, printed), printed
+
+
+def test_the_hook_is_that_of_the_manual() -> None:
+    """tests/cli/test_pre_commit.py commits with that one."""
+    (hook,) = (token.content for token in tokens("README.md") if token.info == "yaml")
+    assert hook == next(token.content for token in tokens("docs/ci.md") if token.info == "yaml")
 
 
 def demo(**environment: str) -> str:
@@ -56,7 +93,8 @@ def demo(**environment: str) -> str:
 @pytest.mark.real
 def test_the_demo() -> None:
     printed = demo()
-    uses = [f"$ {CHECK}", SHOWN[CHECK], f"$ {HOOK}", SHOWN[HOOK], "recorded", REPAIR]
+    uses = [f"$ {CHECK}", SHOWN[CHECK], f"$ {HOOK}", SHOWN[HOOK], "recorded"]
+    uses += [f"{REPAIR_COMMAND}\n{REPAIR_OUTPUT}"]
     questions = [line for line in QUESTIONS if "before/" not in line]
     assert shows("…".join(["", *uses, *questions, ""]), printed), printed
     assert len(printed.splitlines()) <= 65

@@ -1,4 +1,4 @@
-"""Keeps the README and the manual true.
+"""Keeps the README, the tour in fixtures/demo and the manual true.
 
 `pages` finds their commands, `words` asks the real parser about them, and `sorting` says where they
 run. `session` runs most among the files of `examples`. Those that need a cluster are typed by
@@ -9,7 +9,7 @@ and Python that begins with `import hadoctor`. Output after a prompt must be the
 for what is left out. The blocks of a page run in order, in one folder. An `sh` block for the lab
 begins with `# needs a cluster`. Output without a prompt needs the comment `output of`.
 A block that begins with `# on n1` or `# on every node` is a step of a recipe, which
-tests/lab/test_recipes.py follows. `readme` has the README's one `console` block.
+tests/lab/test_recipes.py follows. `readme` has the `console` blocks of the README and the tour.
 
 Three comments, which readers do not see, can stand before a block:
 

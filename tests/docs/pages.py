@@ -14,7 +14,8 @@ from markdown_it import MarkdownIt
 from markdown_it.token import Token
 
 ROOT = Path(__file__).parents[2]
-PAGES = ("README.md", *sorted(f"docs/{one.name}" for one in (ROOT / "docs").glob("*.md")))
+TOUR = "fixtures/demo/README.md"
+PAGES = ("README.md", TOUR, *sorted(f"docs/{one.name}" for one in (ROOT / "docs").glob("*.md")))
 MARK = "# needs a cluster"
 RECIPE_PAGES = ("docs/monitoring.md", "docs/nodes.md", "docs/on-call.md")
 STEP = re.compile(r"# on (?P<node>every node|n\d)(?:, with (?P<shell>crm|pcs))?\n")

@@ -1,9 +1,17 @@
-"""The repair that the README shows in its `console` block. It needs the tutorial's cluster, so
-tests/lab/test_tutorial.py compares it with the real run."""
+"""The repairs that the README and the tour show in their `console` blocks. They need clusters, so
+tests/lab/test_portable.py and tests/lab/test_tutorial.py compare them with real runs."""
 
 from __future__ import annotations
 
-from .pages import tokens
+from .pages import TOUR, tokens
 
-(REPAIR,) = (token.content for token in tokens("README.md") if token.info == "console")
-REPAIR_COMMAND, _, REPAIR_OUTPUT = REPAIR.removeprefix("root@primary:~# ").partition("\n")
+
+def _repair(page: str) -> tuple[str, str]:
+    """The command and its output."""
+    (block,) = (token.content for token in tokens(page) if token.info == "console")
+    command, _, output = block.partition(":~# ")[2].partition("\n")
+    return command, output
+
+
+SIMPLE_COMMAND, SIMPLE_OUTPUT = _repair("README.md")
+REPAIR_COMMAND, REPAIR_OUTPUT = _repair(TOUR)
