@@ -1,6 +1,7 @@
 # make demo           install hadoctor into .venv and show the three uses at the top of the README
 # make quick          run the tests that need no real program and start no process
-# make test           lint, check types, and run every test that needs no cluster, and the tutorial on a real one
+# make test           lint, check types, and run the tests that need no cluster software; installs only into .venv
+# make test-real      run the tests against the real programs; as root on Debian, it installs those with apt
 # make lab            on real clusters, run all tests against harm, and one for each kind of cluster and service
 # make lab LAB=all    run every test; this takes hours, and TESTS=FILE... runs a part
 # make mutants        measure the tests of the code that guards against harm
@@ -31,7 +32,7 @@ LAB_COMMANDS := corosync-qdevice corosync-qnetd $(if $(ALL),qemu-system-x86_64)
 DEBIAN := $(VENV)/debian
 ASIDE := iptables-persistent netfilter-persistent pacemaker-remote
 
-.PHONY: demo quick test test-python lint lab packages portable bench programs lab-programs old-python stack services bytecode clean
+.PHONY: demo quick test test-real test-python lint lab packages portable bench programs lab-programs old-python stack services bytecode clean
 
 demo: $(BIN)/hadoctor
 	@PATH="$(abspath $(BIN)):$$PATH" fixtures/demo/demo.sh
@@ -45,12 +46,16 @@ COMPILE := $(BIN)/python -m compileall -q -x '/test_[^/]*$$' hadoctor rules test
 PYTEST := $(BIN)/python -m pytest --dist loadfile --durations 20
 
 quick: $(VENV)/.dev
-	PYTHONDONTWRITEBYTECODE= $(PYTEST) -n auto -m "not real and not lab" $(TESTS)
+	PYTHONDONTWRITEBYTECODE= $(PYTEST) -n auto -m "not real and not lab and not installed" $(TESTS)
+
+test:
+	@$(MAKE) --no-print-directory -j 2 lint bytecode
+	$(PYTEST) -n $(or $(WORKERS),auto) -m "not real and not lab" $(TESTS)
 
 # Tests often wait for a real program, so two cores have work for more than two workers.
-test:
-	@$(MAKE) --no-print-directory -j 3 lint stack bytecode
-	$(PYTEST) -n $(or $(WORKERS),3) -m "not lab" $(TESTS)
+test-real:
+	@$(MAKE) --no-print-directory -j 2 stack bytecode
+	$(PYTEST) -n $(or $(WORKERS),3) -m "real and not lab" $(TESTS)
 
 # STACK=debian13 or STACK=debian11 runs the lab's tests on that release.
 lab:
@@ -65,7 +70,8 @@ bytecode: $(VENV)/.dev
 	@# The workers report any error.
 	PYTHONDONTWRITEBYTECODE= $(BIN)/python -m pytest --collect-only >/dev/null || true
 
-# The tests of `make test` on another Python, in an environment of its own: make test-python PYTHON=python3.10
+# The tests of `make test` and `make test-real` on another Python, in an environment of its own:
+# make test-python PYTHON=python3.10
 test-python: OTHER = build/venv-$(shell $(PYTHON) -c 'import platform; print(platform.python_version())')
 test-python: stack
 	@$(MAKE) --no-print-directory VENV=$(OTHER) $(OTHER)/.dev

@@ -8,11 +8,12 @@ import signal
 from collections.abc import Iterator
 
 import pytest
-from hypothesis import settings
+from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 
 from hadoctor.model.pacemaker.services import set_site_services
-from tests.generated import rounds
+from tests.generated import EXPLORE, rounds
+from tests.no_idling import no_idling  # noqa: F401 pytest finds fixtures by name
 from tests.no_old_names import without_earlier_old_names  # noqa: F401 pytest finds fixtures by name
 from tests.no_process import pytest_runtest_call, pytest_runtest_setup  # noqa: F401 hooks
 from tests.pcs.fixtures import debian13_pcs, host_pcs, pcs  # noqa: F401 pytest finds fixtures by name
@@ -25,11 +26,16 @@ from tests.stacks.stack import HOST, Stack
 # Failed assertions there are explained as in the tests themselves.
 pytest.register_assert_rewrite("tests.lab.mending", "tests.lab.procedures.case")
 
-# CI uses fixed examples, so that failures come from the change; elsewhere every run tries new ones.
-settings.register_profile("tests", max_examples=rounds(40), deadline=None)
-settings.register_profile("ci", settings.get_profile("tests"), derandomize=True)
-settings.load_profile("ci" if os.environ.get("CI") else "tests")
-if os.environ.get("CI"):
+# The examples are fixed, so that a failure comes from the change and not from chance.
+settings.register_profile(
+    "tests",
+    max_examples=rounds(40),
+    deadline=None,
+    derandomize=not EXPLORE,
+    suppress_health_check=[HealthCheck.too_slow],
+)
+settings.load_profile("tests")
+if not EXPLORE:
     # Hypothesis also draws the constants of all imported modules, which depend on the tests that
     # this worker happened to run before.
     providers.is_local_module_file = lambda _: False

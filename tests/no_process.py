@@ -1,4 +1,5 @@
-"""Keeps `make quick` true to its promise: a test without the mark `real` or `lab` starts no process."""
+"""Keeps `make test` true to its promise: a test without the mark `real` or `lab` requires neither root nor a
+real program. It only starts a process with the mark `installed`."""
 
 from __future__ import annotations
 
@@ -9,6 +10,8 @@ from typing import NoReturn
 
 import pytest
 
+from tests import required
+
 
 def _refuse(*_: object, **__: object) -> NoReturn:
     pytest.fail("this test starts a process, so it needs the mark `real`")
@@ -18,6 +21,8 @@ def _refuse(*_: object, **__: object) -> NoReturn:
 def pytest_runtest_call(item: pytest.Item) -> Generator[None, object, object]:
     with pytest.MonkeyPatch.context() as patch:
         if not any(map(item.get_closest_marker, ("real", "lab"))):
+            patch.setattr(required, "is_marked", False)
+        if not any(map(item.get_closest_marker, ("real", "lab", "installed"))):
             patch.setattr(subprocess.Popen, "_execute_child", _refuse)
             patch.setattr("multiprocessing.util.spawnv_passfds", _refuse)
             for name in ("fork", "forkpty", "posix_spawn", "system"):

@@ -1,4 +1,4 @@
-"""A real Python 3.6, which RHEL 8 and SLES 15 have. `make test` installs one from conda-forge."""
+"""A real Python 3.6, which RHEL 8 and SLES 15 have. `make test-real` installs one from conda-forge."""
 
 from __future__ import annotations
 
@@ -18,5 +18,7 @@ def found() -> str:
 
 
 def needed() -> str:
-    required.require(None if found() else "needs Python 3.6: install micromamba, and run make test")
+    required.require(
+        None if found() else "needs Python 3.6: install micromamba, and run make test-real"
+    )
     return found()

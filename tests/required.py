@@ -8,10 +8,14 @@ import os
 import pytest
 
 CRMSH_LOG = "/var/log/crmsh/crmsh.log"
+is_marked = True
+"""Whether the running test may require anything; `no_process` sets it."""
 
 
 def require(why_not: str | None) -> None:
     """`why_not`: the reason why it is not available here, or None."""
+    if not is_marked:
+        pytest.fail("this test requires root or a real program, so it needs the mark `real`")
     if why_not is None:
         return
     if os.environ.get("CI"):

@@ -92,6 +92,7 @@ def test_an_unpacked_archive_runs_nothing(cli, tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("path", [".", "hadoctor.toml", "ha-rules", FILE, "elsewhere"])
 @pytest.mark.parametrize("owned", [True, False])
+@pytest.mark.real
 def test_root_runs_nothing_that_others_can_change(cli, path, owned):
     require(None if os.geteuid() == 0 else "needs root")
     put(FILE, TRACE)

@@ -141,14 +141,20 @@ def test_a_good_file_suits_every_distribution_with_corosync_3(cli, name):
 
 
 def agents_of(root: Path):
-    found = root.glob("usr/lib/ocf/resource.d/*/[!.]*")
+    """Returns the agents of the main packages. Others, such as PAF, install theirs into the same folders."""
+    lists = root.glob("var/lib/dpkg/info/*.list")
+    main = (one for one in lists if re.fullmatch("resource-agents|pacemaker.*", one.stem))
+    paths = (Path(line) for one in main for line in one.read_text().splitlines())
+    found = (path for path in paths if path.match("/usr/lib/ocf/resource.d/*/[!.]*"))
     names = {f"ocf:{one.parent.name}:{one.name}" for one in found}
     return {name for name in names if name.startswith(("ocf:heartbeat:", "ocf:pacemaker:"))}
 
 
+@pytest.mark.real
 def test_the_lists_for_debian_agree_with_its_packages():
     require(HOST.why_not() or DEBIAN_13.why_not())
     old, new = agents_of(Path("/")), agents_of(DEBIAN_13.root)
+    assert {"ocf:heartbeat:IPaddr2", "ocf:pacemaker:ping"} <= old & new
     earlier = set(dropped_features("debian12").agents)
     assert not earlier & (old | new)
     assert set(dropped_features("debian13").agents) - earlier == old - new

@@ -234,7 +234,7 @@ def job(running):
 
 def test_a_simulation_at_its_time_limit(program, monkeypatch):
     slow = program()
-    monkeypatch.setattr("hadoctor.collect.probe.programs._wait", failing_wait(slow, TIMEOUT))
+    monkeypatch.setattr("hadoctor.util.sandbox._wait", failing_wait(slow, TIMEOUT))
     assert "did not answer" in Sandbox(os.environ, ()).run(job(slow))
     assert slow.received() == "TERM"
 

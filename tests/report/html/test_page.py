@@ -48,6 +48,7 @@ def test_files(checked, tmp_path):
     ]
 
 
+@pytest.mark.real
 def test_without_the_scheduler_nothing_is_promised(checked, monkeypatch):
     monkeypatch.setattr(simulate, "PROGRAM_FOLDERS", ())
     page = checked(SHOP)
@@ -102,6 +103,7 @@ def test_the_last_node_is_not_called_dispensable(state):
     )
 
 
+@pytest.mark.real
 def test_repeats_of_a_rule_are_folded(checked):
     text = "".join(f"primitive r{n} Dummy params wrong{n}=1\n" for n in range(100))
     body = parsed(checked(text, "--select=RES003"))

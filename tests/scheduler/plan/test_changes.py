@@ -220,6 +220,7 @@ def test_a_file_without_statements_is_not_harmless(plan):
     assert plan("# all gone\n", name="a.crm").document["outcome"] == "incomplete"
 
 
+@pytest.mark.real
 def test_a_script_is_not_reduced_to_its_commands_for_corosync(plan):
     conf = (Path(hadoctor.__file__).parent / "engine/examples/bases/two-nodes.conf").read_text()
     update = "pcs cluster config update totem token=5000\npcs status\n"
@@ -284,6 +285,7 @@ def test_nothing_is_run(plan):
     assert not Path("ran").exists()
 
 
+@pytest.mark.real
 def test_without_a_scheduler_nothing_is_harmless(plan, monkeypatch):
     monkeypatch.setattr(simulate, "PROGRAM_FOLDERS", ())
     done = plan("pcs resource meta app priority=1\n", form="human")

@@ -49,6 +49,7 @@ def test_the_scheduler_has_nothing_to_correct(monkeypatch):
 
 
 @pytest.mark.parametrize("awaited", ["1", "2"])
+@pytest.mark.real
 def test_actions_that_wait_forever_are_not_recorded(awaited):
     graph = f"""<transition_graph><synapse><action_set><pseudo_event id="1"/></action_set>
       <inputs><trigger><pseudo_event id="{awaited}"/></trigger></inputs></synapse></transition_graph>"""

@@ -138,6 +138,7 @@ def test_a_promotion(tmp_path, score, works):
         ("::", "0.0.0.0", False),
     ],
 )
+@pytest.mark.real
 def test_a_port_in_use(used, wanted, blocks):
     assert BoundPort(used, 80).blocks(wanted, "80") is blocks
 

@@ -49,6 +49,7 @@ def test_what_the_scheduler_cannot_read() -> None:
     assert "crm_simulate cannot use this configuration" in asked(text, name="cib.xml").unchecked
 
 
+@pytest.mark.real
 def test_the_time_is_bounded() -> None:
     available.require()
     with Scheduler(0.0) as scheduler, pytest.raises(SchedulerError, match="timeout"):
