@@ -1,6 +1,7 @@
 """Asks Pacemaker's scheduler what a cluster would do.
 
 * `simulate` runs crm_simulate on a copy of a CIB. `transition` reads the states that it prints.
+  `validation` spares it the second validation of a configuration.
 * `graph` reads its transition graph, and `graph_summary` says what that does. `outcome` derives the next
   placement from the graph, and `recording` the next status.
 * `situation` is the input of a question. `initial_cib` builds a status for a configuration that has none,

@@ -15,6 +15,7 @@ import re
 import time
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
+from functools import partial
 from typing import TYPE_CHECKING, Protocol, TypeVar
 
 from hadoctor.collect.probe.crm_mon_xml import read_cluster
@@ -32,6 +33,7 @@ from hadoctor.scheduler.transition import (
     read_final_state,
     read_state,
 )
+from hadoctor.scheduler.validation import ValidatedConfigurations
 from hadoctor.util.sandbox import Sandbox, SandboxJob, SandboxResult
 from hadoctor.util.signals import cleanup_on_signals
 
@@ -95,6 +97,7 @@ class Scheduler:
         self._truncates_xml = False
         """Whether crm_simulate has turned out to cut its XML short if options change the CIB, as in
         3.0.0."""
+        self._validated = ValidatedConfigurations()
         self._cleanup = ExitStack()
         self._runner: _Runner = _LocalRunner(ENVIRONMENT, SCRATCH_VARIABLES)
         if route is not None:
@@ -242,6 +245,12 @@ class Scheduler:
         name: str = CRM_SIMULATE,
     ) -> SandboxResult:
         """Runs the program `name` on a CIB, and collects the files that `save_options` make it write."""
+        run = partial(self._run_program, name, arguments, save_options)
+        return self._validated.run(cib, run) if cib and name == CRM_SIMULATE else run(cib)
+
+    def _run_program(
+        self, name: str, arguments: Sequence[str], save_options: Sequence[str], cib: bytes | None
+    ) -> SandboxResult:
         limit = min(self.seconds_left, RUN_TIMEOUT)
         if limit <= 0:
             raise TooSlowError(f"timeout: more than {self._limit:g} s for one configuration")
