@@ -140,17 +140,25 @@ def answer(done):
     return done.code, statements
 
 
+@pytest.fixture(scope="module")
+def clean_answers():
+    """The answer of each command to its unaltered text."""
+    return {}
+
+
 @pytest.mark.real
 @pytest.mark.parametrize(
     ("command", "form"),
     [(name, form) for name, (*_, same, lossy) in COMMANDS.items() for form in (*same, *lossy)],
 )
-def test_every_form_with_every_command(cli, command, form):
+def test_every_form_with_every_command(cli, clean_answers, command, form):
     line, text, same, _ = COMMANDS[command]
     text = text or json.dumps(json.loads((FACTS / "n2.json").read_text()), indent=1)
     Path("before.crm").write_text(CRM.replace("2.300", "2.30"))
-    Path("input").write_text(text)
-    clean = answer(cli(f"{line} --format json"))
+    if command not in clean_answers:
+        Path("input").write_text(text)
+        clean_answers[command] = answer(cli(f"{line} --format json"))
+    clean = clean_answers[command]
     assert clean[0] == 1
     assert clean[1]
     Path("input").write_bytes(FORMS[form](text))

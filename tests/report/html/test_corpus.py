@@ -1,6 +1,7 @@
 """The table matches what crm_simulate says by itself, with probes and monitors and without shortcuts."""
 
 import subprocess
+from functools import cache
 from xml.etree import ElementTree
 
 import pytest
@@ -99,12 +100,28 @@ def roles(placement):
     return {(name, role) for name, _, promoted in placement for role in (False, promoted)}
 
 
-@pytest.mark.real
-def test_corpus(tmp_path, monkeypatch):
+@pytest.fixture(scope="module")
+def compared_losses(tmp_path_factory):
+    """Compares each file only once."""
     simulator()
-    monkeypatch.setattr(survive, "LARGE_CLUSTER_PRIMITIVES", 0)
-    losses = 0
-    for path in FILES:
-        (tmp_path / path.name).write_bytes(completed(path.read_bytes()))
-        losses += compare(tmp_path / path.name, tmp_path)
-    assert losses > len(FILES) / 2
+
+    @cache
+    def run(path):
+        folder = tmp_path_factory.mktemp("corpus")
+        (folder / path.name).write_bytes(completed(path.read_bytes()))
+        return compare(folder / path.name, folder)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(survive, "LARGE_CLUSTER_PRIMITIVES", 0)
+        yield run
+
+
+@pytest.mark.real
+@pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
+def test_corpus(compared_losses, path):
+    compared_losses(path)
+
+
+@pytest.mark.real
+def test_enough_losses_are_compared(compared_losses):
+    assert sum(map(compared_losses, FILES)) > len(FILES) / 2
