@@ -11,7 +11,6 @@ from enum import IntEnum, auto
 
 from hadoctor.collect.roster import Roster
 from hadoctor.collect.snapshots import Member, Snapshots
-from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.current_transition import silent_members
 from hadoctor.diagnosis.graph import OBSERVED, causal_role
@@ -39,7 +38,7 @@ from hadoctor.facts.node.packet_paths import PacketPath, PacketPaths
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Note, Reported, guided
-from hadoctor.phrase import listed
+from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.rule import When
 from hadoctor.thing import ThingKind
 
@@ -302,7 +301,6 @@ class _IncidentLinker:
         role = causal_role(root)
         if role.shows & Condition.FENCED and role.evidence == OBSERVED:
             return finding
-        start = sh("systemctl start pacemaker")
         later = f"; then {advice}" if advice else ""
         return finding._replace(
             guess="",
@@ -310,7 +308,7 @@ class _IncidentLinker:
             why=f"{listed(names)} {'have' if names[1:] else 'has'} not rejoined since",
             notes=tuple(self._notes(incident)),
             fix=guided(
-                f"to bring it back, boot {listed(names)} if needed, and run there: {start}{later}"
+                f"to bring it back, boot {listed(names)} if needed, and run there: {FIX_COMMAND}{later}"
             ),
         )
 

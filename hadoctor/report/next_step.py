@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from hadoctor.condition import Condition
 from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Reported, Severity, guided
+from hadoctor.phrase import AFTER_PROBE, FIX_COMMAND, WITH_FIX
 from hadoctor.report.text import Piece, printable
 
 if TYPE_CHECKING:
@@ -16,7 +17,7 @@ if TYPE_CHECKING:
     from hadoctor.report.causes import FoldedCause
 
 
-FIX_COMMAND = "hadoctor diagnose --fix"
+__all__ = ["FIX_COMMAND", "next_line", "with_next_step", "with_remedy"]
 BROKEN_DEVICE = Condition.FENCE_DEVICE_FAILED | Condition.RESOURCE_FAULTY
 
 
@@ -47,7 +48,12 @@ def with_next_step(
     is_broken_device = rule and BROKEN_DEVICE in rule.shows and reported.severity is Severity.ERROR
     keeps_fix = fix and (fix.edits or fix.alternatives[1:] or is_broken_device)
     if remedy and remedy.is_automatic and not (verbose or keeps_fix):
-        title = remedy.title
+        needs_check = fix and FIX_COMMAND in fix.title
+        title = f"{remedy.title} {WITH_FIX}" if needs_check else remedy.title
+    elif fix and fix.edits and any(intent.unwatched for intent in reported.finding.intents):
+        # The rule cannot say this, as its title also describes the edit of a file.
+        fix = fix._replace(title=f"{fix.title}, {AFTER_PROBE}")
+        return reported._replace(finding=reported.finding._replace(fix=fix))
     elif fix is not None and (rule is None or fix.title != rule.advice):
         # A fix whose title is the rule's general advice is not specific to this finding.
         return reported

@@ -43,6 +43,7 @@ During an upgrade, if the file sets the transport and the cipher.
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import WITH_FIX
 from hadoctor.rule import Condition, Findings, rule
 
 from ._effective import (
@@ -116,9 +117,8 @@ def _remedy(name: str, peers: list[Peer]) -> str:
         if isinstance(cmap := peer.get(RunningMap), RunningMap) and cmap.nodes
     }
     if name not in SPLITTING_SETTINGS and len(sizes) > 1:
-        return "it grows with the number of nodes, which differs: give all nodes the same nodelist, and reload it"
+        return f"it grows with the number of nodes, which differs: give all nodes the same nodelist, and reload it {WITH_FIX}"
     if all(peer.corosync.entry(f"totem.{name}") for peer in peers):
-        return "apply the files on all nodes: " + (
-            "restart corosync" if name in SPLITTING_SETTINGS else "corosync-cfgtool -R"
-        )
-    return f"set {name} in all files and reload them"
+        action = "restart" if name in SPLITTING_SETTINGS else "reload"
+        return f"apply the files on all nodes: {action} corosync {WITH_FIX}"
+    return f"set {name} in all files and reload them {WITH_FIX}"

@@ -5,13 +5,13 @@ from collections.abc import Callable, Hashable, Iterator
 from hadoctor.facts.node.packet_paths import CAPTURE_ORIGIN, PacketPath, PacketPaths
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Severity, guided
-from hadoctor.phrase import listed
+from hadoctor.phrase import WITH_FIX, listed
 from hadoctor.source import Span
 from hadoctor.thing import Thing, links, node
 
 COMPARE_FIX = guided(
     "compare corosync.conf on the nodes: hadoctor diagnose --all",
-    with_all_nodes="give all nodes the same corosync.conf, and restart corosync where it changes",
+    with_all_nodes=f"give all nodes the same corosync.conf, and apply it {WITH_FIX}",
 )
 
 

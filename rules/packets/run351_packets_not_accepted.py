@@ -48,6 +48,7 @@ from hadoctor.facts.node.packet_paths import MIN_PACKETS, PacketPath, PacketPath
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.phrase import WITH_FIX
 from hadoctor.rule import Condition, Findings, When, rule
 
 from ._shared import COMPARE_FIX, group_paths
@@ -108,7 +109,7 @@ def packets_not_accepted(
             fix=guided(
                 "compare the keys and corosync.conf of the nodes: hadoctor diagnose --all",
                 with_all_nodes="give all nodes the same authkey and corosync.conf,"
-                " and restart corosync where they change",
+                f" and apply them {WITH_FIX}",
             ),
             about=group.about,
             data=group.first,

@@ -40,7 +40,7 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import QdeviceState, Quorate, QuorumState
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.phrase import listed
+from hadoctor.phrase import WITH_FIX, listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
@@ -106,8 +106,8 @@ def _missing_names(quorum: QuorumState, running: RunningMap) -> list[str]:
 def _wait_for_all_advice(missing: list[str]) -> str:
     names = listed(missing) if missing else "the missing nodes"
     return (
-        f"start the cluster on {names}; or, only after making sure that nothing runs there (fencing may follow):"
-        " corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
+        f"start the cluster on {names} {WITH_FIX}; or, only after making sure that nothing runs there"
+        " (fencing may follow): corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
     )
 
 

@@ -45,6 +45,7 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running_corosync import RunningMap, own_interfaces, parse_unsigned
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import WITH_FIX
 from hadoctor.rule import Condition, Findings, When, rule
 
 MIN_REPEATS = 10
@@ -96,7 +97,9 @@ def message_never_arrives(
         + (f" ({mtus})" if mtus else "")
         + "; all later messages wait for it",
         fix=guided(
-            f"lower netmtu to {mtu} on all nodes, and restart corosync" if netmtu > mtu else test
+            f"lower netmtu to {mtu} on all nodes, and restart corosync {WITH_FIX}"
+            if netmtu > mtu
+            else test
         ),
         guess=fragments if netmtu > mtu else "large packets are lost on the way",
     )

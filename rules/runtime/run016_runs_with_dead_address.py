@@ -50,6 +50,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodelist import NodelistNode
+from hadoctor.phrase import WITH_FIX
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
@@ -61,7 +62,7 @@ from hadoctor.thing import links
     layer="corosync",
     when=When.NOW,
     causes=Condition.CUT_OFF,
-    advice="correct the address in /etc/hosts or corosync.conf, then restart corosync on this node",
+    advice=f"correct the address in /etc/hosts or corosync.conf, then restart corosync here {WITH_FIX}",
 )
 def runs_with_dead_address(
     running: RunningMap,
@@ -101,6 +102,6 @@ def runs_with_dead_address(
             why=f"it resolved its name when it started; now the name points to {current.literal}"
             if current
             else "the other nodes cannot reach this node",
-            fix=guided("restart corosync, on this node only") if current else None,
+            fix=guided(f"restart corosync, on this node only, {WITH_FIX}") if current else None,
             about=links(link),
         )

@@ -36,6 +36,7 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import WITH_FIX
 from hadoctor.rule import Condition, Findings, When, rule
 
 VOTE_KEYS = ("quorum.expected_votes", "quorum.device.")
@@ -87,7 +88,7 @@ def _check_against_status(quorum: QuorumState, cluster: ClusterState) -> Finding
             why=f"quorum needs {quorum.quorum} votes: a removed node still counts, or a quorum device"
             " that does not run",
             fix=guided(
-                f"{first_step}take the removed node out of corosync.conf on all nodes, and run corosync-cfgtool -R"
+                f"{first_step}take the removed node out of corosync.conf on all nodes, and reload it {WITH_FIX}"
             ),
             severity=Severity.ERROR if costs_quorum else None,
             causes=Condition.NO_QUORUM | Condition.NODE_ABSENT if costs_quorum else Condition.NONE,

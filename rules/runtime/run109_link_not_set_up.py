@@ -35,9 +35,10 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import PLAN_FIRST
 from hadoctor.rule import Condition, Findings, When, rule
 
-SCTP_ADVICE = "load the driver on all nodes (modprobe sctp), or use knet_transport: udp; then restart corosync"
+SCTP_ADVICE = f"load the driver on all nodes (modprobe sctp), or use knet_transport: udp; then restart corosync {PLAN_FIRST}"
 
 
 @rule(
@@ -46,7 +47,7 @@ SCTP_ADVICE = "load the driver on all nodes (modprobe sctp), or use knet_transpo
     layer="corosync",
     when=When.NOW,
     causes=Condition.CUT_OFF,
-    advice="correct what the message names; then restart corosync on this node",
+    advice=f"correct what the message names; then restart corosync on this node {PLAN_FIRST}",
 )
 def link_not_set_up(running: RunningMap, log: Log) -> Findings:
     sctp = any(

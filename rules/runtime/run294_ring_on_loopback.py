@@ -40,6 +40,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
+from hadoctor.phrase import WITH_FIX
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
@@ -65,7 +66,7 @@ def ring_on_loopback(
             "corosync still runs with the package's sample file, not with corosync.conf as it is now",
             at=evidence("corosync-cmapctl", running.line("nodelist.node.0.ring0_addr")),
             why="it was started before the file was written, so this node is a cluster of its own",
-            fix=guided("on each such node: systemctl restart corosync pacemaker"),
+            fix=guided(f"on each such node, restart the cluster {WITH_FIX}"),
             layer="corosync",
         )
         return

@@ -133,5 +133,5 @@ def test_a_node_that_is_fenced_again_and_again_is_not_to_be_started(code, advise
     (cause,), _ = with_incidents([Cause(root, ())], history, snapshots, Roster(snapshots.members))
     finding = cause.finding.finding
     assert finding.message.startswith("n2 was fenced")
-    assert ("systemctl start pacemaker" in finding.fix.title) == advises_a_start
+    assert ("run there: hadoctor diagnose --fix" in finding.fix.title) == advises_a_start
     assert (finding.fix == root.finding.fix) != advises_a_start

@@ -3,6 +3,7 @@
 `fixtures/clusters/faults/` has the facts about corosync that the lab's nodes saved during each fault."""
 
 import json
+import re
 
 from hadoctor.collect.inputs.saved_facts import load_facts
 from hadoctor.collect.snapshots import Snapshots, make_member
@@ -154,7 +155,9 @@ def test_a_silent_quorum_server_is_told_from_one_that_refuses():
 def test_a_diagnosis_of_all_nodes_does_not_advise_to_diagnose_them():
     for fault in "dead-device", "no-cipher", "one-way-switch":
         fixes = [found.finding.fix for cause in on_all(saved(fault)) for found in cause.findings]
-        assert not [fix for fix in fixes if fix and "hadoctor diagnose" in fix.title]
+        assert not [
+            fix for fix in fixes if fix and re.search("hadoctor diagnose(?! --fix)", fix.title)
+        ]
 
 
 def test_a_firewall_is_not_guessed_if_another_cluster_may_use_the_multicast_address():

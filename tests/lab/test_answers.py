@@ -10,6 +10,7 @@ from .cluster import Cluster
 from .fixtures import cluster, lab
 from .lab import Lab
 from .polling import until
+from .terminal import on_a_terminal
 from .test_faults import Said, until_first
 
 __all__ = ["cluster", "lab"]
@@ -147,7 +148,8 @@ class TestFull:
             two.sh(f"rm -r {folder}; systemctl daemon-reload", check=True)
         assert f"{folder}/lab.conf: LimitNOFILE=12" in said.text
         assert "Too many open files" in said.text
-        two.sh(command(said), timeout=60, check=True)
+        assert re.search("= fix: .*hadoctor diagnose --fix", said.text), said.text
+        print(on_a_terminal(two, "diagnose", "--fix", "--select", "RUN001"))
         cluster.wait_sound(60)
 
 

@@ -82,7 +82,7 @@ FAULTS = (
     Fault(
         "down",
         lambda c: c["n2"].stop("corosync"),
-        "^error RUN029 n2 left the cluster in an orderly way.* run there: systemctl start",
+        "^error RUN029 n2 left the cluster in an orderly way.* run there: hadoctor diagnose --fix",
     ),
     Fault("never-leave", lambda c: tc(c["n1"], "egress"), "^error NET351 .*to n2 never leave"),
     Fault(

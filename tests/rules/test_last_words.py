@@ -81,7 +81,7 @@ def down_after_retest(holds, text, result="exit-code"):
 def test_a_reason_that_is_gone_needs_only_a_start():
     finding = down_after_retest(False, "'node2' resolves now")
     assert finding.message.endswith("that was so at the time, but 'node2' resolves now")
-    assert finding.fix.title == "a start is all that is needed: systemctl start pacemaker"
+    assert finding.fix.title == "a start is all that is needed: hadoctor diagnose --fix"
     assert "/etc/hosts" not in str(finding.notes)
     assert "reset-failed corosync" in down_after_retest(False, "", "start-limit-hit").fix.title
 

@@ -393,7 +393,9 @@ def test_a_resource_must_be_managed_before_it_can_be_restarted() -> None:
     reported = found(resources(vip), subject.facts.get(Pacemaker), RUNNING, addresses)
     (fix,) = (entry.finding.fix for entry in reported if entry.code == "RUN050")
     assert fix
-    assert fix.title.startswith("let the cluster manage it again; then restart it")
+    assert fix.title.startswith(
+        "let the cluster manage it again, after 'crm_resource --refresh'; then restart it"
+    )
 
 
 def test_a_stopped_daemon_that_is_disabled_says_so_outside_its_message() -> None:

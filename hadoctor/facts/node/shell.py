@@ -185,12 +185,6 @@ class Shell(Enum):
             tools="crm_attribute --utilization --node {} --name {} --update {}",
         )
 
-    def start_node(self, node: str) -> Command:
-        """Starts the cluster on another node."""
-        return self._command(
-            node, pcs="pcs cluster start {}", tools="ssh -- {} systemctl start pacemaker"
-        )
-
     @property
     def stop_here(self) -> Command:
         """Stops the cluster on the node where it is typed."""

@@ -47,7 +47,7 @@ STEPS = {
     CorosyncAction.STOP: "Stop Pacemaker and corosync on {}.",
     CorosyncAction.RELOAD: "Run corosync-cfgtool -R on one node. It reloads {}.",
     CorosyncAction.RESTART: "Restart corosync and Pacemaker on {}. Wait for each to rejoin before the next.",
-    CorosyncAction.START: "Start corosync and Pacemaker on {}.",
+    CorosyncAction.START: "Start corosync on {}. Start Pacemaker once corosync sees all nodes.",
     CorosyncAction.STOP_DEVICE: "Stop corosync-qdevice on {}.",
     CorosyncAction.START_DEVICE: "Start corosync-qdevice on {}.",
 }

@@ -37,6 +37,7 @@ If a node without SBD never runs resources.
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity
+from hadoctor.phrase import PLAN_FIRST
 from hadoctor.rule import Findings, rule
 
 from .._sides import format_groups, group_by_value, group_locations
@@ -45,7 +46,7 @@ from .._sides import format_groups, group_by_value, group_locations
 @rule(
     "CLU017",
     severity=Severity.ERROR,
-    advice="enable sbd on the other nodes, then restart the cluster services there: systemctl enable sbd",
+    advice=f"run systemctl enable sbd on the other nodes, then restart the cluster services there {PLAN_FIRST}",
 )
 def sbd_not_on_all_nodes(peers: Peers) -> Findings:
     units = [(peer, services.get("sbd")) for peer, services in peers.with_fact(Services)]

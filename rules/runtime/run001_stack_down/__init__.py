@@ -17,6 +17,7 @@ from hadoctor.facts.node.services import UNIT_RESULTS, Blocker, Retest, Service,
 from hadoctor.facts.node.unit_notes import log_notes
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, guided
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.thing import daemon
 
 RETEST_PHRASES = {
@@ -123,6 +124,13 @@ def _drop_in_notes(unit: Service) -> Iterator[Note]:
             yield Note(evidence(path, "; ".join(settings)), "a drop-in changes its unit")
 
 
+def start_command(unit: str) -> str:
+    """Returns the command that starts a unit. corosync and Pacemaker join, which needs a check."""
+    if unit in ("corosync", "pacemaker"):
+        return FIX_COMMAND
+    return sh("systemctl start -- {}", unit)
+
+
 def _blocker_advice(blocker: Blocker, start: str, *, queued: bool) -> str:
     """Returns the advice for a daemon that another unit keeps from starting."""
     unit = blocker.unit
@@ -136,14 +144,14 @@ def _blocker_advice(blocker: Blocker, start: str, *, queued: bool) -> str:
         "not-found": "install that unit, or remove the requirement",
         "inactive": "attach the device" if unit.endswith(".device") else "start that unit",
     }.get(blocker.state, sh("correct what systemd-analyze verify -- {} reports", unit))
-    return f"{first}; " + sh("then: systemctl start -- {}", start)
+    return f"{first}; then: {start_command(start)}"
 
 
 def _remedy_after_retest(unit: Service, retest: Retest, start: str) -> str:
     """Returns the advice for a daemon whose logged reason was tested again."""
-    command = sh("systemctl start -- {}", start)
+    command = start_command(start)
     if unit.result == "start-limit-hit":
-        command = sh("systemctl reset-failed -- {} && systemctl start -- {}", unit.name, start)
+        command = sh("systemctl reset-failed -- {}", unit.name) + f" && {command}"
     if retest.holds is False:
         return f"a start is all that is needed: {command}"
     if retest.holds:
@@ -153,47 +161,37 @@ def _remedy_after_retest(unit: Service, retest: Retest, start: str) -> str:
 
 def _remedy(name: str, unit: Service | None, start: str) -> str:
     program = "pacemakerd" if name == "pacemaker" else name
+    then_start = f"; then: {start_command(start)}"
     if unit is not None and unit.has_bad_setting:
-        return f"{unit.repair_advice}, and start {start}"
+        return unit.repair_advice + then_start
     if unit is not None and unit.masked:
-        return sh("find out who masked it; then systemctl unmask -- {} and start {}", name, start)
+        return sh("find out who masked it, and run systemctl unmask -- {}", name) + then_start
     if unit is not None and unit.loader_error:
-        return sh("reinstall the package of that library; then: systemctl start -- {}", start)
+        return f"reinstall the package of that library{then_start}"
     if unit is not None and unit.blockers:
         return _blocker_advice(unit.blockers[-1], start, queued=unit.queued)
     if unit is not None and unit.unmet_condition:
-        return sh("meet the condition or remove it; then: systemctl start -- {}", start)
+        return f"meet the condition or remove it{then_start}"
     if unit is not None and unit.result == "start-limit-hit":
-        return sh(
-            "correct the cause; then: systemctl reset-failed -- {} && systemctl start -- {}",
-            name,
-            start,
-        )
+        return sh("correct the cause, and run systemctl reset-failed -- {}", name) + then_start
     if unit is not None and unit.crashed:
-        return sh(
-            "keep the core dump (coredumpctl info -- {}); then: systemctl start -- {}",
-            program,
-            start,
-        )
+        return sh("keep the core dump (coredumpctl info -- {})", program) + then_start
     if unit is not None and unit.out_of_memory:
         advice = "raise MemoryMax of its unit" if unit.memory_max else "find what used the memory"
-        return f"{advice}; " + sh("then: systemctl start -- {}", start)
+        return advice + then_start
     if unit is not None and unit.active_state == "activating" and unit.sub_state != "auto-restart":
         return sh("wait, or see what it is doing: systemctl status -- {}", name)
     if unit is not None and unit.failed_requirements:
         # The cause is in the journal of the unit that it requires, so the advice below names that.
         name = unit.failed_requirements[0]
     elif unit is not None and error_lines(unit.last_lines):
-        return sh(
-            "correct what it logged (not tested again; more: journalctl -u {} -n 20); then: systemctl start -- {}",
-            name,
-            start,
+        return (
+            sh("correct what it logged (not tested again; more: journalctl -u {} -n 20)", name)
+            + then_start
         )
     elif unit is not None and unit.active_state == "inactive" and not unit.exited_fatally:
-        return sh("systemctl start -- {}", start)
-    return sh(
-        "correct the cause (journalctl -u {} -n 20); then: systemctl start -- {}", name, start
-    )
+        return f"start it: {start_command(start)}"
+    return sh("correct the cause (journalctl -u {} -n 20)", name) + then_start
 
 
 def _describe_state(unit: Service, *, cause_logged: bool) -> str:

@@ -47,7 +47,6 @@ done with sudo. For a day after such a stop, a repair starts the daemon only if 
 import re
 from collections.abc import Iterator
 
-from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.input_facts import DefaultsFile
 from hadoctor.facts.logs.catalogue import kind_of_symptom
@@ -59,15 +58,16 @@ from hadoctor.facts.node.services import Services, unit_of
 from hadoctor.facts.node.unit_notes import log_note
 from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon, file
 
-from . import not_running_finding, reported_down_finding
+from . import not_running_finding, reported_down_finding, start_command
 
 ALREADY_RUNNING = 18
 END_THE_OTHER = (
     "find it with pgrep -a corosync; stop Pacemaker if it runs, and end that process;"
-    " then: systemctl start corosync"
+    f" then: {FIX_COMMAND}"
 )
 EXIT_CODES = {
     7: "; exit code 7 means that it rejects its logging section",
@@ -147,8 +147,7 @@ def _with_option_source(finding: Finding, defaults: DefaultsFile | Unknown, star
                 common=finding.common or finding.message,
                 notes=(*finding.notes, Note(evidence(defaults.source.name, path), f"in {name}")),
                 fix=guided(
-                    f"correct {name} in {source}, or the file that it names; "
-                    + sh("then: systemctl start -- {}", start)
+                    f"correct {name} in {source}, or the file that it names; then: {start_command(start)}"
                 ),
             )
     return finding

@@ -43,17 +43,16 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.daemon_status import Daemons
 from hadoctor.facts.node.sbd import SbdDisks
 from hadoctor.finding import Severity
+from hadoctor.phrase import WITH_FIX
 from hadoctor.rule import Condition, Findings, When, rule
 
 from . import not_running_finding
 
-RESTART = (
-    "it starts only with corosync: put the node on standby, then restart corosync and pacemaker"
-)
+RESTART = f"it starts only with corosync: restart corosync and pacemaker {WITH_FIX}"
 """The unit of sbd refuses a manual start."""
 AFTER_FAILURE = (
     "correct what made it exit: test each disk (sbd -d DEVICE dump) and the watchdog (sbd query-watchdog);"
-    " only then start the cluster on this node again"
+    f" only then start the cluster here {WITH_FIX}"
 )
 """The advice if the disks and the watchdog could not be examined, so that no other rule reports them."""
 

@@ -44,6 +44,7 @@ from hadoctor.facts.node.services import Services, unit_of
 from hadoctor.facts.node.unit_notes import with_last_lines
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import WITH_FIX
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon
 
@@ -77,7 +78,7 @@ def corosync_silent(
             at=evidence(*isolating[0]),
             why="neither the other nodes nor the programs of this host can reach it",
             fix=guided(
-                "remove that line; then: systemctl daemon-reload && systemctl restart corosync"
+                f"remove that line, and run systemctl daemon-reload; then restart corosync {WITH_FIX}"
             ),
             about=(daemon("corosync"),),
         )

@@ -38,6 +38,7 @@ from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
+from hadoctor.phrase import PLAN_FIRST
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon
 
@@ -47,7 +48,7 @@ from hadoctor.thing import daemon
     severity=Severity.WARNING,
     layer="corosync",
     when=When.NOW,
-    advice="put the node in standby, stop the daemon, and start it with systemctl",
+    advice=f"put the node in standby, stop the daemon, and start it with systemctl {PLAN_FIRST}",
 )
 def started_by_hand(stack: Stack, services: Services) -> Findings:
     corosync, unit = stack.corosync, services.get("corosync")

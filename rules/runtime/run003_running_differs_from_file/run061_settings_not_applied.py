@@ -6,9 +6,9 @@ corosync.conf has other settings than the running corosync.
 
 Somebody has changed the file without a reload, or has changed the running corosync alone (`corosync-cmapctl -s`).
 
-`corosync-cfgtool -R` applies most settings. It makes *all* nodes read their files, so copy the file to every node
-first, and run it once. Some settings, such as `transport` and `ip_version`, change only when corosync is stopped on
-all nodes and started again.
+`corosync-cfgtool -R` applies most settings. It makes *all* nodes read their files and keys, so make both the same
+on every node first, and run it once. Some settings, such as `transport` and `ip_version`, change only when corosync is
+stopped on all nodes and started again.
 
 ## When to ignore it
 
@@ -55,7 +55,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
-from hadoctor.phrase import listed
+from hadoctor.phrase import WITH_FIX, listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.source import Span
 from hadoctor.thing import node
@@ -170,15 +170,15 @@ def _remedy(required_action: Requires, proxmox: Proxmox) -> str:
         if proxmox.present
         else "copy it to all nodes"
     )
-    reload = f"if the file is right, {distribute}, then run corosync-cfgtool -R once, on one node"
+    reload = f"if the file is right, {distribute}, then reload it {WITH_FIX}"
     if required_action is Requires.DEVICE_RESTART:
         return f"{reload}, and restart corosync-qdevice on each"
     if required_action < Requires.DEVICE_RESTART:
         return reload
-    precaution = f"; before that, {PAUSE_HA}" if proxmox.present else ""
+    how = f"; before that, {PAUSE_HA}" if proxmox.present else f", {WITH_FIX}"
     restart = (
         "restart the cluster software on one node after the other"
         if required_action is Requires.ROLLING_RESTART
         else "stop corosync on all and start it again"
     )
-    return f"if the file is right, {distribute}, then {restart}{precaution}"
+    return f"if the file is right, {distribute}, then {restart}{how}"

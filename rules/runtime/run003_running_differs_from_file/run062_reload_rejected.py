@@ -33,6 +33,7 @@ from hadoctor.defect import RefusedReload
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import WITH_FIX
 from hadoctor.rule import Condition, Findings, When, rule
 
 from . import CMAPCTL
@@ -59,6 +60,6 @@ def reload_rejected(running: RunningMap) -> Findings:
         "corosync rejected its file at the last reload (corosync-cfgtool -R)",
         at=evidence(CMAPCTL, running.line(RELOAD_KEY)),
         why="it keeps the old settings, but cannot start with this file",
-        fix=guided("see what corosync -t reports, correct it, and reload again"),
+        fix=guided(f"see what corosync -t reports, correct it, and reload {WITH_FIX}"),
         data=RefusedReload(),
     )

@@ -4,6 +4,8 @@ ranking."""
 from collections.abc import Callable
 from typing import NamedTuple
 
+from hadoctor.phrase import WITH_FIX
+
 from ._evidence import PeerEvidence
 
 DIAGNOSE_ALL = "hadoctor diagnose --all"
@@ -97,7 +99,7 @@ CAUSES = (
     MissingNodeCause(
         "",
         "this node's nodeid has changed {own_id_change}, but not in the nodelist of {node}",
-        "give this node the same nodeid in corosync.conf on all nodes, and restart corosync where it changes",
+        f"give this node the same nodeid in corosync.conf on all nodes, and apply it {WITH_FIX}",
         lambda signs: signs.answers or signs.peer_down,
         lambda signs: 0 if not signs.own_id_change else 78 if signs.corosync_runs else 44,
         is_local=True,

@@ -70,6 +70,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.timing import recurring_monitors
+from hadoctor.phrase import AFTER_PROBE
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
@@ -103,7 +104,11 @@ def floating_address_missing(
         monitors = recurring_monitors(pacemaker, vip.resource)
         restart = sh("crm_resource --restart --resource={}", instances.id)
         # Pacemaker does not restart a resource that it does not manage.
-        step = "restart it" if managed else "let the cluster manage it again; then restart it"
+        step = (
+            "restart it"
+            if managed
+            else f"let the cluster manage it again, {AFTER_PROBE}; then restart it"
+        )
         yield Finding(
             f"address {vip.literal} of resource '{instances.id}' is missing on this node, where the resource runs",
             at=evidence("ip -j addr", f"no {vip.literal}"),

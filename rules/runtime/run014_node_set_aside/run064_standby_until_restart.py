@@ -50,6 +50,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import boolean
+from hadoctor.phrase import AFTER_PROBE
 from hadoctor.rule import Condition, Findings, When, rule
 
 from . import count_usable_nodes
@@ -74,6 +75,15 @@ def standby_until_restart(
         for state in ("standby", "maintenance"):
             if not _is_in_state(node, state, cluster) or _is_configured(node, state, pacemaker):
                 continue
+            command = (
+                shell_of(identity).end_transient(node.name, state)
+                if has_config
+                else sh(
+                    "crm_attribute --node {} --name {} --delete; if the node stays that way, add --lifetime reboot",
+                    node.name,
+                    state,
+                )
+            )
             yield Finding(
                 f"node '{node.name}' is in {state}{until}: {usable_text}",
                 at=evidence("crm_mon -1 -r --output-as=xml", f'name="{node.name}" {state}="true"'),
@@ -81,15 +91,7 @@ def standby_until_restart(
                 if state == "standby"
                 else "the cluster does not start, stop or monitor resources there",
                 severity=None if usable else Severity.ERROR,
-                fix=guided(
-                    shell_of(identity).end_transient(node.name, state)
-                    if has_config
-                    else sh(
-                        "crm_attribute --node {} --name {} --delete; if the node stays that way, add --lifetime reboot",
-                        node.name,
-                        state,
-                    )
-                ),
+                fix=guided(f"{AFTER_PROBE}: {command}" if state == "maintenance" else command),
                 about=(thing.node(node.name),),
                 data=TransientNodeState(node.name, state),
                 # A person may have set this state on purpose, so the diagnosis adds when it was set. The

@@ -38,7 +38,7 @@ from hadoctor.diagnosis.history.nodes.splits import find_qdevice_loss, stated_se
 from hadoctor.diagnosis.history.nodes.stop_causes import explain_stop_or_death
 from hadoctor.diagnosis.history.phrases import format_duration
 from hadoctor.facts.logs.incidents import Incident, Step, Trigger
-from hadoctor.phrase import listed
+from hadoctor.phrase import WITH_FIX, listed
 
 _EXPLAINERS = (
     explain_ordered_fencing,
@@ -299,7 +299,7 @@ def _is_unfenced(case: AbsenceCase, cause: AbsenceCause) -> bool:
 def _fencing_setup_advice(case: AbsenceCase, cause: AbsenceCause) -> Iterator[str]:
     """Yields advice if the fencing did not keep the node down, or if the node was not fenced at all."""
     if case.absence.first("fenced-alive"):
-        yield f"start the cluster on {case.node} again, if that has not been done"
+        yield f"start the cluster on {case.node} {WITH_FIX}, if that has not been done"
         if case.absence.first(*START_KINDS) or case.restart:
             yield "delay corosync's start at boot until fencing is over (with SBD: SBD_DELAY_START)"
         else:

@@ -11,7 +11,7 @@ from hadoctor.facts.node.cluster import NodeState
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.node_attributes import ping_resources
 from hadoctor.model.pacemaker.settings import AttributeSets
-from hadoctor.phrase import listed
+from hadoctor.phrase import AFTER_PROBE, listed
 from hadoctor.scheduler.initial_cib import full_ping_score
 from hadoctor.scheduler.why.answer import Factor, FactorKind, RemedyStep
 from hadoctor.scheduler.why.obstacles import Obstacle, RemedyOption
@@ -122,6 +122,8 @@ class StandbyOrMaintenance(_UnavailableNode):
         if self.cluster.has_transient(self.node, self.name):
             commands.append(shell.end_transient(self.node, self.name))
         text = f"end the {self.name} of {self.node}{self._ping_condition}"
+        if self.kind is not FactorKind.STANDBY:
+            text += f", {AFTER_PROBE}"
         yield self._lifting_option(text, *dict.fromkeys(commands))
 
 
@@ -177,7 +179,7 @@ class AbsentNode(_UnavailableNode):
                 f"start the cluster on {self.node}{self._ping_condition}"
                 f" (if it already runs there: '{diagnose}')"
             )
-            yield self._lifting_option(text, self.cluster.shell.start_node(self.node))
+            yield self._lifting_option(text, sh("hadoctor diagnose --fix --on {}", self.node))
 
 
 class UnhealthyNode(Obstacle):

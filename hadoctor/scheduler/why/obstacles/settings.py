@@ -9,6 +9,7 @@ from hadoctor.facts.node.shell import Shell
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.resources import UNPROMOTED_ROLES, Resource
 from hadoctor.model.pacemaker.settings import AttributeSets, Setting
+from hadoctor.phrase import AFTER_PROBE
 from hadoctor.scheduler.why.answer import Factor, FactorKind, Goal
 from hadoctor.scheduler.why.goals import nodes_of
 from hadoctor.scheduler.why.obstacles import Obstacle, RemedyOption
@@ -107,6 +108,11 @@ def _modify_command(setting: Setting, value: str) -> Command:
     return sh("cibadmin --modify --xml-text {}", pair)
 
 
+def _precaution(name: str) -> str:
+    """Returns what to do before a setting is lifted, if it allowed moving services by hand."""
+    return f", {AFTER_PROBE}" if name.startswith(("maintenance", "is-managed")) else ""
+
+
 def _format_setting(setting: Setting) -> str:
     return f"{setting.name}={setting.value}{' under a rule' if setting.conditional else ''}"
 
@@ -156,7 +162,7 @@ class MetaObstacle(Obstacle):
             command = shell.manage(id_)
         else:
             command = shell.set_meta(id_, name, value)
-        yield self._lifting_option(f"set {name}={value} for '{id_}'", command)
+        yield self._lifting_option(f"set {name}={value} for '{id_}'{_precaution(name)}", command)
 
 
 class Stickiness(Obstacle):
@@ -215,7 +221,9 @@ class PropertyObstacle(Obstacle):
                 for setting in same_name
                 if setting.value != self.value
             ]
-        yield self._lifting_option(f"set {name}={self.value} for the whole cluster", *commands)
+        yield self._lifting_option(
+            f"set {name}={self.value} for the whole cluster{_precaution(name)}", *commands
+        )
 
 
 class NoFenceDevice(Obstacle):
