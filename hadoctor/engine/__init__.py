@@ -10,7 +10,7 @@ and `site_pages` tests them. `old_names` and `old_answers` keep those of earlier
 The steps of `pipeline`, in their order:
 
 1. `corosync_2` recognises a file for that release. `scheduler_reasons` and `takeovers` add the scheduler's
-   answers to the facts of nodes.
+   answers to the facts of nodes, and `running_keys` what the other members show about their key.
 2. `readings` passes each reading of a group of inputs to `run`, which runs the rules once, with
    `apply_rule` and `answer_cache`. There are several readings for corosync 2 and for `templates`, whose
    findings `template_agreement` merges. `ignored` drops the findings that do not apply, and `pacemaker_1`

@@ -58,9 +58,11 @@ def run(
 
     subjects = read_for_their_releases(subjects, targets)
     if has_nodes:
+        from hadoctor.engine.running_keys import with_running_keys
         from hadoctor.engine.scheduler_reasons import with_reasons
         from hadoctor.engine.takeovers import with_takeovers
 
+        subjects = with_running_keys(subjects)
         subjects = with_reasons(subjects, routes or {}, why_arguments)
         subjects = with_takeovers(subjects, routes or {})
 

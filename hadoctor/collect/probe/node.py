@@ -16,7 +16,7 @@ from hadoctor.collect.probe.failed_queries import FailureRecordingWorld, SharedA
 from hadoctor.collect.probe.gather import call_or_unknown, gather
 from hadoctor.collect.probe.log.failed_actions import cluster_state
 from hadoctor.collect.probe.pacemaker import initial_state, recheck_state
-from hadoctor.collect.probe.trouble import has_hidden_setting, shows_trouble
+from hadoctor.collect.probe.trouble import has_hidden_setting, may_have_reloaded_key, shows_trouble
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -87,7 +87,7 @@ def probe_node(
     texts = facts.pop(Texts)
     by_name = {} if isinstance(texts, Unknown) else texts.by_name
     node = mask_messages(NodeSnapshot(_host_name(world), world.now(), by_name, facts))
-    cib, trouble = by_name.get(CIB), shows_trouble(facts)
+    cib, trouble = by_name.get(CIB), shows_trouble(facts) or may_have_reloaded_key(facts)
     if trouble or (isinstance(cib, NodeText) and has_hidden_setting(cib.data)):
         node = _with_changes(world, node, trouble=trouble)
     return ProbedNode(node, dict(gathered.seconds))

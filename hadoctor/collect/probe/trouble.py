@@ -8,6 +8,7 @@ from typing import Any
 
 from hadoctor.facts.logs.catalogue import kind_of_symptom
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.processes import Stack
@@ -50,6 +51,13 @@ def shows_trouble(facts: Mapping[type, Any]) -> bool:
         )
         or (isinstance(log, Log) and _has_symptoms(log))
     )
+
+
+def may_have_reloaded_key(facts: Mapping[type, Any]) -> bool:
+    """Returns whether only the logs can tell if corosync has read its key file."""
+    key, running = facts.get(Authkey), facts.get(RunningMap)
+    is_new = isinstance(key, Authkey) and bool(key.written_since_start)
+    return is_new and isinstance(running, RunningMap) and running.was_reloaded
 
 
 def has_hidden_setting(cib: bytes) -> bool:

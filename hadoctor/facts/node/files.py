@@ -97,6 +97,7 @@ class ClusterFiles(NamedTuple):
     is_printable=NOT_COMPARED,
     configured=NOT_COMPARED,
     etc_in_git=NOT_COMPARED,
+    is_from_repair=NOT_COMPARED,
 )
 @stored_as(distinct_bytes="distinct", is_printable="text", etc_in_git="beside_git")
 class Authkey(NamedTuple):
@@ -118,3 +119,5 @@ class Authkey(NamedTuple):
     """The mtime of the file if it is later than the start of the running corosync; otherwise 0."""
     changed_since_start: float = 0.0
     """The same for its ctime."""
+    is_from_repair: bool = False
+    """Whether a repair by hadoctor has written it since that start."""

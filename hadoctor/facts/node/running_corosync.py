@@ -187,6 +187,11 @@ class RunningMap(NamedTuple):
         settings = (self.keys.get(f"totem.{name}") for name in ("crypto_hash", "secauth"))
         return any(setting not in (None, "none", "off") for setting in settings)
 
+    @property
+    def was_reloaded(self) -> bool:
+        """Returns whether corosync has reloaded its files since its start. Only that creates these keys."""
+        return "config.reload_in_progress" in self.keys or "config.reload_status" in self.keys
+
     def port(self, link: int) -> int:
         configured = parse_unsigned(self.keys.get(f"totem.interface.{link}.mcastport"))
         # By default, corosync 3 uses one port for each link, and corosync 2 the same port for both rings.

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 
 from hadoctor import thing
 from hadoctor.collect.probe.changes.dependencies import ResourceDependencies
+from hadoctor.collect.probe.files.repaired_key import REPAIRS_FOLDER
 from hadoctor.collect.probe.tasks.changed_files import (
     SIZE_MAX,
     ChangedFile,
@@ -47,7 +48,6 @@ SETTINGS_SUFFIXES = (
     ".properties",
 )
 """The suffixes that distinguish settings from data, in a folder that a resource names."""
-REPAIRS_FOLDER = "/var/lib/hadoctor/repairs"
 BACKUP_FOLDERS = ("/root", "/var/backups")
 """Where people keep earlier versions, apart from the file's own folder."""
 DIFFERENCES_MAX = 12

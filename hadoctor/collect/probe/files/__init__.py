@@ -1,6 +1,7 @@
 """Declares the probes for the cluster's files, and for the space that they need.
 
 * `permissions` finds the owners and permissions of the cluster's files and keys.
+* `repaired_key` tells whether a repair has installed the key.
 * `proxmox` asks the cluster file system and the HA manager of Proxmox VE.
 * `capacity` measures free space and memory."""
 

@@ -6,6 +6,7 @@ from hadoctor.collect.probe.config_files import decode_lines
 from hadoctor.collect.probe.configuration import pacemaker_variable, read_corosync_conf
 from hadoctor.collect.probe.failed_queries import best_effort
 from hadoctor.collect.probe.files.proxmox import pmxcfs
+from hadoctor.collect.probe.files.repaired_key import is_from_repair
 from hadoctor.collect.probe.identity.daemons import running_daemons
 from hadoctor.collect.probe.tasks.digests import KeySummary, key_summary
 from hadoctor.collect.probe.world import FileStat, World
@@ -150,6 +151,7 @@ def authkey(world: World) -> Authkey | Unknown:
     state, key = summary
     folder = path.rpartition("/")[0] or "/"
     folder_stat = world.stat(folder)
+    written, changed = times_since_start(world, path)
     # /etc/.git shows that /etc is under version control, as with etckeeper.
     return Authkey(
         state,
@@ -158,7 +160,9 @@ def authkey(world: World) -> Authkey | Unknown:
         key.printable,
         entry is not None,
         not isinstance(world.stat("/etc/.git"), Unknown),
-        *times_since_start(world, path),
+        written,
+        changed,
+        bool(written and key.digest and is_from_repair(best_effort(world), key.digest, written)),
     )
 
 
