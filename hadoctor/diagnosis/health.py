@@ -110,4 +110,5 @@ def judge_operation(report: Report, overview: ServiceOverview) -> Operation:
     is_undecided = any(service.state.is_undecided for service in overview.services)
     if overview.why_unknown or is_undecided or verdict.unobserved or verdict.limits:
         return Operation.UNKNOWN
-    return Operation.WORKS
+    # A rule that has crashed may be the one that would have found an outage.
+    return Operation.UNKNOWN if report.broken else Operation.WORKS

@@ -25,6 +25,7 @@ from hadoctor.facts.node.membership import Membership
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.requests import Requests
 from hadoctor.facts.node.running_corosync import RunningMap, parse_unsigned
+from hadoctor.facts.node.running_services import RunningServices
 from hadoctor.facts.node.sbd import SbdDisks
 from hadoctor.facts.node.unexamined import transition_gap, unexamined_parts
 from hadoctor.facts.node.unstable_links import flapping
@@ -643,6 +644,11 @@ def _failing_nodes(facts: Facts) -> CheckResults:
 
 def _requests(facts: Facts) -> CheckResults:
     requests, cluster = facts.get(Requests), known_or_none(facts, ClusterState)
+    # Without the cluster's state these probes cannot run, and that gap is reported already.
+    if cluster and known_or_none(facts, Pacemaker) and known_or_none(facts, RunningMap):
+        for fact in (requests, facts.get(RunningServices)):
+            if isinstance(fact, Unknown) and fact.kind in (Missing.NO_ANSWER, Missing.OTHER):
+                yield fact
     if isinstance(requests, Unknown):
         yield requests if requests.kind is Missing.NO_ANSWER else "no request was sent"
     elif cluster and cluster.in_transition and (requests.refused or requests.untried_site_requests):
