@@ -4,7 +4,7 @@
 # make test-real      run the tests against the real programs; as root on Debian, it installs those with apt
 # make lab            on real clusters, run all tests against harm, and one for each kind of cluster and service
 # make lab LAB=all    run every test; this takes hours, and TESTS=FILE... runs a part
-# make mutants        measure the tests of the code that guards against harm
+# make mutants        measure the tests of the functions that have changed; BASE=COMMIT says since when
 # make portable       build an archive that runs on any node, with its own Python
 #
 # Each target installs what it needs. tests/README.md describes the marks that choose the tests.
@@ -93,13 +93,13 @@ packages: $(BIN)/hadoctor
 portable: $(BIN)/hadoctor
 	$(BIN)/python packaging/portable.py dist $(if $(PORTABLE_PYTHON),--python $(PORTABLE_PYTHON))
 
-# How many small deliberate bugs the tests catch in the code that guards against harm. MODULES=FILE and TESTS=FILE
-# choose less; SURVIVORS=1 skips the mutants that were caught before.
+# How many small deliberate bugs the tests catch in the functions that differ from BASE (default: HEAD). MODULES=FILE and
+# TESTS=FILE choose others; SURVIVORS=1 skips the mutants that were caught before.
 .PHONY: mutants
 mutants: $(VENV)/.dev
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check --editable ".[mutants]"
 	$(COMPILE)
-	$(BIN)/python -m tests.mutants $(MODULES) --tests $(TESTS) $(if $(SURVIVORS),--survivors)
+	$(BIN)/python -m tests.mutants $(MODULES) $(if $(BASE),--base $(BASE)) --tests $(TESTS) $(if $(SURVIVORS),--survivors)
 
 bench: lab-programs $(VENV)/.dev
 	$(BIN)/python -m bench

@@ -30,6 +30,8 @@ from mutmut.mutation.trampoline import set_mutant_under_test
 from mutmut.state import state
 from mutmut.utils.format_utils import get_mutant_name
 
+from tests.changed_code import changed_functions, module_name, nearby_tests
+
 if sys.version_info >= (3, 11):
     import tomllib
 else:
@@ -96,7 +98,7 @@ class MutatedModule(SourceFileLoader):
 
     def __init__(self, selection, only_survivors):
         path, _, patterns = selection.partition(":")
-        super().__init__(path.removesuffix(".py").replace("/", "."), os.path.abspath(path))
+        super().__init__(module_name(path), os.path.abspath(path))
         arguments = path, Path(path).read_text(), (patterns or "*").split(",")
         key = repr((arguments, PYPROJECT["tool"]["mutmut"], Path(__file__).read_text()))
         saved = OUTPUT / f"{self.name}.{sha256(key.encode()).hexdigest()[:12]}.pickle"
@@ -216,24 +218,26 @@ class Trial:
 
 
 def main():
-    scope = PYPROJECT["tool"]["mutants"]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("modules", nargs="*", metavar="FILE[:FUNCTION,...]")
+    parser.add_argument("--base", default="HEAD", help="the commit before the change")
     parser.add_argument("--tests", nargs="*")
     parser.add_argument("--survivors", action="store_true", help="skip the mutants caught before")
     options = parser.parse_args()
     OUTPUT.mkdir(parents=True, exist_ok=True)
-    modules = [
-        MutatedModule(selection, options.survivors)
-        for selection in options.modules or scope["modules"]
-    ]
+    selections = options.modules or changed_functions(options.base)
+    if not selections:
+        sys.exit(f"no function has changed since {options.base}; name another commit with BASE=")
+    tests = options.tests or nearby_tests(selections, options.base)
+    print(*selections, sep="\n")
+    modules = [MutatedModule(selection, options.survivors) for selection in selections]
     sys.meta_path[:0] = modules
-    # This makes Hypothesis try the same examples on each mutant.
-    os.environ["CI"] = "1"
+    # Each mutant must get the same examples.
+    os.environ.pop("HADOCTOR_EXAMPLES", None)
     flags = "-q --tb=native --assert=plain -p no:cacheprovider -o tmp_path_retention_policy=none"
-    tests = options.tests or scope["tests"]
     return pytest.main(
-        [*flags.split(), "-m", "not real and not lab", *tests], plugins=[Trial(modules)]
+        [*flags.split(), "-m", "not real and not lab and not installed", *tests],
+        plugins=[Trial(modules)],
     )
 
 
