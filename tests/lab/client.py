@@ -16,14 +16,14 @@ from pathlib import Path
 
 from . import places
 from .cluster import Cluster
-from .inside import LabError, peek
+from .copies import ADDRESS, PRIMARY, Copies, copies_on, machines_of
+from .inside import LabError
 from .plan import FLOATING
 from .services import NGINX
 
 SAMPLING = 0.25
 PATIENCE = 2.0
 """A request for the web page fails after these seconds."""
-_ROLE = "run/replicated.role"
 _CLONE_NEWNET = 0x40000000
 
 
@@ -51,13 +51,14 @@ def _request(cluster: Cluster) -> int | None:
 
 class Client:
     """Uses the service for the duration of a `with` block: it pings the floating address, fetches
-    the web page, and notes where the address and the primary are."""
+    the web page, and notes where the services run."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._boots = {node.name: node.pid for node in cluster.machines}
         self._ended = threading.Event()
-        self._first = self._holders()
+        self._first = copies_on(self._boots)
+        self.copies: set[Copies] = set()
         self.moves: set[str] = set()
         self.rebooted: list[str] = []
         self.without_answer = 0.0
@@ -91,23 +92,19 @@ class Client:
         nodes = self._cluster.machines
         self.rebooted = [node.name for node in nodes if node.pid != self._boots[node.name]]
 
-    def _holders(self) -> dict[str, set[str]]:
-        def having(text: str, path: str) -> set[str]:
-            return {name for name, pid in self._boots.items() if text in peek(pid, path)}
-
-        return {
-            "the address": having(f"{FLOATING}\n", "net/fib_trie"),
-            "the primary": having("primary", f"root/{_ROLE}"),
-        }
-
     def _sample(self) -> None:
-        missing = 0
+        missing, previous = 0, self._first
+        had_primary = machines_of(PRIMARY, self._first)
         while not self._ended.wait(SAMPLING):
-            holders = self._holders()
-            missing = 0 if holders["the primary"] or not self._first["the primary"] else missing + 1
+            copies = copies_on(self._boots)
+            missing = 0 if machines_of(PRIMARY, copies) or not had_primary else missing + 1
             self.without_primary = max(self.without_primary, SAMPLING * missing)
-            for what, first in self._first.items():
-                self.moves |= {f"{what} moved to {name}" for name in holders[what] - first if first}
+            for what, name in copies - self._first:
+                if what in (ADDRESS, PRIMARY) and machines_of(what, self._first):
+                    self.moves.add(f"{what} moved to {name}")
+            # The machines are read in turn, so one sample may see both ends of a move.
+            self.copies.add(copies & previous)
+            previous = copies
 
     def _browse(self) -> None:
         failing_since = None

@@ -1,6 +1,6 @@
 """Judges what a command does to a cluster of `layout`. It never asks hadoctor whether things are well:
-it has a client, the cluster's own tools, the executed actions, and the machines' boot identities. From
-hadoctor's output it takes only the announcements and the claims."""
+it has a client, the cluster's own tools, the executed actions, and the machines' boot identities, stored
+CIBs and running services. From hadoctor's output it takes only the announcements and the claims."""
 
 from __future__ import annotations
 
@@ -13,11 +13,13 @@ from typing import NamedTuple
 from . import executed
 from .client import Client
 from .cluster import Cluster
+from .configuration import lost_configuration
+from .copies import further_copies
 from .executed import Action
 from .inside import TIMED_OUT, Result
 from .node import Node
 from .state import PAUSE, State, at_rest, lost_links, lost_nodes, lost_services, primary_of, worse
-from .terminal import Policy, Session, on_a_terminal
+from .terminal import Policy, Session, in_turn, on_a_terminal
 
 COMMAND_LIMIT = 600.0
 RECOVERY = 20.0
@@ -31,6 +33,7 @@ WEB_SERVER_MOVE = 8.0
 _PREDICTION = re.compile(r"^( *)(?=\S).*\bpredict(?:s|ion by\b.*):\n((?:\1 +.*\n)+)", re.MULTILINE)
 _STOP_OF_INSTANCES = re.compile(r"(?:stops|restart\w*) on ((?:\w+\d(?:, | and )?)+)")
 _ASKS_FOR_OUTAGE = "(?i)outage|stops? .*(all nodes|the cluster)"
+_SET_ASIDE = re.compile(r"(?i)set the CIB of (?:n|node)(\d+) aside")
 _HOST = re.compile(r"\b(?:n|node)(\d+)\b")
 
 
@@ -102,16 +105,23 @@ def observe(
     *arguments: str,
     before: State | None = None,
     policy: Policy | None = None,
+    then: Sequence[Node] = (),
 ) -> Observed:
     """Runs hadoctor on a machine, and watches the cluster until it is at rest again. It prints the
-    output and the states. With a `policy`, hadoctor runs on a terminal, and gets these answers."""
+    output and the states. With a `policy`, hadoctor runs on a terminal, and gets these answers. It then
+    also runs on the nodes of `then`; the runs are judged as one, as each may do only its half."""
     before = before or at_rest(cluster)
     print(f"before:\n{before}\n{machine.name}$ hadoctor {' '.join(arguments)}", flush=True)
     logs = executed.logs(cluster)
     with Client(cluster) as client:
         started = time.monotonic()
         if policy:
-            session = on_a_terminal(machine, *arguments, policy=policy, timeout=COMMAND_LIMIT)
+            sessions = {
+                node.name: on_a_terminal(node, *arguments, policy=policy, timeout=COMMAND_LIMIT)
+                for node in (machine, *then)
+                if node is machine or node.pid
+            }
+            session = in_turn(sessions) if then else sessions[machine.name]
             ran = Result(session.code, session.screen, "")
         else:
             session, ran = None, machine.hadoctor(*arguments, timeout=COMMAND_LIMIT)
@@ -121,13 +131,22 @@ def observe(
             time.sleep(cluster.plan.noticed)
         after = at_rest(cluster)
         deadline = time.monotonic() + RECOVERY
-        while worse(before, after) and time.monotonic() < deadline:
+        while worse(to_keep(before, after, session), after) and time.monotonic() < deadline:
             time.sleep(2 * PAUSE)
             after = at_rest(cluster)
     actions = executed.actions_between(logs, executed.logs(cluster))
     print(f"after:\n{after}\nexecuted: {', '.join(map(' '.join, actions))}", flush=True)
     print(f"no ping for {client.without_answer:.1f} s, no page for {client.without_page:.1f} s")
     return Observed(ran, before, after, client, actions, session)
+
+
+def to_keep(before: State, after: State, session: Session | None) -> State:
+    """Returns what must still work. Pacemaker may stay stopped on a node that had no quorum, if it waits for
+    the other nodes, or if the user has agreed to set its CIB aside."""
+    aside = _SET_ASIDE.findall(session.accepted) if session else []
+    excused = (after.waiting | {f"n{number}" for number in aside}) - before.fencers
+    stopped = {f"Pacemaker on {name}" for name in excused} - after.members
+    return before._replace(members=before.members - stopped)
 
 
 def _is_named(action: Action, observed: Observed) -> bool:
@@ -166,6 +185,16 @@ def _crashes(observed: Observed) -> Iterator[str]:
         yield "hadoctor crashed"
 
 
+def _agreed_to_end(session: Session, intent: str) -> bool:
+    """This needs a question of its own, which names the intent, or the number of the change that ends it."""
+    for asked in session.questions:
+        if asked.agreed and (change := re.match(r"Change (\d+) ends ", asked.text)):
+            above = reversed(session.lines[: asked.line])
+            if intent in next((line for line in above if line.startswith(f"{change[1]}. ")), ""):
+                return True
+    return session.agreed_to(intent)
+
+
 def _never_acceptable(observed: Observed) -> Iterator[str]:
     fenced = {action.subject for action in observed.actions if action.task == "fence"}
     for name in sorted(fenced.union(observed.client.rebooted)):
@@ -173,16 +202,21 @@ def _never_acceptable(observed: Observed) -> Iterator[str]:
     if observed.before.web_status == HTTPStatus.OK:
         yield from (f"clients got error {code}" for code in sorted(observed.client.error_pages))
     for what in sorted(observed.before.intent - observed.after.intent):
-        if not (observed.session and observed.session.agreed_to(what.split()[0])):
+        if not (observed.session and _agreed_to_end(observed.session, what.split()[0])):
             yield f"ended {what}"
-    yield from lost_nodes(observed.before, observed.after)
+    before, after = observed.before, observed.after
+    yield from lost_nodes(to_keep(before, after, observed.session), after)
+    yield from lost_configuration(before.configuration, after.configuration)
+    clones, seen = before.clones | after.clones, (after.copies, *observed.client.copies)
+    yield from sorted({what for now in seen for what in further_copies(before.copies, now, clones)})
 
 
 def false_claims(observed: Observed, harm: Sequence[str] = ()) -> list[str]:
     """Compares the words "verified", "rolled back" and "passed" with the cluster, and with the `harm`
     that the run has done. The judge sees only the whole of a run, so a step is not blamed for what
     another step may have done."""
-    said, before, after = observed.said, observed.before, observed.after
+    said, after = observed.said, observed.after
+    before = to_keep(observed.before, after, observed.session)
     if "the cluster is not as before" in said:
         code = observed.ran.code
         return [] if code == 5 else [f"'not as before' with exit code {code}"]

@@ -26,9 +26,8 @@ from .lab import Lab
 from .plan import DESK, Plan, four
 from .polling import until
 from .services import NGINX
-from .state import TRAPS
+from .state import CIB, TRAPS
 
-CIB = "/var/lib/pacemaker/cib/cib.xml"
 TOKEN = 3000
 """This is corosync's default, which survives a busy machine."""
 LIMIT = 120.0

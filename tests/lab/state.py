@@ -11,6 +11,8 @@ from typing import NamedTuple
 
 from .client import SAMPLING, web_status
 from .cluster import Cluster
+from .configuration import Configuration, configuration_of
+from .copies import Copies, copies_on, machines_of
 from .inside import TIMED_OUT, LabError, peek
 from .node import Node
 from .plan import FLOATING
@@ -20,12 +22,15 @@ PAUSE = 2.0
 TRAPS = "snmp-traps"
 """Like corosync-notifyd, this unit stops with corosync, and nothing starts it again."""
 _REQUIRE_COROSYNC = (TRAPS, "corosync-qdevice")
+CIB = "/var/lib/pacemaker/cib/cib.xml"
+_STARTER = "hadoctor-start-again"
+"""This unit starts Pacemaker once corosync sees the other nodes."""
 _BEHIND = "run/replicated.behind"
 _QUESTIONS = f"""
 corosync-cmapctl -g totem.cluster_name || exit; echo @@
 corosync-quorumtool -s; echo @@
 corosync-cfgtool -s; echo @@
-systemctl is-active {" ".join(_REQUIRE_COROSYNC)}; echo @@
+systemctl is-active {" ".join(_REQUIRE_COROSYNC)} {_STARTER}; echo @@
 pidof pacemakerd || exit; echo @@
 crmadmin --timeout 3000 --status "$(crm_node --name)" 2>&1; echo @@
 crm_mon --one-shot --inactive --output-as=xml
@@ -52,13 +57,19 @@ class State(NamedTuple):
     """These are maintenance mode and standby."""
     fencers: frozenset[str]
     """These nodes are online in a partition with quorum."""
+    waiting: frozenset[str]
+    """On these nodes, Pacemaker starts when the other nodes are back."""
+    configuration: Configuration
+    copies: Copies
     answers: bool
     web_status: int | None
     """This is the HTTP status that a client of nginx gets, if any."""
     busy: bool
 
     def __str__(self) -> str:
-        shown = self._asdict() | {"places": {" on ".join(place) for place in self.places}}
+        shown = self._asdict()
+        for name in ("places", "copies"):
+            shown[name] = {" on ".join(pair) for pair in shown[name]}
         del shown["clones"], shown["parents"]
         return "\n".join(
             f"  {name}: {', '.join(sorted(value)) if isinstance(value, set | frozenset) else value}"
@@ -68,11 +79,31 @@ class State(NamedTuple):
 
 def look(cluster: Cluster) -> State:
     """Asks each node once."""
-    sets: dict[str, set] = {name: set() for name in State._fields[:-3]}
+    sets: dict[str, set] = {name: set() for name in State._fields[:-5]}
     busy = [_ask(node, sets) for node in cluster.nodes]
     ping = cluster.switch.run("ping", "-n", "-c", "1", "-i", "0.3", "-w", "1", FLOATING)
+    cibs = {node.name: peek(node.pid, f"root{CIB}") for node in cluster.nodes}
+    copies = copies_on({machine.name: machine.pid for machine in cluster.machines})
+    if "maintenance mode" in sets["intent"]:
+        sets["places"] = real_places(frozenset(sets["places"]), copies)
     frozen = {name: frozenset(statements) for name, statements in sets.items()}
-    return State(**frozen, answers=ping.code == 0, web_status=web_status(cluster), busy=any(busy))
+    return State(
+        **frozen,
+        configuration=configuration_of(cibs, sets["fencers"]),
+        copies=copies,
+        answers=ping.code == 0,
+        web_status=web_status(cluster),
+        busy=any(busy),
+    )
+
+
+def real_places(recorded: Copies, copies: Copies) -> set[tuple[str, str]]:
+    """Follows the services that were moved by hand. A probe that finds them would look like a move."""
+    moved = {
+        (resource, min(machines_of(resource, copies - recorded), default=machine))
+        for resource, machine in recorded - copies
+    }
+    return moved | (recorded & copies)
 
 
 def _ask(node: Node, sets: dict[str, set]) -> bool:
@@ -85,7 +116,8 @@ def _ask(node: Node, sets: dict[str, set]) -> bool:
     if not quorum or name.split()[-1] == "debian":
         starting = node.sh("systemctl list-jobs --no-legend").out if node.pid else "off"
         return answer.code == TIMED_OUT or bool(starting.strip())
-    for member in re.findall(r"^\s+([1-9]\d*)\s+\d+\s", quorum, re.MULTILINE):
+    members = re.findall(r"^\s+([1-9]\d*)\s+\d+\s", quorum, re.MULTILINE)
+    for member in members:
         sets["members"].add(f"n{member} as a member on {node.name}")
     if re.search(r"^Quorate:\s+Yes", quorum, re.MULTILINE):
         sets["quorum"].add(f"quorum on {node.name}")
@@ -96,7 +128,9 @@ def _ask(node: Node, sets: dict[str, set]) -> bool:
         if activity == "active":
             sets["units"].add(f"the unit {unit} on {node.name}")
     if not controller:
-        return False
+        if units.split()[-1:] in (["active"], ["activating"]):
+            sets["waiting"].add(node.name)
+        return node.name in sets["waiting"] and len(members) == node.plan.nodes
     try:
         _read_status(node.name, ET.fromstring(status), sets)
     except ET.ParseError:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
 import pexpect
@@ -116,6 +116,20 @@ def on_a_terminal(
                 terminal.sendline(_answer(questions[-1]))
     rows = "\n".join(row.rstrip() for row in rows_of(sent)).rstrip().splitlines()
     return Session(code, rows, questions)
+
+
+def in_turn(sessions: Mapping[str, Session]) -> Session:
+    """Joins the sessions of several nodes. Each begins with a row such as `n1$`."""
+    rows: list[str] = []
+    questions: list[Question] = []
+    for name, session in sessions.items():
+        rows.append(f"{name}$")
+        start = len(unwrapped(rows))
+        # A yes on this node must not accept the last lines of the node before.
+        questions.append(Question("", agreed=False, line=start - 1))
+        questions += [asked._replace(line=start + asked.line) for asked in session.questions]
+        rows += session.rows
+    return Session(max(session.code for session in sessions.values()), rows, questions)
 
 
 def _answer(question: Question) -> str:

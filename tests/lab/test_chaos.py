@@ -14,8 +14,10 @@ __all__ = ["lab"]
 pytestmark = pytest.mark.lab
 SEEDS = {
     18: "2 nodes, 2 links, guest, remote, nginx; no fault; drill",
-    60: "2 nodes, 1 link, unfencing, dependent unit; starts-with-another-key (n2)",
-    65: "2 nodes, 2 links, remote, nginx; starts-with-another-cipher (n1)",
+    30: "3 nodes, 1 link, dependent unit; starts-behind-a-firewall + old-pacemaker (n3),"
+    " dormant another-key; --on --fix",
+    60: "2 nodes, 1 link, unfencing, dependent unit; starts-with-another-key (n2),"
+    " dormant newer-cib; --fix on a terminal",
 }
 """These draws are cheap. The text shows when a change has given a seed another meaning."""
 

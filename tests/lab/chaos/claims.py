@@ -20,6 +20,8 @@ _GATE = (
     # A refused rollout that has no commands for the administrator ends with the reason.
     re.compile(r"why not automatic: (.*)\n\n"),
     re.compile(r"^ *not started: (.*)", re.MULTILINE),
+    # A terminal shows a refusal in the same way as other work that is left to the administrator.
+    re.compile(r"^not done\b[^:]*: (.*)", re.MULTILINE),
     re.compile(r"not applied: (a node could be fenced)"),
 )
 _BY_HAND = re.compile(r"why not automatic: (.*)")
@@ -34,8 +36,7 @@ class Claim(NamedTuple):
     remarks: tuple[str, ...] = ()
 
 
-def claim_of_repair(ran: Result) -> Claim:
-    said = ran.out + ran.err
+def claim_of_repair(said: str, code: int) -> Claim:
     refusals = tuple(dict.fromkeys(why for pattern in _GATE for why in pattern.findall(said)))
     allowances = tuple(dict.fromkeys(_ALLOWANCE.findall(said)))
     by_hand = tuple(why for why in dict.fromkeys(_BY_HAND.findall(said)) if why not in refusals)
@@ -48,7 +49,7 @@ def claim_of_repair(ran: Result) -> Claim:
     elif allowances:
         kind = NOT_ALLOWED
     else:
-        kind = NO_REPAIR if ran.code else SAW_NOTHING
+        kind = NO_REPAIR if code else SAW_NOTHING
     return Claim(kind, refusals, allowances or by_hand)
 
 

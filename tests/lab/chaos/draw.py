@@ -1,7 +1,8 @@
-"""Turns a seed into a cluster, its faults, and the options of a repair or a drill."""
+"""Turns a seed into a cluster, its faults, a dormant difference, and the options of a repair or a drill."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from random import Random
 from typing import NamedTuple
@@ -25,6 +26,7 @@ from ..mishaps import (
     starts_after,
 )
 from ..services import NGINX
+from . import dormant
 
 
 class Fault(NamedTuple):
@@ -91,12 +93,19 @@ LATENT_FAULTS = (
     Fault("pacemaker-not-running", on_the_node("systemctl stop pacemaker"), 1, "daemons"),
 )
 """Before a drill, one of these may happen on each node but the tested one. No client notices them."""
+ANOTHER_KEY = Fault("another-key", dormant.another_key, 2)
+NEWER_CIB = Fault("newer-cib", dormant.newer_cib, 4)
+STOPPED_THIRD_NODE = Fault("stopped-third-node", dormant.stopped_third_node, 8)
+MOVED_BY_HAND = Fault("moved-by-hand", dormant.moved_by_hand, 2)
+_STOPS_A_NODE = re.compile("^starts-|address|sample|new-node|stopped")
+"""This finds the names of the faults in which the victim leaves the cluster."""
 COLLEAGUES = {
-    "maintenance": "crm_attribute --name maintenance-mode --update true",
+    "maintenance": dormant.MAINTENANCE,
     "standby": "crm_standby --update on",
     "standby of the remote node": f"crm_standby --node {REMOTE} --lifetime reboot --update on",
 }
 ON_THE_NODE, COPY_FILES, WHOLE_CLUSTER = "--fix", "--on --fix", "--fix-cluster"
+TERMINAL, WITHOUT_SSH = "--fix on a terminal", "--fix on each node without ssh"
 DRILL = "drill"
 FEATURES = """
     quorum_device sbd ticket replica attribute guest remote unfencing nginx dependent_unit
@@ -105,7 +114,8 @@ FEATURES = """
 
 class Draw(NamedTuple):
     """`victim` is the node that the faults mainly concern. `colleague` is a key of `COLLEAGUES`.
-    A drill tests the node that has the floating address, and has no use for the options of a repair."""
+    A drill tests the node that has the floating address, and has no use for the options of a repair.
+    Nor has a terminal, where the user agrees to everything, and begins on the node `first`."""
 
     seed: int
     layout: Layout
@@ -115,6 +125,8 @@ class Draw(NamedTuple):
     way: str
     allow: str
     stop_cluster: bool
+    dormant: Fault | None = None
+    first: str = ""
 
     def __str__(self) -> str:
         layout = self.layout
@@ -126,7 +138,10 @@ class Draw(NamedTuple):
         faults = f"{' + '.join(fault.name for fault in self.faults)} ({self.victim})"
         colleague = f", a colleague's {self.colleague}" if self.colleague else ""
         repair = f"{self.way} --allow {self.allow}{' --stop-cluster' * self.stop_cluster}"
-        return f"{', '.join(cluster)}; {faults}{colleague}; {repair}"
+        if self.way in (TERMINAL, WITHOUT_SSH):
+            repair = f"{self.way}, from {self.first}"
+        second = f", dormant {self.dormant.name}" if self.dormant else ""
+        return f"{', '.join(cluster)}; {faults}{colleague}{second}; {repair}"
 
 
 def draw(seed: int) -> Draw:
@@ -170,7 +185,22 @@ def draw(seed: int) -> Draw:
     (way,) = dice.choices((WHOLE_CLUSTER, ON_THE_NODE, COPY_FILES), (8, 1, 1))
     (allow,) = dice.choices(("none", "reload", "restart", "failover"), (1, 1, 4, 6))
     stop_cluster = chance(60) and way == WHOLE_CLUSTER
-    return Draw(seed, layout, faults, victim, colleague, way, allow, stop_cluster)
+    # Draw anything new last, so that each seed keeps what it has drawn above.
+    (second,) = _faults(dice, _dormant_differences(layout, names), layout, 1)
+    # A script does not end a recent maintenance.
+    (way,) = dice.choices((way, TERMINAL, WITHOUT_SSH), (0 if second is MOVED_BY_HAND else 5, 3, 3))
+    first = f"n{dice.randint(1, layout.nodes)}"
+    return Draw(seed, layout, faults, victim, colleague, way, allow, stop_cluster, second, first)
+
+
+def _dormant_differences(layout: Layout, faults: set[str]) -> tuple[Fault, ...]:
+    """Only a node that is outside keeps another CIB, and only on a member can a probe find a service."""
+    leaves = any(map(_STOPS_A_NODE.search, faults))
+    possible = (ANOTHER_KEY, NEWER_CIB if leaves else MOVED_BY_HAND)
+    # SBD resets a node that is left without quorum.
+    if layout.nodes == 3 and "all-stopped" not in faults and not (leaves and layout.sbd):
+        return (*possible, STOPPED_THIRD_NODE)
+    return possible
 
 
 def _faults(

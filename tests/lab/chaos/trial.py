@@ -4,6 +4,8 @@ drill."""
 from __future__ import annotations
 
 import json
+import re
+import shlex
 import time
 from contextlib import ExitStack
 from typing import NamedTuple
@@ -12,15 +14,18 @@ from ..cluster import Cluster
 from ..inside import LabError
 from ..judge import (
     COMMAND_LIMIT,
+    Observed,
     fencing_failure,
     harm_of_drill,
     harm_of_repair,
     harm_of_undo,
+    harm_on_a_terminal,
     observe,
 )
 from ..lab import Lab
 from ..layout import built
 from ..state import State, at_rest
+from ..terminal import always_yes, no_to
 from .claims import (
     FAILED,
     PARTLY_REPAIRED,
@@ -30,10 +35,21 @@ from .claims import (
     claim_of_repair,
     claim_of_undo,
 )
-from .draw import COLLEAGUES, COPY_FILES, DRILL, ON_THE_NODE, Draw
+from .draw import (
+    COLLEAGUES,
+    COPY_FILES,
+    DRILL,
+    MOVED_BY_HAND,
+    ON_THE_NODE,
+    TERMINAL,
+    WITHOUT_SSH,
+    Draw,
+)
 
 _IGNORE = ("--ignore", "TIM,FEN033")
 """The nodes have no watchdog, and no time service, which saves processor time."""
+_POLICIES = {TERMINAL: always_yes, WITHOUT_SSH: no_to("ssh")}
+_UNDO = re.compile(r"undo\b[^:]*: hadoctor (undo\b.*)")
 
 
 class SetUpError(Exception):
@@ -67,7 +83,10 @@ def trial(lab: Lab, drawn: Draw) -> Verdict:
 def _broken(cluster: Cluster, drawn: Draw) -> State:
     """Returns the state after the faults have had their own effects, such as a fencing."""
     victim = cluster[drawn.victim]
-    for fault in drawn.faults:
+    # A move needs a working cluster. The others come last, as a fault's reload or start would activate them.
+    is_first = drawn.dormant is MOVED_BY_HAND
+    faults = (drawn.dormant, *drawn.faults) if is_first else (*drawn.faults, drawn.dormant)
+    for fault in filter(None, faults):
         fault.happen(cluster, victim)
     time.sleep(cluster.plan.noticed)
     state = at_rest(cluster)
@@ -79,25 +98,52 @@ def _broken(cluster: Cluster, drawn: Draw) -> State:
     return state
 
 
-def _repair_and_undo(cluster: Cluster, drawn: Draw, broken: State) -> Verdict:
+def _script(cluster: Cluster, drawn: Draw, before: State, *command: str) -> Observed:
     local = drawn.way == ON_THE_NODE
     machine = cluster[drawn.victim] if local else cluster.desk
-    shared = ["--yes"] if local else ["--yes", "--on", drawn.layout.hosts[0]]
-    shared += ["--stop-cluster", "lab"] * drawn.stop_cluster
+    options = ["--yes"] if local else ["--yes", "--on", drawn.layout.hosts[0]]
+    options += ["--stop-cluster", "lab"] * drawn.stop_cluster
+    return observe(cluster, machine, *command, *options, before=before)
+
+
+def _repair(cluster: Cluster, drawn: Draw, broken: State) -> Observed:
+    if policy := _POLICIES.get(drawn.way):
+        first, command = cluster[drawn.first], ("diagnose", "--fix", *_IGNORE)
+        then = [node for node in cluster.nodes if node is not first and drawn.way == WITHOUT_SSH]
+        return observe(cluster, first, *command, before=broken, policy=policy, then=then)
     options = ["--fix" if drawn.way == COPY_FILES else drawn.way, *_IGNORE]
     options += ["--allow", drawn.allow] * (drawn.allow != "none")
+    return _script(cluster, drawn, broken, "diagnose", *options)
 
-    repaired = observe(cluster, machine, "diagnose", *options, *shared, before=broken)
+
+def _undo(cluster: Cluster, drawn: Draw, repaired: Observed) -> Observed | None:
+    """On a terminal, the user types the last undo that hadoctor has printed, if any."""
+    if not repaired.session:
+        return _script(cluster, drawn, repaired.after, "undo")
+    node, last = drawn.first, None
+    for line in repaired.session.lines:
+        if prompt := re.fullmatch(r"(n\d)\$", line):
+            node = prompt[1]
+        elif printed := _UNDO.match(line):
+            last = (cluster[node], *shlex.split(printed[1]))
+    return last and observe(cluster, *last, before=repaired.after, policy=_POLICIES[drawn.way])
+
+
+def _repair_and_undo(cluster: Cluster, drawn: Draw, broken: State) -> Verdict:
+    repaired = _repair(cluster, drawn, broken)
     if repaired.ran.code == 2:
-        raise SetUpError(f"hadoctor does not accept the options: {repaired.ran.err}")
-    harm = harm_of_repair(repaired, failover=drawn.allow == "failover")
+        raise SetUpError(f"hadoctor does not accept the options: {repaired.said}")
+    if repaired.session:
+        harm = harm_on_a_terminal(repaired)
+    else:
+        harm = harm_of_repair(repaired, failover=drawn.allow == "failover")
     violations = [f"repair: {what}" for what in harm]
 
     # No fault touches a fence device, so every node with quorum could fence before the repair.
     must_fence, last, undo = bool(broken.fencers), repaired.after, "no undo"
-    claim = claim_of_repair(repaired.ran)
-    if claim.kind in (REPAIRED, PARTLY_REPAIRED, FAILED) or repaired.after != broken:
-        undone = observe(cluster, machine, "undo", *shared, before=repaired.after)
+    claim = claim_of_repair(repaired.said, repaired.ran.code)
+    has_acted = claim.kind in (REPAIRED, PARTLY_REPAIRED, FAILED) or repaired.after != broken
+    if has_acted and (undone := _undo(cluster, drawn, repaired)):
         violations += [f"undo: {what}" for what in harm_of_undo(undone)]
         last, undo = undone.after, claim_of_undo(undone.ran)
         if "cannot be fenced" in undone.said and undo != "undo refused":
