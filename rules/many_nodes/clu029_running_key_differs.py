@@ -54,6 +54,7 @@ No packet has been rejected for a while:
 from hadoctor.facts.node.outdated_key import nodes_with_old_key
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import WITH_FIX
 from hadoctor.rule import Condition, Findings, When, rule
 
 from ._paths import (
@@ -89,7 +90,7 @@ def running_key_differs(peers: Peers) -> Findings:
                 f"corosync on {names} still runs with the old key: the key file is newer than the daemon",
                 outdated[0].evidence(logged.origin, logged.line),
                 why="the packets arrive but are rejected; copying a key does not change a running daemon",
-                fix=guided(f"restart the cluster services on {names}"),
+                fix=guided(f"restart the cluster services on {names} {WITH_FIX}"),
                 about=node_things(outdated),
                 data=paths,
             )
@@ -99,7 +100,7 @@ def running_key_differs(peers: Peers) -> Findings:
             if failure.common_node
             else "the node that runs with the old ones"
         )
-        fix = f"give all nodes the same key and settings, then restart the cluster services on {culprit}"
+        fix = f"give all nodes the same key and settings, then restart the cluster services on {culprit} {WITH_FIX}"
         yield Finding(
             f"corosync on {culprit} runs with another key or cipher than on {list_names(failure.ends[1:])}"
             if failure.common_node
