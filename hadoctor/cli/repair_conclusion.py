@@ -6,6 +6,7 @@ from typing import Any
 
 from hadoctor.cli.dialogue import print_json
 from hadoctor.cli.repair_dialogue import RepairDialogue
+from hadoctor.cli.repair_ending import print_verdict
 from hadoctor.command import sh
 from hadoctor.finding import Severity
 from hadoctor.repair.agent_result import Status
@@ -21,7 +22,6 @@ from hadoctor.report.distribution import distribution_object, remaining_steps
 from hadoctor.report.job_result import result_object
 from hadoctor.report.json import document
 from hadoctor.report.repairs import plan_object
-from hadoctor.report.services import operation_line
 
 
 def print_conclusion(
@@ -50,7 +50,7 @@ def print_conclusion(
             sh("this repairs more: hadoctor diagnose {} --fix-cluster", dialogue.node_options)
         )
     if outcome.results and not dialogue.report_options.select:
-        dialogue.show(iter([operation_line(diagnosis)]))
+        print_verdict(outcome, diagnosis, dialogue)
 
 
 def print_document(

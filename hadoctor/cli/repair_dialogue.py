@@ -96,6 +96,9 @@ class RepairDialogue(Dialogue):
                 self.say(f"- {self._job_name(job)}: not tried")
             case events.RepairRecovered(node, entry):
                 self._say_recovered(node, entry)
+            case events.ResourcesVanished(loss):
+                self.say(f"FAILED after an earlier repair: {loss}")
+                self.say("  if it is intended, delete that file")
             case events.HistoryUnread(node, why):
                 self.say(f"not checked: whether a run was interrupted on {node} ({why})")
             case events.InterruptedRunFound(diagnosis, job, number):

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.cli.repair_terminal import TerminalDialogue
 from hadoctor.command import sh
 from hadoctor.diagnosis.next_command import next_command
@@ -69,7 +70,15 @@ def print_ending(
     for node_plan in plan.by_node.values():
         for broken in node_plan.broken:
             dialogue.say(f"bug in hadoctor, please report it: {broken}")
-    dialogue.show(iter([operation_line(diagnosis)]))
+    print_verdict(outcome, diagnosis, dialogue)
+
+
+def print_verdict(outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue) -> None:
+    """Prints the last line. A cluster that has lost its resources would pass for a working one."""
+    if outcome.is_worse:
+        dialogue.say("the cluster is not as before: see above")
+    else:
+        dialogue.show(iter([operation_line(diagnosis)]))
 
 
 def _print_changes(

@@ -10,6 +10,9 @@
   `proposed_plan` write new ones. `lost_peers` finds the other nodes of a host without a nodelist.
 * Without ssh: `own_share` plans this node's share of a change, with the `peer_settings` that are seen on the
   network, and `share_gate` judges it.
+* Checking: `step_events` says what a step can set off, and `checklist` collects the `preconditions` of those
+  events. `cib_choice` compares the CIBs before a join, and `cib_aside` removes a wrong one. `precautions`
+  keeps `saved_cibs`, and has the resources probed again.
 * Predicting: every change passes `gate`, which asks `simulation`, `quorum_model` and `objections`, and
   returns a `prediction`. The simulation knows the `restored_attributes` and the `named_links` of a command.
   `cib_prediction` asks the scheduler, `status` polls the nodes, and `health` compares two states.

@@ -27,8 +27,13 @@ from hadoctor.repair.journal import EntryState, Journal, JournalEntry, Unreadabl
 from hadoctor.repair.records import FileRecord, RunRecord
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollback import EntryInfo, list_entries, recover, undo
-from hadoctor.repair.rollout.fallback import LOCK, START_UNIT, delete_start_script, start_script
+from hadoctor.repair.rollout.fallback import (
+    arm,
+    arm_start,
+    disarm,
+)
 from hadoctor.repair.rollout.store import Store, staged_path
+from hadoctor.repair.saved_cibs import prepare_empty_cib, save_cib
 from hadoctor.repair.signals import StoppedError
 from hadoctor.repair.step import Argv, Repair
 from hadoctor.repair.unmask import unmask_step
@@ -38,7 +43,6 @@ KEY_SIZE = 256
 TIMEOUT = 20.0
 LOCK_WAIT = 2.0
 """Seconds to wait for the journal's lock, which an interrupted run holds until its rollback ends."""
-_SERVICE = ("systemd-run", "--quiet", "--property=RuntimeMaxSec=1d")
 _STATUS = {EntryState.KEPT: Status.KEPT, EntryState.UNDONE: Status.UNDONE}
 
 
@@ -195,27 +199,6 @@ def execute(command: list[str], limit: float) -> None:
         raise RefusedError(f"{command[0]}: {Masks(()).messages(line).decode('utf-8', 'replace')}")
 
 
-def disarm(name: str) -> None:
-    """Stops a fallback service, which would act if the connection to hadoctor were lost."""
-    for verb in ("stop", "reset-failed"):
-        # Both fail if there is no such service.
-        _with_refusal(execute)(["systemctl", verb, name], TIMEOUT)
-    if name == START_UNIT:
-        delete_start_script()
-
-
-def arm_start(units: list[str], members: int) -> None:
-    """Starts the fallback service that starts the stopped `units` again if hadoctor is gone."""
-    disarm(START_UNIT)
-    execute([*_SERVICE, f"--unit={START_UNIT}", *start_script(units, members)], TIMEOUT)
-
-
-def arm(name: str, command: list[str]) -> None:
-    """Starts a fallback service that runs `command` as soon as hadoctor releases the journal's lock."""
-    disarm(name)
-    execute([*_SERVICE, f"--unit={name}", "flock", LOCK, *command], TIMEOUT)
-
-
 def holds(path: str, versions: list[bytes | None]) -> None:
     """Raises RefusedError unless the file has one of these contents."""
     file = disk.read_file(path)
@@ -285,9 +268,9 @@ def _uninterrupted(function: Callable[..., None]) -> Callable[..., None]:
     return write
 
 
-_WRITE_STEPS: list[Callable[..., None]] = [arm_start, arm, make_key]
+_WRITE_STEPS: list[Callable[..., None]] = [arm_start, arm, make_key, prepare_empty_cib]
 _WRITE_STEPS += [_store.save, _store.stage, _store.put, _store.put_back]
-_STEPS: list[Callable[..., Any]] = [execute, disarm, holds, text, fetch_key, check]
+_STEPS: list[Callable[..., Any]] = [execute, disarm, holds, text, fetch_key, check, save_cib]
 _STEPS += [_store.records, _store.untouched, *map(_uninterrupted, _WRITE_STEPS)]
 _REPAIRS: list[Callable[..., Any]] = [_runner.lock, _runner.listing, _runner.begin, _runner.install]
 _REPAIRS += [_runner.decide, _runner.undo_commands, _runner.undo]

@@ -8,7 +8,12 @@ from __future__ import annotations
 import xml.etree.ElementTree as ET
 from collections.abc import Iterator
 
-from hadoctor.repair.step import Argv, Run
+from hadoctor.repair.step import (
+    EDITS_CIB,
+    NO_EVENT,
+    Argv,
+    Run,
+)
 
 PATCH_TIMEOUT = 15.0
 SETTLE_TIMEOUT = 300
@@ -30,7 +35,11 @@ def patch_steps(before: bytes, after: bytes, section: str = CONFIGURATION) -> tu
         old, new, path = _section(before, section), _section(after, section), f"/cib/{section}"
         do, undo = list(_changes(old, new, path)), _changes(new, old, path)
         patch = Run(
-            _patch_argv(do), _patch_argv(undo), _done_query(old, new, path), limit=PATCH_TIMEOUT
+            _patch_argv(do),
+            EDITS_CIB,
+            _patch_argv(undo),
+            _done_query(old, new, path),
+            limit=PATCH_TIMEOUT,
         )
     except (_NoPatchError, ET.ParseError):
         return ()
@@ -40,7 +49,7 @@ def patch_steps(before: bytes, after: bytes, section: str = CONFIGURATION) -> tu
 def wait_step() -> Run:
     """Returns a step that waits until the cluster is idle, after a change and before its undo."""
     wait = ("crm_resource", "--wait", f"--timeout={SETTLE_TIMEOUT}s")
-    return Run(wait, wait, limit=SETTLE_TIMEOUT + 10.0)
+    return Run(wait, NO_EVENT, wait, limit=SETTLE_TIMEOUT + 10.0)
 
 
 def changes_of(patch: Argv) -> list[ET.Element]:

@@ -121,7 +121,7 @@ def manual_steps(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> It
         return
     for name in dict.fromkeys(transfer.node for transfer in transfers):
         text, action = _step_by_hand(groups, name)
-        writer = ShellWriter(groups.cluster._replace(local=name, all_are_members=False))
+        writer = ShellWriter(groups.cluster._replace(local=name, peers=(), all_are_members=False))
         yield ManualStep(name, text, joined(" && ", writer.commands([action] if action else [])))
 
 
@@ -134,7 +134,7 @@ def _step_by_hand(groups: _NodeGroups, name: str) -> tuple[str, Action | None]:
     if name in groups.members and needs is Requires.NOTHING:
         return "no reload or restart is needed: corosync already runs with these files.", None
     if name in groups.members and needs is Requires.RELOAD:
-        text = "corosync still runs with other settings. When all nodes have the file:"
+        text = "corosync still runs with other settings. When all nodes have the same file and key:"
         return text, Reload(name)
     if name in groups.members and groups.full_stop:
         return "corosync must be stopped on all nodes at once to use the new file.", None

@@ -12,7 +12,12 @@ from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.systemd import UnitState, reset_failed
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.rollout.actions import COROSYNC, DEVICE, UNITS, Action, Start
-from hadoctor.repair.step import Repair, Run, Step
+from hadoctor.repair.step import (
+    Repair,
+    Run,
+    Step,
+)
+from hadoctor.repair.step_events import start_events
 
 
 def with_device_start(plan: Plan, facts: Facts) -> Plan:
@@ -46,7 +51,10 @@ def _extended_repair(repair: Repair, unit: Service) -> Repair:
         steps.append(step)
         if _starts(step, COROSYNC):
             state = UnitState(unit.unit_file_state, unit.active_state, unit.result)
-            steps += (*reset_failed(DEVICE, state), Run(("systemctl", "start", DEVICE), limit=60.0))
+            steps += (
+                *reset_failed(DEVICE, state),
+                Run(("systemctl", "start", DEVICE), start_events([DEVICE]), limit=60.0),
+            )
     return repair._replace(steps=tuple(steps))
 
 

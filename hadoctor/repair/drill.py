@@ -39,6 +39,7 @@ from hadoctor.repair.drill_return import (
     with_addresses,
 )
 from hadoctor.repair.drill_wait import SettledState, wait_settled
+from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import Approval, ResourceHealth, resource_health
 from hadoctor.repair.recorded_actions import ActionRecord
 from hadoctor.repair.refusal import RefusedError
@@ -46,7 +47,7 @@ from hadoctor.repair.sessions import NodeSession
 from hadoctor.repair.signals import DeferSignals, StoppedError
 from hadoctor.repair.standby import online_command, standby_repair
 from hadoctor.repair.status import NodeAccess, pacemaker_status, poll
-from hadoctor.repair.step import Disruption
+from hadoctor.repair.step import Disruption, Repair
 from hadoctor.repair.waiting import Notify
 from hadoctor.scheduler import cib_xml
 from hadoctor.scheduler.moves import Move, active_nodes, find_moves
@@ -224,9 +225,7 @@ class _Drill:
         result = Result(Status.UNCHANGED)
         try:
             with signals.deferring():
-                result = self.session.begin(
-                    standby_repair(node), int(self.plan.limit) + TIMER_MARGIN
-                )
+                result = self._begin(standby_repair(node))
             abort = self._run_standby() if result.status is Status.WAITING else result.why
         except StoppedError as error:
             abort = str(error)
@@ -244,6 +243,11 @@ class _Drill:
         self._run_return(ABORT_TIMEOUT if abort else self.plan.limit, aborted=bool(abort))
         self.outcome = self.outcome._replace(gaps=tuple(self._gaps()))
         return self.outcome._replace(problems=tuple(self._problems()))
+
+    def _begin(self, repair: Repair) -> Result:
+        here = self.plan.runs_on
+        prediction = Gate(self._access, [here]).preconditions_of_steps(here, repair.steps)
+        return self.session.begin(repair, prediction, int(self.plan.limit) + TIMER_MARGIN)
 
     def check_new_nodes(self, signals: DeferSignals) -> DrillOutcome:
         """Returns the outcome with what does not work on the nodes that have taken over. If that is safe,
@@ -293,7 +297,7 @@ class _Drill:
         result, why = Result(Status.UNCHANGED), ""
         try:
             with signals.deferring():
-                result = self.session.begin(return_repair(pins), int(limit) + TIMER_MARGIN)
+                result = self._begin(return_repair(pins))
             if result.status is Status.WAITING:
                 wait_settled(self.world, node, state, limit, time.monotonic(), standby=False)
             else:

@@ -13,7 +13,13 @@ from hadoctor.model.pacemaker.floating_addresses import floating_addresses_by_se
 from hadoctor.phrase import quoted
 from hadoctor.repair.drill_permission import PREVIEW_TIMEOUT
 from hadoctor.repair.standby import STANDBY_TIMEOUT
-from hadoctor.repair.step import Argv, Disruption, Repair, Run
+from hadoctor.repair.step import (
+    EDITS_CIB,
+    Argv,
+    Disruption,
+    Repair,
+    Run,
+)
 from hadoctor.scheduler.moves import ActiveNodes, find_moves
 from hadoctor.scheduler.plan.stop import Handover, handover_between
 from hadoctor.scheduler.preview import require_idle, settle
@@ -110,6 +116,7 @@ def return_repair(pins: Pins) -> Repair:
     steps = tuple(
         Run(
             _cibadmin("--create", _constraint(resource, place)),
+            EDITS_CIB,
             unpin_command(resource),
             limit=STANDBY_TIMEOUT,
             undo_is_harmless=True,

@@ -72,6 +72,12 @@ class RepairRecovered(NamedTuple):
     entry: JournalEntry
 
 
+class ResourcesVanished(NamedTuple):
+    """A node that waited for the others has lost resources when it joined them."""
+
+    loss: str
+
+
 class HistoryUnread(NamedTuple):
     """It is not known whether a rollout was interrupted on a node."""
 
@@ -109,6 +115,7 @@ Event = (
     | JobEnded
     | JobNotTried
     | RepairRecovered
+    | ResourcesVanished
     | HistoryUnread
     | InterruptedRunFound
     | InterruptedRunLeft

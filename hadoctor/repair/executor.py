@@ -30,6 +30,7 @@ from hadoctor.repair.records import (
     SavedFile,
 )
 from hadoctor.repair.refusal import RefusedError
+from hadoctor.repair.rollout.fallback import START_UNIT, arm_start, disarm, joins_soon
 from hadoctor.repair.step import (
     FILE_ARG,
     Access,
@@ -43,10 +44,10 @@ from hadoctor.repair.step import (
 )
 
 ALLOWED_PROGRAMS = frozenset(
-    "chronyc cibadmin corosync corosync-cfgtool crm_attribute crm_resource firewall-cmd ip6tables"
+    "chronyc cibadmin corosync crm_attribute crm_resource firewall-cmd ip6tables"
     " ip6tables-legacy ip6tables-legacy-restore ip6tables-nft ip6tables-restore iptables"
     " iptables-legacy iptables-legacy-restore iptables-nft iptables-restore journalctl nft stonith_admin"
-    " hostname sysctl systemctl timedatectl ufw".split()
+    " hostname install mv sysctl systemctl timedatectl ufw".split()
 )
 TIMEOUT = 15.0
 
@@ -161,6 +162,11 @@ class Executor:
         return record
 
     def _do_run(self, step: Run, record: RunRecord) -> Record:
+        if step.awaited_members > 1:
+            if not joins_soon(step.awaited_members):
+                arm_start([step.do[-1]], step.awaited_members)
+                return record._replace(succeeded=True)
+            disarm(START_UNIT)
         before = disk.find_links(step.link_folders)
         self._execute(step.do, step.limit)
         changed = disk.link_changes(before, disk.find_links(step.link_folders))

@@ -1,8 +1,9 @@
-"""The safety check ("gate") for every change: repairs, rollouts, undo and printed procedures.
+"""The safety check ("gate") for every change: repairs, rollouts, undo, drills and printed procedures.
 
-It runs during planning, and again right before each step. It objects if the predicted state is worse than
-the present one, or if there is no prediction. A rollout is a change of several nodes, as a list of actions;
-a task is a numbered action. A repair's `cures` are the findings that it fixes."""
+It is closed by default. Each step declares the events that it can cause, and their preconditions must hold.
+It also objects if the predicted state is worse than the present one, or if there is no prediction. It runs
+during planning, and again right before each step. A rollout is a change of several nodes, as a list of
+actions; a task is a numbered action. A repair's `cures` are the findings that it fixes."""
 
 from __future__ import annotations
 
@@ -13,24 +14,37 @@ from itertools import takewhile
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.finding import Severity
+from hadoctor.repair.checklist import Checklist
+from hadoctor.repair.cib_aside import sets_cib_aside
 from hadoctor.repair.health import LossKind, describe_losses
-from hadoctor.repair.objections import PACEMAKER_SILENT, state_objections, unmet_conditions
+from hadoctor.repair.objections import (
+    state_objections,
+    unmet_conditions,
+)
 from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.quorum_model import QuorumModel
 from hadoctor.repair.rollout.actions import (
     COROSYNC,
     PACEMAKER,
+    Action,
     Execute,
     Expect,
+    InMaintenance,
     Require,
     Rollout,
+    Start,
+    WhileStopped,
+    flatten,
 )
 from hadoctor.repair.rollout.allowlist import violations
 from hadoctor.repair.rollout.record import RolloutRun, RunState
 from hadoctor.repair.rollout.tasks import Task, tasks_of
 from hadoctor.repair.simulation import Simulation, starts_pacemaker
 from hadoctor.repair.status import ClusterStatus, NodeAccess, poll
-from hadoctor.repair.step import Argv, CuredSymptom, Repair, Run
+from hadoctor.repair.step import Argv, ClusterEvent, CuredSymptom, Events, Repair, Run, Step
+from hadoctor.repair.step_events import step_events, undo_events, work_events
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.thing import ThingKind, port
 
@@ -95,7 +109,35 @@ class Gate:
             return Prediction()
         prediction = self.tasks(tasks_of(rollout))
         lasting = _loss_objections(prediction, _ALL_BUT_MOVES)
-        return prediction._replace(objections=(*prediction.unsafe_stops, *lasting))
+        return prediction._replace(
+            objections=(
+                *prediction.unsafe_stops,
+                *(item.why for item in prediction.unmet),
+                *lasting,
+            )
+        )
+
+    def procedure(self, node: str, procedure: Procedure) -> Prediction:
+        """Judges the join that a person on `node` would cause with these instructions, as far as the nodes
+        that can be asked show it. The instructions name the other conditions."""
+        actions = [*flatten(procedure.actions)]
+        joins = any(ClusterEvent.JOIN in (step_events(action) or ()) for action in actions)
+        if not (joins or opens_firewall_links(procedure.cures)):
+            return Prediction()
+        starts = (action.units for action in actions if isinstance(action, (Start, WhileStopped)))
+        return self.preconditions(Start((node,), next(starts, ())), (ClusterEvent.JOIN,))
+
+    def preconditions(self, action: Action, only: Events | None = None) -> Prediction:
+        """Checks the events of an action, or `only` some of them, without a simulation."""
+        checklist = self._checklist()
+        checklist.action(action, QuorumModel(self._access, self.status), only=only)
+        return checklist.added_to(Prediction())
+
+    def preconditions_of_steps(self, node: str, steps: tuple[Step, ...]) -> Prediction:
+        """Checks the events of steps without a simulation, which a drill has made by itself."""
+        checklist = self._checklist()
+        checklist.steps(node, steps, QuorumModel(self._access, self.status))
+        return checklist.added_to(Prediction())
 
     def whole_run(self, tasks: tuple[Task, ...], undoing: str = "") -> Prediction:
         """Judges a whole rollout, or the undo of the run with this ID: nothing may be lost at its end."""
@@ -136,36 +178,51 @@ class Gate:
         return self._simulate(follow, (), run.identity if run.state is RunState.UNDOING else "")
 
     def end_of_maintenance(self) -> Prediction:
-        return self._simulate(Simulation.end_maintenance, ())
+        checklist = self._checklist()
+
+        def follow(simulation: Simulation) -> None:
+            simulation.end_maintenance()
+            checklist.action(InMaintenance(()), simulation.membership)
+
+        return self._simulate(follow, (), checklist=checklist)
 
     def repair(self, node: str, repair: Repair) -> Prediction:
-        commands = [step.do for step in repair.steps if isinstance(step, Run)]
-        changes_cib = any(map(_changes_cib, commands))
-        if not (
-            changes_cib
-            or opens_firewall_links(repair.cures)
-            or any(map(starts_pacemaker, commands))
-        ):
+        events = work_events(repair)
+        if not events:
             return Prediction()
-        is_silent = self.status.running(PACEMAKER) and self.status.pacemaker() is None
-        if is_silent and changes_cib and not opens_firewall_links(repair.cures):
-            return Prediction(objections=(PACEMAKER_SILENT,))
+        commands = [step.do for step in repair.steps if isinstance(step, Run)]
+        starts = any(command[:2] == ("systemctl", "start") for command in commands)
+        opens_network = ClusterEvent.JOIN in events and not starts
 
         def follow(simulation: Simulation) -> None:
             for command in commands:
                 simulation.command(node, command)
-            if opens_firewall_links(repair.cures):
+            if opens_network:
                 simulation.join_all()
 
-        prediction = self._simulate(
-            follow,
-            {*_MEMBER_LOSS, LossKind.FENCING, LossKind.TICKET},
-            states_no_effect=any(map(starts_pacemaker, commands)),
-        )
-        # Opening a firewall is never refused: it matters most when the blocked node is about to be fenced.
-        return (
-            prediction._replace(objections=()) if opens_firewall_links(repair.cures) else prediction
-        )
+        checklist, prediction = self._checklist(), Prediction()
+        checklist.steps(node, repair.steps, QuorumModel(self._access, self.status))
+        if node in self.status.nodes:
+            refused = {*_MEMBER_LOSS, LossKind.FENCING, LossKind.TICKET}
+            prediction = self._simulate(
+                follow,
+                () if sets_cib_aside(repair) else refused,
+                states_no_effect=any(map(starts_pacemaker, commands)),
+            )
+        if opens_network:
+            # Only the preconditions keep a firewall closed: the node behind it may be about to be fenced.
+            prediction = prediction._replace(objections=())
+        return checklist.added_to(prediction)
+
+    def rollback_note(self, node: str, repair: Repair) -> str:
+        """Returns the harm of the rollback that a node makes alone, if hadoctor is gone after these steps."""
+        if not (
+            repair.may_disconnect
+            and ClusterEvent.JOIN in work_events(repair)
+            and self._has_fencing()
+        ):
+            return ""
+        return f"if hadoctor is killed, {node} undoes this, and may be fenced"
 
     def undo(
         self, node: str, cures: Collection[CuredSymptom], commands: Collection[Argv]
@@ -188,12 +245,28 @@ class Gate:
 
         if node not in self.status.nodes:
             return Prediction(objections=(self.status.lost.get(node, f"{node} does not answer"),))
+        checklist, steps = self._checklist(), []
+        for command in filter(None, commands):
+            if (events := undo_events(command)) is None:
+                checklist.unknown(command)
+            else:
+                steps.append(Run(command, events))
+        checklist.steps(node, tuple(steps), QuorumModel(self._access, self.status))
         prediction = self._simulate(follow, _MEMBER_LOSS)
         if blocked and prediction.objections:
             fencing_note = ", and a node would be fenced" if self._has_fencing() else ""
             why = f"it would cut {node} off from the other nodes{fencing_note}; stop the cluster there first"
             return prediction._replace(objections=(why,))
-        return prediction
+        return checklist.added_to(prediction)
+
+    def _checklist(self) -> Checklist:
+        findings = self._diagnosis.report.findings if self._diagnosis else ()
+        blocks = (
+            item for item in findings if item.code == "FW001" and item.severity is Severity.ERROR
+        )
+        return Checklist(
+            self._access, self.status, frozenset(name for item in blocks for name in item.on)
+        )
 
     def _has_fencing(self) -> bool:
         answer = self.status.pacemaker()
@@ -206,21 +279,23 @@ class Gate:
         undoing: str = "",
         *,
         states_no_effect: bool = False,
+        checklist: Checklist | None = None,
     ) -> Prediction:
-        answer = self.status.pacemaker()
+        answer, checklist = self.status.pacemaker(), checklist or self._checklist()
         try:
             with Scheduler(
                 SCHEDULER_TIMEOUT, self._access.routes[answer[0]] if answer else None
             ) as scheduler:
                 simulation = Simulation(
-                    self._access, self.status, scheduler, undoing, self._diagnosis
+                    self._access, self.status, scheduler, undoing, self._diagnosis, checklist.action
                 )
                 steps(simulation)
                 prediction = simulation.result()
                 if states_no_effect and simulation.has_asked_scheduler and not prediction.lines:
                     prediction = prediction._replace(lines=(NOTHING_MOVES,))
         except (SchedulerError, SyntaxError) as error:
-            return Prediction(objections=(f"cannot ask the scheduler: {error}",))
+            prediction = Prediction(objections=(f"cannot ask the scheduler: {error}",))
+        prediction = checklist.added_to(prediction)
         return prediction._replace(
             objections=(*prediction.objections, *_loss_objections(prediction, refused))
         )
@@ -247,10 +322,6 @@ def local_gate(
         dict.fromkeys(members, access.targets[local]),
     )
     return Gate(local_access, members, ClusterStatus(members, {}), diagnosis)
-
-
-def _changes_cib(command: Argv) -> bool:
-    return command[:2] == ("cibadmin", "--patch")
 
 
 def _loss_objections(prediction: Prediction, refused: Collection[LossKind]) -> Iterator[str]:

@@ -60,6 +60,10 @@ class LossKind(Enum):
     """A service that answered the request of a client refuses it, or answers worse."""
     REQUEST_AFTER_MOVE = auto()
     """The same on another node than before."""
+    CONFIGURATION = auto()
+    """Resources have vanished from the CIB at a join."""
+    SECOND_COPY = auto()
+    """A resource that is no clone runs on several nodes."""
     UNCHECKED = auto()
     """The CIB or a log could not be read, or a request could not be tried again."""
 
@@ -157,6 +161,18 @@ def losses(before: ClusterHealth, after: ClusterHealth) -> Iterator[LiveLoss]:
     elif isinstance(before.resources, Unknown):
         why = f"the resources cannot be compared with before: {before.resources.why}"
         yield LiveLoss(LossKind.UNCHECKED, "", why)
+    if isinstance(after.resources, ResourceHealth):
+        old = before.resources
+        known = [*second_copies(old.cluster)] if isinstance(old, ResourceHealth) else []
+        yield from (loss for loss in second_copies(after.resources.cluster) if loss not in known)
+
+
+def second_copies(cluster: ClusterState) -> Iterator[LiveLoss]:
+    for resource in cluster.resources:
+        nodes = sorted(cluster.online_names.intersection(resource.nodes))
+        if nodes[1:] and not resource.agent.startswith("stonith:"):
+            text = f"{resource.id} runs on {listed(nodes)} at once"
+            yield LiveLoss(LossKind.SECOND_COPY, resource.id, text)
 
 
 def node_losses(
@@ -209,8 +225,11 @@ def resource_losses(before: ResourceHealth, after: ResourceHealth) -> Iterator[L
     known = {failure[:3] for failure in old.failures}  # resource, task and node
     for resource, task, node in sorted({failure[:3] for failure in new.failures} - known):
         yield LiveLoss(LossKind.FAILURE, resource, f"the {task} of {resource} on {node} has failed")
+    # Pacemaker also shows a standby for a member on which it has not started yet.
+    pending = {node.name for node in new.nodes if node.pending}
     for subject, text in sorted(_pauses(new).items() - _pauses(old).items()):
-        yield LiveLoss(LossKind.PAUSE, subject, text)
+        if subject not in pending:
+            yield LiveLoss(LossKind.PAUSE, subject, text)
 
 
 def describe_losses(all_losses: Iterable[LiveLoss]) -> list[str]:

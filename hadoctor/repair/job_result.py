@@ -28,6 +28,8 @@ class JobResult(NamedTuple):
     """Whether the job has continued an interrupted run, and has reached its end."""
     awaited: tuple[str, ...] = ()
     """The nodes that this node waits for after its start, as their shares are not done yet."""
+    can_start_without: bool = False
+    """Whether it has quorum without them, so that a person could start Pacemaker."""
 
     @property
     def succeeded(self) -> bool:

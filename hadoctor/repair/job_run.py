@@ -6,7 +6,9 @@ from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
 from hadoctor.facts.node.requests import Requests, combined_requests
+from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.repair.agent_result import Status
+from hadoctor.repair.cib_aside import sets_cib_aside
 from hadoctor.repair.client_requests import reports_refusal
 from hadoctor.repair.distribute import why_unverified
 from hadoctor.repair.health import Approval, LiveLoss, LossKind, describe_losses
@@ -21,7 +23,7 @@ from hadoctor.repair.rollout.actions import Rollout
 from hadoctor.repair.rollout.record import RolloutRun, RunState
 from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.signals import DeferSignals, StoppedError
-from hadoctor.repair.step import Repair, Run
+from hadoctor.repair.step import ClusterEvent, Repair, Run
 from hadoctor.repair.transfer import Transfer
 from hadoctor.repair.verification import added_errors, unit_losses, why_unresolved
 
@@ -34,6 +36,7 @@ _LOSSES_WITHOUT_ROLLBACK = (
     LossKind.FENCED,
     LossKind.UNIT,
     LossKind.REQUEST_AFTER_MOVE,
+    LossKind.CONFIGURATION,
     LossKind.UNCHECKED,
 )
 """A loss is a way in which the cluster is worse off after a job than before. These kinds do not cause a
@@ -60,6 +63,10 @@ class JobRun:
         # A copied file has no effect on the running daemons, so it needs no baseline.
         is_copy = isinstance(job.work, Transfer)
         self._baseline = None if is_copy else operations.baseline(sessions.access, self._tell)
+        if self._baseline and ClusterEvent.JOIN in job.events:
+            self._baseline.save_cibs(sessions)
+        if sets_cib_aside(job.work):
+            sessions.ask(job.node, "prepare_empty_cib")
         self._losses: list[LiveLoss] | None = None
         """The result of `_unaccepted_losses`, once it has been measured."""
         self._accepted_meanwhile = job.prediction.approval(job.disruption)
@@ -101,7 +108,7 @@ class JobRun:
         with DeferSignals() as signals:
             try:
                 with signals.deferring():
-                    result = session.begin(work)
+                    result = session.begin(work, self._job.prediction)
                 why = self._objection() if result.status is Status.WAITING else result.why
                 failed = bool(why)
                 may_cut_connection = (
@@ -188,14 +195,15 @@ class JobRun:
 
     def _awaited(self) -> tuple[str, ...]:
         """Returns the nodes that this node waits for after the job, according to the latest diagnosis."""
-        if self._planner.scope is not Scope.OWN_SHARE:
-            return ()
-        (node,) = self._planner.diagnosis.snapshots.members
-        return awaited_nodes(self._job.work, node.facts)
+        is_share = self._planner.scope is Scope.OWN_SHARE
+        for node in self._planner.diagnosis.snapshots.members:
+            if is_share or node.name == self._job.node:
+                return awaited_nodes(self._job.work, node.facts, is_share=is_share)
+        return ()
 
     def _is_reacting(self) -> bool:
         """Returns whether the cluster or the node is still reacting to the change."""
-        if self._awaited():
+        if self._awaited() or sets_cib_aside(self._job.work):
             return False
         access, work, name = self._sessions.access, self._job.work, self._job.node
         if not isinstance(work, Repair):
@@ -235,7 +243,17 @@ class JobRun:
         every loss counts, except the stops that the user has accepted."""
         if result.state in (Status.KEPT, RunState.DONE):
             worse = tuple(describe_losses(self._unaccepted_losses()))
-            return result._replace(worse=worse, awaited=self._awaited())
+            awaited = self._awaited()
+            states = (
+                node.facts.get(QuorumState) for node in self._planner.diagnosis.snapshots.members
+            )
+            is_majority = any(
+                isinstance(state, QuorumState) and 2 * state.total > state.expected
+                for state in states
+            )
+            return result._replace(
+                worse=worse, awaited=awaited, can_start_without=bool(awaited) and is_majority
+            )
         if result.state in (Status.UNCHANGED, Status.NO_ROUTE, RunState.REFUSED):
             return result
         stops = Approval(affected=self._job.prediction.affected)

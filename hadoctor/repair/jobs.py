@@ -11,6 +11,7 @@ from typing import NamedTuple
 from hadoctor.diagnosis.urgency import when_of
 from hadoctor.facts import Facts
 from hadoctor.finding import Reported
+from hadoctor.repair.cib_aside import ASIDE_FOLDER, aside_repair, sets_cib_aside
 from hadoctor.repair.distribute import Proposal
 from hadoctor.repair.gate import Gate, opens_firewall_links
 from hadoctor.repair.intents import intent_of_stop
@@ -27,7 +28,8 @@ from hadoctor.repair.rollout.actions import (
     WhileStopped,
     flatten,
 )
-from hadoctor.repair.step import CuredSymptom, Disruption, Repair, Run
+from hadoctor.repair.step import ClusterEvent, CuredSymptom, Disruption, Repair, Run
+from hadoctor.repair.step_events import work_events
 from hadoctor.repair.transfer import Transfer
 from hadoctor.rule import When
 
@@ -86,6 +88,10 @@ class Job(NamedTuple):
         return max(self.work.disruption, self.prediction.disruption)
 
     @property
+    def events(self) -> frozenset[ClusterEvent]:
+        return frozenset() if isinstance(self.work, Transfer) else work_events(self.work)
+
+    @property
     def preview(self) -> tuple[str, ...]:
         return self.work.preview if isinstance(self.work, Repair) else self.prediction.lines
 
@@ -115,7 +121,11 @@ class Job(NamedTuple):
     @property
     def is_prerequisite(self) -> bool:
         """Returns whether this job must be done before any node restarts."""
-        return isinstance(self.work, Transfer) or opens_firewall_links(self.cures)
+        return (
+            isinstance(self.work, Transfer)
+            or opens_firewall_links(self.cures)
+            or sets_cib_aside(self.work)
+        )
 
     def reveals(self, finding: Reported) -> bool:
         """Returns whether a new error only became visible through this job. Packets that pass the firewall
@@ -123,6 +133,10 @@ class Job(NamedTuple):
         brings its CIB. It also uses the port in the files, which the members may not use yet."""
         if finding.code == "TIM008" and any(item.code in _NO_TIME_SOURCE for item in self.cures):
             return True
+        if sets_cib_aside(self.work):
+            return (
+                True  # Pacemaker is stopped and has no resources, until a later job lets it join.
+            )
         if opens_firewall_links(self.cures):
             return not finding.code.startswith("FW")
         is_older = when_of(finding) is When.SETUP or finding.code == "CLU025"
@@ -221,7 +235,16 @@ def repair_plan(
                 job = _cluster_job(procedure, facts, predict)
             if isinstance(job, Job):
                 by_urgency[procedure.urgency].append(job)
-            manual[name].append(_as_planned(procedure, job) if isinstance(job, Job) else job)
+            printed = _as_planned(procedure, job) if isinstance(job, Job) else job
+            if (
+                printed.lines
+                and _UNSAFE_WARNING not in printed.lines
+                and printed.urgency is not Urgency.LATER
+            ):
+                prediction = gate.procedure(name, printed)
+                printed = _with_check(printed, prediction) if prediction.objections else printed
+            manual[name].append(printed)
+    repairs[:0] = _aside_jobs((item for items in manual.values() for item in items), gate)
     harmless = [job for job in repairs if job.disruption is Disruption.NONE or job.is_prerequisite]
     cured = {symptom.key for job in shared for symptom in job.cures}
     later = (*by_urgency[Urgency.FIRST], *repairs, *by_urgency[Urgency.AFTER])
@@ -240,6 +263,18 @@ def repair_plan(
     return RepairPlan(tuple(proposals), _unique_jobs(jobs), by_node)
 
 
+def _aside_jobs(refused: Iterable[Procedure], gate: Gate) -> Iterator[Job]:
+    """Yields the jobs that set aside the CIBs for which a join was refused."""
+    unmet = (item for procedure in refused for item in procedure.unmet)
+    for node, why in {name: item.why for item in unmet for name in item.cibs_to_set_aside}.items():
+        if node not in gate.status.nodes:
+            continue
+        repair = aside_repair(node, is_running=node in gate.status.running(PACEMAKER))
+        if isinstance(job := _node_job(node, repair, Plan((), ()), gate), Job):
+            risk = f"{why}; it is kept in {ASIDE_FOLDER}"
+            yield job._replace(intent=risk, prediction=job.prediction._replace(risk=risk))
+
+
 def _node_job(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Procedure:
     prediction = gate.repair(node, repair)
     if prediction.objections:
@@ -248,10 +283,11 @@ def _node_job(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Proced
     repair = repair._replace(
         disruption=max(repair.disruption, prediction.disruption),
         preview=repair.preview or prediction.lines,
+        risk="; ".join(filter(None, (repair.risk, gate.rollback_note(node, repair)))),
     )
     prediction = prediction._replace(affected=prediction.affected.union(repair.affected))
     notes = (plan.intents.get(symptom.key) for symptom in repair.cures)
-    intent = next(filter(None, notes), "")
+    intent = next(filter(None, notes), prediction.risk)
     return Job(repair.title, repair, node, repair.cures, prediction, intent, repair.needs_terminal)
 
 
@@ -302,7 +338,18 @@ def _orderly_stops(rollout: Rollout, facts: Mapping[str, Facts]) -> Iterator[str
 def _mark_unsafe(procedure: Procedure, prediction: Prediction) -> Procedure:
     """Adds the gate's objections to a procedure, as its commands are just as dangerous for a human."""
     lines = (_UNSAFE_WARNING, *without_prompt(procedure.lines)) if procedure.lines else ()
-    return procedure._replace(why="; ".join(prediction.objections), lines=lines, rollouts=())
+    return procedure._replace(
+        why="; ".join(prediction.objections),
+        lines=(*prediction.way_forward, *lines),
+        rollouts=(),
+        unmet=prediction.unmet,
+    )
+
+
+def _with_check(procedure: Procedure, prediction: Prediction) -> Procedure:
+    """Warns the person who follows a procedure. Its rollouts stay, as they are judged with all nodes."""
+    why = "; ".join((procedure.why, *prediction.objections))
+    return procedure._replace(why=why, lines=_mark_unsafe(procedure, prediction).lines)
 
 
 def _is_cured(cures: tuple[CuredSymptom, ...], keys: Collection[object]) -> bool:

@@ -10,6 +10,7 @@ from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.repair import events
 from hadoctor.repair.cautions import Caution
+from hadoctor.repair.cib_aside import STOP_PACEMAKER
 from hadoctor.repair.consent import Consent, StopConsent
 from hadoctor.repair.job_result import JobResult
 from hadoctor.repair.job_run import JobRun
@@ -21,9 +22,11 @@ from hadoctor.repair.operator import RepairOperator
 from hadoctor.repair.plan_consent import PLAN_CHANGED, PlanConsent
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.refusal import RefusedError
+from hadoctor.repair.rollout.actions import Rollout
 from hadoctor.repair.rollout.record import RolloutRun, RunState
 from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.status import NodeAccess
+from hadoctor.repair.step import ClusterEvent, Repair
 from hadoctor.repair.transfer import Transfer
 
 _WITH_ROLLOUTS = (Scope.CLUSTER, Scope.OWN_SHARE)
@@ -49,6 +52,8 @@ class RepairOutcome(NamedTuple):
     """For each result, the diagnosis with which its job began."""
     silent_nodes: tuple[str, ...] = ()
     """The nodes that did not answer on the network when the run tried ssh."""
+    is_worse: bool = False
+    """Whether this run, or a start that an earlier one has left to a node, has made the cluster worse."""
 
 
 class RepairLoop:
@@ -76,7 +81,7 @@ class RepairLoop:
         self._postponed: tuple[Job, ...] = ()
         self._results: list[JobResult] = []
         self._diagnoses_before: list[Diagnosis] = []
-        self._failed = self._repairs_outage = False
+        self._failed = self._repairs_outage = self._has_earlier_loss = False
         self._outage_codes = {*outage_codes}
         self._why_no_changes = ""
 
@@ -94,6 +99,7 @@ class RepairLoop:
             self._postponed,
             # A job that has ended with an exception has no result.
             tuple(self._diagnoses_before[: len(self._results)]),
+            is_worse=self._has_earlier_loss or any(result.worse for result in self._results),
         )
 
     def run(
@@ -122,6 +128,10 @@ class RepairLoop:
             here = access if scope.is_local else None
             with self._operations.lock(to_lock, here) as sessions:
                 self._run_jobs(sessions, access if scope is Scope.FILES else sessions.access)
+        with suppress(RefusedError):
+            for text in self._operations.losses_after_waiting(access):
+                self._failed = self._has_earlier_loss = True
+                self._operator.tell(events.ResourcesVanished(text))
         return self.outcome
 
     def _run_jobs(self, sessions: Sessions, access: NodeAccess) -> None:
@@ -135,10 +145,17 @@ class RepairLoop:
         if self._first_plan is None or any(session.recovered for session in sessions.values()):
             self._plan(access)
         tried: set[object] = set()
+        probed: set[object] = set()
         while job := self._next_job(tried, sessions, access):
             tried.add(job.key)
             if refusal := self._refusal(job, sessions, access):
                 self._operator.tell(refusal)
+                continue
+            if job.node and ClusterEvent.END_OF_MAINTENANCE in job.events and job.key not in probed:
+                # The probes may change the prediction, so the job passes the gate and the consent again.
+                probed.add(job.key)
+                tried.remove(job.key)
+                self._probe_again(job, sessions, access)
                 continue
             with self._showing_progress():
                 result = self._start(job, sessions).carry_out(ask=not self._consent.yes)
@@ -152,6 +169,16 @@ class RepairLoop:
                     self._operator.tell(events.JobNotTried(untried))
                 return
             self._plan(access)
+
+    def _probe_again(self, job: Job, sessions: Sessions, access: NodeAccess) -> None:
+        with self._showing_progress():
+            self._operations.probe_again(sessions, self._operator.tell_step)
+        self._planner.diagnose_again()
+        plan = self._plan(access)
+        if all(other.key != job.key for other in plan.jobs):
+            refused = (item for node in plan.by_node.values() for item in node.procedures)
+            reasons = (f"not applied: {item.why}" for item in refused if item.title == job.title)
+            self._operator.tell(events.JobRefused(job, next(reasons, PLAN_CHANGED)))
 
     def _open_jobs(self, tried: Collection[object]) -> list[Job]:
         return [job for job in self._last_plan.jobs if job.key not in tried]
@@ -187,6 +214,7 @@ class RepairLoop:
     def _adopt(self, plan: RepairPlan, access: NodeAccess) -> RepairPlan:
         """Makes a plan the present one, and shows what is new."""
         answers = self._answers
+        plan = plan._replace(jobs=tuple(map(self._without_own_stop, plan.jobs)))
         if not answers:
             plan = for_scripts(plan)
         elif not self._consent.select:
@@ -213,6 +241,18 @@ class RepairLoop:
             self._first_plan = plan
         self._shown += new_jobs
         return plan
+
+    def _without_own_stop(self, job: Job) -> Job:
+        """Returns a start without the question whether the stop was intended, if this run has made it."""
+        done = (result.job for result in self._results)
+        stopped = {
+            other.node
+            for other in done
+            if isinstance(other.work, Repair) and STOP_PACEMAKER in other.work.steps
+        }
+        nodes = {*job.work.nodes} if isinstance(job.work, Rollout) else {job.node}
+        is_own = ClusterEvent.JOIN in job.events and nodes <= stopped
+        return job._replace(intent=job.prediction.risk) if is_own else job
 
     def _without_advice(self, plan: RepairPlan) -> RepairPlan:
         """Returns the plan without the jobs that can wait, if this run repairs or has repaired an outage."""

@@ -61,7 +61,11 @@ def _has_foreign_bindnetaddr(report: Report) -> bool:
 
 def _shared_procedures(plan: RepairPlan) -> list[Procedure]:
     procedures = (procedure for node in plan.by_hand.values() for procedure in node.procedures)
-    return [procedure for procedure in procedures if procedure.rollouts or procedure.repair]
+    return [
+        procedure
+        for procedure in procedures
+        if procedure.rollouts or procedure.repair or any(item.needs_ssh for item in procedure.unmet)
+    ]
 
 
 def _may_concern_other_nodes(cause: Cause) -> bool:

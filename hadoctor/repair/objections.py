@@ -5,32 +5,24 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator
 
 from hadoctor.collect.probe.commands import run_checked
-from hadoctor.collect.probe.corosync import running_map
 from hadoctor.collect.probe.files.proxmox import ha_status
 from hadoctor.collect.probe.pacemaker import live_cib, reasons_not_ready
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
-from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.proxmox_ve import PAUSE_HA
 from hadoctor.phrase import listed
 from hadoctor.repair.planners.cluster_context import COROSYNC_AGENTS
 from hadoctor.repair.rollout.actions import (
-    CONF,
     COROSYNC,
     DEVICE,
     PACEMAKER,
     Action,
-    Execute,
     Expect,
-    InMaintenance,
     Install,
     Need,
-    OnStandby,
     PeerCopy,
-    Reload,
     Require,
-    SetProperty,
     Start,
     TextEdit,
     WhileStopped,
@@ -72,6 +64,20 @@ def unmet_conditions(
                 yield f"{path} is different on {listed(others)}"
 
 
+def state_objections(
+    tasks: Iterable[Task], access: NodeAccess, status: ClusterStatus
+) -> Iterator[str]:
+    """Yields what only counts before a run begins. Later, a standby may be that of the run itself."""
+    actions = (task.action for task in all_tasks(tasks))
+    starts = [action for action in actions if isinstance(action, (Start, WhileStopped))]
+    for name in sorted({name for action in starts for name in action.nodes}):
+        if isinstance(access.world(name).stat("/run/systemd/system"), Unknown):
+            yield f"{name} does not run systemd"
+    for action in starts:
+        if isinstance(action, WhileStopped):
+            yield from _transient_attribute_objections(action, access, status)
+
+
 def unmet_requirement(status: ClusterStatus, action: Require) -> Iterator[str]:
     nodes = action.nodes
     if action.need is Need.DOWN:
@@ -85,40 +91,6 @@ def unmet_requirement(status: ClusterStatus, action: Require) -> Iterator[str]:
         for other in status.nodes.keys() - set(nodes):
             for name in sorted(status.partition(other).intersection(nodes)):
                 yield f"{name} is in the cluster with {other}"
-
-
-def state_objections(
-    tasks: tuple[Task, ...], access: NodeAccess, status: ClusterStatus
-) -> Iterator[str]:
-    """Yields objections to a whole rollout from the present state. `status` must have all its nodes."""
-    actions = [task.action for task in all_tasks(tasks)]
-    edits = any(isinstance(action, (InMaintenance, OnStandby, SetProperty)) for action in actions)
-    if (
-        edits
-        and status.pacemaker() is None
-        and not any(isinstance(action, Start) for action in actions)
-    ):
-        yield PACEMAKER_SILENT
-    starts = [action for action in actions if isinstance(action, (Start, WhileStopped))]
-    for name in sorted({name for action in starts for name in action.nodes}):
-        if isinstance(access.world(name).stat("/run/systemd/system"), Unknown):
-            yield f"{name} does not run systemd"
-    if any(isinstance(action, Reload) for action in actions):
-        yield from _proxmox_objections(access, status)
-    for action in (action for action in actions if isinstance(action, WhileStopped)):
-        yield from watchdog_objections(access, status, action)
-        yield from _transient_attribute_objections(action, access, status)
-    unmanaged = [task for task in all_tasks(tasks) if isinstance(task.action, InMaintenance)]
-    in_maintenance = {task.number for task in all_tasks(unmanaged)}
-    for task in all_tasks(tasks):
-        if isinstance(task.action, (Start, WhileStopped)):
-            yield from start_objections(status, task.action)
-        if isinstance(task.action, (Start, Reload, Execute)):
-            return  # From here on, the members may be different.
-        if isinstance(task.action, WhileStopped):
-            yield from stop_objections(
-                status, task.action, maintenance=task.number in in_maintenance
-            )
 
 
 def why_not_idle(status: ClusterStatus, nodes: Collection[str] = ()) -> Iterator[str]:
@@ -172,42 +144,6 @@ def stop_objections(
                 yield f"'{resource.id}' needs corosync, but Pacemaker would not stop it on {name}"
 
 
-def start_objections(status: ClusterStatus, action: Start | WhileStopped) -> Iterator[str]:
-    """Yields an objection if the first Pacemaker to start would fence nodes that are not members."""
-    if PACEMAKER not in action.units:
-        return
-    members = set(status.running(COROSYNC)).union(action.nodes if COROSYNC in action.units else ())
-    stay = set(status.running(PACEMAKER)).difference(action.nodes)
-    missing = sorted({*status.nodes, *status.lost} - members)
-    if missing and not any(status.nodes[name].quorate for name in stay):
-        yield f"Pacemaker would fence {listed(missing)}, where corosync is not running"
-
-
-def watchdog_objections(
-    access: NodeAccess, status: ClusterStatus, action: WhileStopped
-) -> Iterator[str]:
-    if COROSYNC in action.units:
-        yield from _proxmox_objections(access, status)
-
-
-def reload_objections(access: NodeAccess, status: ClusterStatus, node: str) -> Iterator[str]:
-    """Yields objections to a reload. Each member reads its own files, and leaves if they differ."""
-    yield from _proxmox_objections(access, status)
-    members = sorted(status.partition(node))
-    if len(members) != len(status.nodes[node].members) or not members:
-        yield f"cannot check the membership of {node}"
-    settings = running_map(access.world(node))
-    if isinstance(settings, Unknown):
-        yield f"{node}: {settings.why}"
-        return
-    key = settings.keys.get("totem.keyfile", AUTHKEY)
-    paths = (CONF, key) if settings.encrypts else (CONF,)
-    for path in paths:
-        versions = {file_version(access.world(name), path) for name in members}
-        if len(versions) > 1 or None in versions:
-            yield f"{path} is not the same on {listed(members)}"
-
-
 def why_not_joined(status: ClusterStatus, nodes: Collection[str]) -> Iterator[str]:
     together = status.partition(min(nodes))
     others = together.difference(nodes)
@@ -233,7 +169,7 @@ def _needs_corosync(resource: ResourceState) -> bool:
     return is_dlm(resource) or resource.agent.lower().endswith(COROSYNC_AGENTS)
 
 
-def _proxmox_objections(access: NodeAccess, status: ClusterStatus) -> Iterator[str]:
+def proxmox_objections(access: NodeAccess, status: ClusterStatus) -> Iterator[str]:
     for name in status.nodes:
         manager = ha_status(access.world(name))
         if isinstance(manager, Unknown):

@@ -16,6 +16,7 @@ from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import Approval
 from hadoctor.repair.jobs import Job
 from hadoctor.repair.journal import Unreadable
+from hadoctor.repair.precautions import losses_after_waiting, probe_again
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.rollback import EntryInfo
 from hadoctor.repair.rollout import run
@@ -46,6 +47,8 @@ class Operations(NamedTuple):
     undo_run: Callable[[RolloutRun, Sessions, Approval, Notify], RunOutcome]
     read_local_runs: Callable[[], Sequence[RolloutRun]]
     find_cautions: Callable[[Job, NodeAccess], Iterable[Caution]]
+    probe_again: Callable[[Sessions, Notify], None]
+    losses_after_waiting: Callable[[NodeAccess], Iterable[str]]
 
 
 def _read_local_runs() -> Sequence[RolloutRun]:
@@ -68,4 +71,6 @@ REAL_OPERATIONS = Operations(
     undo_run=run.undo_run,
     read_local_runs=_read_local_runs,
     find_cautions=find_cautions,
+    probe_again=probe_again,
+    losses_after_waiting=losses_after_waiting,
 )

@@ -58,7 +58,6 @@ from hadoctor.repair.share_gate import (
     TWO_NODE,
     gives_quorum_alone,
     may_differ,
-    were_shut_down,
 )
 from hadoctor.repair.step import FILE_ARG, CuredSymptom, Disruption, Repair, Run
 from hadoctor.repair.transfer import Transfer
@@ -77,12 +76,17 @@ def absent_nodes(facts: Facts) -> tuple[str, ...]:
     return () if cluster.all_are_members else cluster.missing or cluster.peers
 
 
-def awaited_nodes(work: Transfer | Repair | Rollout, facts: Facts) -> tuple[str, ...]:
-    """Returns the nodes that this one waits for, if `work` has started its corosync. After a share it waits
-    for all of them, and after a repair for quorum."""
-    cluster = ClusterContext.derived(facts)
-    lacks_quorum = cluster.quorum is not None and not cluster.quorum.quorate
-    waits = starts_corosync(work) and (isinstance(work, Rollout) or lacks_quorum)
+def awaited_nodes(
+    work: Transfer | Repair | Rollout, facts: Facts, *, is_share: bool
+) -> tuple[str, ...]:
+    """Returns the nodes that this one waits for, if `work` has started its daemons. `is_share` says that the
+    user will go on to those nodes."""
+    cluster, stack = ClusterContext.derived(facts), facts.get(Stack)
+    if isinstance(work, Repair) and PACEMAKER in _started_units(work):
+        waits = isinstance(stack, Stack) and stack.pacemaker is None
+    else:
+        lacks_quorum = cluster.quorum is not None and not cluster.quorum.quorate
+        waits = is_share and starts_corosync(work) and (isinstance(work, Rollout) or lacks_quorum)
     return cluster.missing if waits else ()
 
 
@@ -106,7 +110,12 @@ def with_own_share(plan: Plan, node: str, facts: Facts, context: Context) -> Pla
     if cluster.proxmox or not (cluster.local and cluster.peers):
         return plan
     planner = _SharePlanner(node, facts, cluster, context)
-    shares = (*planner.conf_shares(), *planner.start_shares(plan))
+    shares = (*planner.conf_shares(),)
+    if any(starts_corosync(rollout) for share in shares for rollout in share.rollouts):
+        # The restart also starts Pacemaker.
+        others = (repair for repair in plan.repairs if PACEMAKER not in _started_units(repair))
+        plan = plan._replace(repairs=tuple(others))
+    shares += (*planner.start_shares(plan),)
     cured = {symptom.key for share in shares if share.rollouts for symptom in share.cures}
 
     def stays(item: Repair | Procedure) -> bool:
@@ -147,7 +156,8 @@ class _SharePlanner(NamedTuple):
 
     def start_shares(self, plan: Plan) -> Iterator[Procedure]:
         """Yields the planned starts as shares, in which Pacemaker waits for the other nodes. With more than
-        two nodes, a start that is a repair stays one: a majority need not wait for the rest."""
+        two nodes, a start that is a repair stays one: it need not wait for a stopped node if Pacemaker
+        already runs on the others."""
         if self._uses_sbd:
             return
         for repair in plan.repairs:
@@ -255,7 +265,7 @@ class _SharePlanner(NamedTuple):
         cures: tuple[Reported, ...],
     ) -> Iterator[Procedure]:
         """Yields the edit with the reload or restart after which corosync runs with the files."""
-        context, world = self.context, self.context.world
+        context = self.context
         drift = differences(conf, running, self.facts.get(Sockets))
         outdated = [
             item for item in context.findings if is_drift(item) or item.code == _ON_LOOPBACK
@@ -269,28 +279,25 @@ class _SharePlanner(NamedTuple):
             not all(map(may_differ, drift))
             or any(map(_binds_to_loopback, (*cures, *outdated)))
             or (rejections and not reload_reads_key(conf))
-            or (
-                gives_quorum_alone(drift)
-                and not self._is_quorate
-                and not were_shut_down(world, self.cluster.peers)
-            )
+            or (gives_quorum_alone(drift) and not self._is_quorate)
         )
+        pending = [setting for setting in drift if setting.key == TWO_NODE or not is_alone]
+        is_reloadable = bool(pending) and all(map(may_differ, drift))
         symptoms = symptoms_of((*cures, *outdated, *rejections))
         if needs_restart:
             if not any(separates(item) for item in context.related if item not in cures):
                 yield self._restart(running, edit, symptoms)
-        elif edit and not (drift or rejections):
-            yield self._share(f"correct {CONF}", symptoms, Disruption.RELOAD, *edit)
-        elif edit or rejections or any(setting.key == TWO_NODE for setting in drift):
+        elif edit and not (is_alone and (drift or rejections)):
+            # A reload would also activate the files of the other members.
+            cured = symptoms_of(cures) if drift else symptoms
+            yield self._share(f"correct {CONF}", cured, Disruption.RELOAD, *edit)
+        elif edit or rejections or is_reloadable:
             title = f"reload {'the new key' if rejections else CONF}"
             title = f"correct and reload {CONF}" if edit else title
-            # A node that gains quorum or members may start or move resources.
+            # A node that gains members may start or move resources.
             cost = Disruption.RELOAD if self._is_quorate and not rejections else Disruption.FAILOVER
-            share = self._share(title, symptoms, cost, *edit, Reload(self.node))
-            if has_new_key and not is_alone:
-                why = f"a reload may activate a key that {listed(self.cluster.peers)} does not have"
-                share = share._replace(why=why, rollouts=())
-            yield share
+            # For a member, the gate refuses this, and says how to compare the files by hand.
+            yield self._share(title, symptoms, cost, *edit, Reload(self.node))
 
     def _restart(
         self, running: RunningMap, edit: tuple[Install, ...], symptoms: tuple[CuredSymptom, ...]

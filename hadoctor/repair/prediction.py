@@ -9,7 +9,13 @@ from hadoctor.repair.health import (
     LiveLoss,
     LossKind,
 )
-from hadoctor.repair.step import Disruption
+from hadoctor.repair.refusal import Unmet
+from hadoctor.repair.step import ClusterEvent, Disruption
+
+_RESOLVE_FIRST = (
+    "Resolve that first. This shows the state of all nodes:",
+    "  hadoctor diagnose --all",
+)
 
 
 class Prediction(NamedTuple):
@@ -31,6 +37,26 @@ class Prediction(NamedTuple):
     """The primitives that are stopped, moved, demoted or reloaded at any time."""
     risk: str = ""
     """What the user must accept in so many words, although nothing is lost."""
+    unmet: tuple[Unmet, ...] = ()
+    """Those objections that are preconditions of an event."""
+    checked_events: frozenset[ClusterEvent] = frozenset()
+
+    def permits(self, events: frozenset[ClusterEvent]) -> bool:
+        return not self.objections and events <= self.checked_events
+
+    @property
+    def way_forward(self) -> tuple[str, ...]:
+        """Returns what the user can do about the objections."""
+        return self.unmet[0].way_forward if self.unmet else _RESOLVE_FIRST
+
+    @property
+    def refusals(self) -> tuple[str, ...]:
+        """Returns each objection on one line with the first way forward."""
+        ways = {item.why: item.way_forward for item in self.unmet}
+        return tuple(
+            f"{why}. {' '.join(map(str.strip, ways.get(why, _RESOLVE_FIRST)[:2]))}"
+            for why in self.objections
+        )
 
     def approval(self, disruption: Disruption) -> Approval:
         """Returns what a user accepts with this prediction, for the time of the change."""

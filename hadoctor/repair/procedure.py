@@ -10,9 +10,11 @@ from typing import NamedTuple
 from hadoctor.command import sh
 from hadoctor.engine.diff import masked_diff
 from hadoctor.repair import cib_patch
-from hadoctor.repair.rollout.actions import Rollout
+from hadoctor.repair.refusal import Unmet
+from hadoctor.repair.rollout.actions import Action, Rollout
 from hadoctor.repair.step import (
     NO_OP,
+    ClusterEvent,
     CuredSymptom,
     MakeFolder,
     NftRule,
@@ -23,6 +25,8 @@ from hadoctor.repair.step import (
     WriteFile,
     check_command,
 )
+
+PROBE_AGAIN = "$ crm_resource --refresh && crm_resource --wait    # finds what was moved by hand"
 
 
 class Urgency(Enum):
@@ -53,6 +57,10 @@ class Procedure(NamedTuple):
     """The steps to print instead, if the gate only allows the restarts with a standby of each node."""
     needs_terminal: bool = False
     """Whether only a person's answer allows its rollouts. `--yes` never does."""
+    actions: tuple[Action, ...] = ()
+    """What its commands do, for the gate, also if hadoctor must not carry them out."""
+    unmet: tuple[Unmet, ...] = ()
+    """The preconditions for which the gate has refused it."""
 
 
 def without_prompt(lines: Iterable[str]) -> list[str]:
@@ -62,6 +70,10 @@ def without_prompt(lines: Iterable[str]) -> list[str]:
 
 def repair_lines(repair: Repair) -> Iterator[str]:
     for step in repair.steps:
+        if isinstance(step, Run) and ClusterEvent.END_OF_MAINTENANCE in step.events:
+            yield PROBE_AGAIN
+        elif isinstance(step, Run) and step.awaited_members > 1:
+            yield "Wait until corosync sees all nodes. Pacemaker may fence the others."
         yield from _step_lines(step)
 
 
@@ -107,6 +119,7 @@ class Script(NamedTuple):
     """None if hadoctor must not carry it out."""
     lines_with_standby: tuple[str, ...] = ()
     """The lines for the same restarts with a standby of each node; empty if there is no such variant."""
+    actions: tuple[Action, ...] = ()
 
     def after_human_check(self) -> Script:
         """Returns the script without the `$` that marks commands as safe to paste, as a human must check a

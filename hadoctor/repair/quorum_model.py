@@ -229,14 +229,15 @@ class QuorumModel:
             members=len(partition), quorate=quorum.quorate is True
         )
 
-    def _file(self, name: str, path: str) -> object:
+    def file(self, name: str, path: str) -> object:
+        """Returns the version that a file will have; None if it cannot be read."""
         if (name, path) not in self.files:
             self.files[name, path] = file_version(self._access.world(name), path)
         return self.files[name, path]
 
     def _conf(self, name: str) -> Corosync | str:
         """Returns the file that corosync will read on a node, or why it cannot use it."""
-        text, targets = self._file(name, CONF), self._access.targets[name]
+        text, targets = self.file(name, CONF), self._access.targets[name]
         if not isinstance(text, bytes):
             return f"{CONF} cannot be read on {name}"
         why = why_rejected(text, targets.corosync)
@@ -289,7 +290,7 @@ class QuorumModel:
             if affects_either or (needs_stop and not edit.involves_host_name):
                 return False
         key = new.text("totem.keyfile") or AUTHKEY
-        if new.crypto.is_enabled and self._file(name, key) != self._file(other, key):
+        if new.crypto.is_enabled and self.file(name, key) != self.file(other, key):
             return False
         links, peer = self.before[name].links, self._status.nodes[other].nodeid
         known = [links[peer, link] for link in intact_links(old, new) if (peer, link) in links]

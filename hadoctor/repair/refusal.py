@@ -1,8 +1,20 @@
-"""Defines the error by which a change is refused. It also runs on the nodes, under Python 3.6."""
+"""Defines why and how a change is refused. It also runs on the nodes, under Python 3.6."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import NamedTuple
+
+
+class Unmet(NamedTuple):
+    """A precondition that does not hold, or that could not be read."""
+
+    why: str
+    way_forward: tuple[str, ...]
+    """Sentences, and indented commands."""
+    needs_ssh: bool = False
+    cibs_to_set_aside: tuple[str, ...] = ()
+    """The nodes without whose CIBs it would hold."""
 
 
 class RefusedError(Exception):

@@ -134,7 +134,8 @@ def _open_work(
         if procedure.urgency is Urgency.LATER
     ]
     if is_repaired:
-        later, urgent = [*(work.procedure for work in urgent), *later], []
+        later[:0] = (work.procedure for work in urgent if not work.procedure.unmet)
+        urgent = [work for work in urgent if work.procedure.unmet]
     symptoms = [symptom for procedure in later for symptom in procedure.cures]
     codes = [symptom.code for symptom in symptoms]
     symptoms += (symptom for job in outcome.postponed for symptom in job.cures)
@@ -145,7 +146,7 @@ def _open_work(
         # If there are steps for this node, the user is not sent to another node as well.
         None if has_steps and referral and referral.may_need_ssh else referral,
         steps,
-        tuple(urgent[len(steps) :]),
+        tuple(work for work in urgent if work not in steps),
         tuple(dict.fromkeys(symptom.message for symptom in symptoms)),
         tuple(dict.fromkeys(codes)) if symptoms else (),
         () if symptoms else causes,
@@ -156,6 +157,9 @@ def _steps_to_follow(
     urgent: Sequence[ManualWork], outcome: RepairOutcome, scope: Scope, referral: Referral | None
 ) -> tuple[ManualWork, ...]:
     plan = outcome.last_plan
+    # A refusal always comes with its way forward.
+    if refused := [work for work in urgent if work.procedure.unmet]:
+        return (refused[0],)
     # Open jobs come first, and so does the other node's half of a repair that this node has begun.
     if not urgent or plan.jobs or (plan.nodes_with_share and outcome.results):
         return ()

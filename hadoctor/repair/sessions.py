@@ -23,12 +23,14 @@ from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.repair.agent_result import Result, Status
 from hadoctor.repair.apply import CONFIRM_TIMEOUT
 from hadoctor.repair.journal import JournalEntry, Unreadable
+from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollback import EntryInfo
 from hadoctor.repair.rollback_timer import TIMER_MODULE
 from hadoctor.repair.rollout.record import RolloutRun, merge_records
 from hadoctor.repair.status import NodeAccess, in_parallel
 from hadoctor.repair.step import Argv, Repair, Run
+from hadoctor.repair.step_events import work_events
 from hadoctor.repair.transfer import Transfer
 from hadoctor.target import Targets
 
@@ -64,9 +66,17 @@ class NodeSession:
     def __exit__(self, *_: object) -> None:
         self.connection.close()
 
-    def begin(self, work: Repair | Transfer, within: int = CONFIRM_TIMEOUT) -> Result:
+    def begin(
+        self, work: Repair | Transfer, prediction: Prediction, within: int = CONFIRM_TIMEOUT
+    ) -> Result:
         """Runs the steps. If the result is WAITING, the node rolls them back unless `decide` confirms them.
-        Steps that may cut the connection are also rolled back after `within` seconds."""
+        Steps that may cut the connection are also rolled back after `within` seconds. `prediction` is the
+        gate's answer about this work."""
+        if not prediction.permits(frozenset() if isinstance(work, Transfer) else work_events(work)):
+            return Result(
+                Status.UNCHANGED,
+                next(iter(prediction.refusals), "it has not passed the safety check"),
+            )
         if isinstance(work, Transfer):
             return self._result("install", work.order, work.new, limit=STEP_LIMIT)
         # Each command may run once, and its undo twice.

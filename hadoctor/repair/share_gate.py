@@ -1,8 +1,8 @@
 """The gate for a share: the part of a change that one node carries out without access to the others.
 
-It judges the state in which only this node has changed. A member only takes settings that may differ
-between the nodes, and only a node that is alone restarts. Pacemaker starts when all nodes are members, so
-that it neither fences a node that it cannot see, nor starts that node's services a second time."""
+It judges the state in which only this node has changed. A member only stores settings that may differ
+between the nodes, and only a node that is alone reloads or restarts. Pacemaker starts when all nodes are
+members, so that it neither fences a node that it cannot see, nor starts that node's services again."""
 
 from __future__ import annotations
 
@@ -10,8 +10,6 @@ from collections.abc import Iterable, Iterator
 
 from hadoctor.collect.probe.corosync import running_map
 from hadoctor.collect.probe.network.udp import sockets
-from hadoctor.collect.probe.pacemaker import live_cib
-from hadoctor.collect.probe.world import World
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
@@ -23,6 +21,7 @@ from hadoctor.repair.health import LiveLoss, LossKind, describe_losses
 from hadoctor.repair.planners.conf_change import parse_conf
 from hadoctor.repair.planners.corosync_conf import HARMLESS_OPTIONS
 from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.quorum_model import QuorumModel
 from hadoctor.repair.rollout.actions import (
     CONF,
     COROSYNC,
@@ -39,7 +38,6 @@ from hadoctor.repair.rollout.file_source import file_version
 from hadoctor.repair.rollout.tasks import Task, all_tasks
 from hadoctor.repair.status import SBD, ClusterStatus, NodeAccess
 from hadoctor.repair.strays import own_partition
-from hadoctor.scheduler import cib_xml
 
 TWO_NODE = "quorum.two_node"
 
@@ -66,12 +64,6 @@ def gives_quorum_alone(drift: Iterable[Difference]) -> bool:
     return any(setting.key == TWO_NODE and setting.written == "1" for setting in drift)
 
 
-def were_shut_down(world: World, peers: Iterable[str]) -> bool:
-    """Returns whether Pacemaker on this node knows that the other nodes run nothing."""
-    cib = live_cib(world)
-    return isinstance(cib, bytes) and cib_xml.shut_down_nodes(cib).issuperset(peers)
-
-
 class ShareGate(Gate):
     """Judges the share of `node`. `peers` are the other nodes, which cannot be asked."""
 
@@ -94,16 +86,18 @@ class ShareGate(Gate):
             return Prediction(objections=(f"cannot check the membership of {self._node}",))
         text = self._final_conf(actions, undoing)
         if starts := [action for action in actions if isinstance(action, (Start, WhileStopped))]:
-            return self._predict_start(starts[0], text)
+            checklist, model = self._checklist(), QuorumModel(self._access, self.status)
+            for action in actions:
+                checklist.action(action, model)
+            return checklist.added_to(self._predict_start(starts[0], text))
         prediction = super().tasks(tasks, undoing)
         if any(isinstance(action, Reload) for action in actions):
-            own = self._predict_reload(text)
+            own = Prediction(objections=tuple(self._split_objections(self._drift(text))))
         else:
             own = self._predict_install(text, is_undo=bool(undoing))
         return prediction._replace(
             lines=(*own.lines, *prediction.lines),
             objections=(*own.objections, *prediction.objections),
-            risk=own.risk,
         )
 
     @property
@@ -143,20 +137,6 @@ class ShareGate(Gate):
         objections = self._split_objections(drift) if self._is_member and not is_undo else ()
         line = f"corosync does not use this file until it {'re' if is_running else ''}starts"
         return Prediction((line,), objections=tuple(objections))
-
-    def _predict_reload(self, text: bytes) -> Prediction:
-        world, others = self._access.world(self._node), listed(self._peers)
-        drift = self._drift(text)
-        objections = list(self._split_objections(drift))
-        if self._is_member:
-            line = f"corosync on {others} reloads its own file too, which cannot be checked here"
-            return Prediction((line,), objections=tuple(objections))
-        if self.status.nodes[self._node].quorate or not gives_quorum_alone(drift or ()):
-            return Prediction(objections=tuple(objections))
-        if not were_shut_down(world, self._peers):
-            objections.append(f"{self._node} could get quorum while {others} may run services")
-        risk = f"{others} was shut down, and {self._node} may start the services without it"
-        return Prediction((risk,), objections=tuple(objections), risk=risk)
 
     def _predict_start(self, action: Start | WhileStopped, text: bytes) -> Prediction:
         name, others = self._node, listed(self._peers)

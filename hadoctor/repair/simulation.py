@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import cached_property
 from itertools import pairwise
 
 from hadoctor.collect.inputs.node_subjects import pacemaker_of
 from hadoctor.collect.inputs.snapshot import NodeText
-from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.replication import score_attribute, why_not_rejoining
 from hadoctor.phrase import listed
+from hadoctor.repair.cib_aside import STOP_PACEMAKER
 from hadoctor.repair.connections import attribute_losses, connection_losses
 from hadoctor.repair.dependent_units import managed_dependents, managed_units
 from hadoctor.repair.handover import handover_objections
@@ -36,6 +36,7 @@ from hadoctor.repair.restored_attributes import failing_probes, restored_attribu
 from hadoctor.repair.rollout.actions import (
     COROSYNC,
     PACEMAKER,
+    Action,
     Execute,
     InMaintenance,
     Install,
@@ -77,16 +78,19 @@ def starts_pacemaker(command: Argv) -> bool:
 
 class Simulation:
     """Simulates tasks with the scheduler. Its methods raise SchedulerError or SyntaxError if the scheduler
-    cannot answer. `undoing` is the ID of the run that the tasks undo."""
+    cannot answer. `undoing` is the ID of the run that the tasks undo. `check` gets each action with the
+    members after it, and whether maintenance mode is on."""
 
     def __init__(
         self,
         access: NodeAccess,
         polled: ClusterStatus,
         scheduler: Scheduler,
-        undoing: str = "",
-        diagnosis: Diagnosis | None = None,
+        undoing: str,
+        diagnosis: Diagnosis | None,
+        check: Callable[[Action, QuorumModel, bool], None],
     ) -> None:
+        self._check = check
         self._access, self._status, self._scheduler = access, polled, scheduler
         self._undoing, self._diagnosis = undoing, diagnosis
         self.is_recovery = bool(undoing)
@@ -164,9 +168,13 @@ class Simulation:
                 earlier, self._resources_stay = self._resources_stay, True
                 self.tasks(inner)
                 self._resources_stay = earlier
+            done = action
+            if self._undoing and isinstance(action, Execute):
+                done = action._replace(do=action.undo or action.do)
+            self._check(done, self.membership, self._resources_stay)
 
     def command(self, node: str, words: Argv) -> None:
-        """Simulates one command. Those that are not named here change nothing in a running cluster."""
+        """Simulates one command. Those that are not named here have no effect that can be simulated."""
         options = dict(pairwise(words))
         sets_attribute = options.get("--lifetime") == "reboot" and "--update" in options
         if words[:2] == ("corosync-quorumtool", "-e"):
@@ -176,6 +184,13 @@ class Simulation:
         elif starts_pacemaker(words) and node not in self._status.running(PACEMAKER):
             self._refuse_fencing(self._join({node: self._strays(node, restarts=True)}))
             self._show_restarts(services_before_start(self._status, self._access, node))
+        elif words == STOP_PACEMAKER.do:
+            self._stop_outside(node)
+            self._side_effects.append(
+                LiveLoss(LossKind.MEMBER, node, f"Pacemaker is stopped on {node}")
+            )
+            if self._status.running(PACEMAKER) == (node,):
+                self._side_effects.append(self._side_effects[-1]._replace(subject=""))
         elif words[:2] == ("cibadmin", "--patch") and (state := self._state(managed=False)):
             cib = cib_xml.patched(state.cib, words[-1])
             model = pacemaker_of(NodeText("cib.xml", cib), self._access.targets[node])
@@ -414,16 +429,20 @@ class Simulation:
             self._latest = state._replace(cib=self._after_restart(state, action.nodes))
             self._end_standby(action.nodes)
 
+    def _stop_outside(self, node: str) -> None:
+        own = own_partition(self._status.nodes[node])
+        if not own.maintenance:
+            self._stopped_outside.update(map(without_instance_number, own.running))
+            for id_ in own.running:
+                text = f"{id_} stops on {node}, which is outside the cluster"
+                self._show("", [LiveLoss(LossKind.INTERRUPTION, id_, text)])
+
     def _stop_pacemaker(self, action: WhileStopped) -> None:
         """Records what ends with the daemons, because it has not left their nodes."""
         names = self._unames(action.nodes)
         for node in action.nodes:
-            own = own_partition(self._status.nodes[node])
-            if not self._unames([node]) and not own.maintenance:
-                self._stopped_outside.update(map(without_instance_number, own.running))
-                for id_ in own.running:
-                    text = f"{id_} stops on {node}, which is outside the cluster"
-                    self._show("", [LiveLoss(LossKind.INTERRUPTION, id_, text)])
+            if not self._unames([node]):
+                self._stop_outside(node)
         state = self._state() if names else None
         if state is None:
             return
@@ -473,13 +492,6 @@ class Simulation:
                 for id_ in failing_probes(state, names)
             )
         cib = cib_xml.without_attributes(state.cib, names, lambda name: name not in kept)
-        for node in set(self._status.running(PACEMAKER)).intersection(nodes) - self._main_partition:
-            other = live_cib(self._access.world(node))
-            newer = isinstance(other, bytes) and cib_xml.version(other) > cib_xml.version(cib)
-            if newer and state.pacemaker.primitives:
-                self._objections.append(
-                    f"the CIB on {node} has a higher version, and would replace that of the cluster"
-                )
         return cib_xml.without_tickets(cib) if names == self._unames(self._main_partition) else cib
 
     def _restored(self, state: ResourceHealth) -> set[str]:

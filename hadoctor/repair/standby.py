@@ -3,7 +3,13 @@ transient attribute `standby`, which disappears when the node restarts."""
 
 from __future__ import annotations
 
-from hadoctor.repair.step import Argv, Disruption, Repair, Run
+from hadoctor.repair.step import (
+    EDITS_CIB,
+    Argv,
+    Disruption,
+    Repair,
+    Run,
+)
 from hadoctor.scheduler.cib_xml import STANDBY
 
 STANDBY_TIMEOUT = 20.0
@@ -25,6 +31,7 @@ def online_command(node: str) -> Argv:
 def standby_repair(node: str) -> Repair:
     step = Run(
         standby_command(node),
+        EDITS_CIB,
         online_command(node),
         _standby_attribute(node, "--query"),
         limit=STANDBY_TIMEOUT,

@@ -3,7 +3,7 @@ nodes, under Python 3.6."""
 
 from __future__ import annotations
 
-from enum import IntEnum
+from enum import Enum, IntEnum
 from typing import NamedTuple
 
 from hadoctor.command import Command, sh
@@ -30,6 +30,26 @@ class Disruption(IntEnum):
     @property
     def word(self) -> str:
         return self.name.lower().replace("_", " ")
+
+
+class ClusterEvent(str, Enum):
+    """What a step can set off. Each has its function in `preconditions.py`."""
+
+    RELOAD = "reload"
+    JOIN = "join"
+    QUORUM_GAIN = "gain of quorum"
+    END_OF_MAINTENANCE = "end of maintenance"
+    STOP = "stop"
+    CIB_CHANGE = "change of the CIB"
+    TIME_SOURCE = "return of a time source"
+
+
+Events = tuple[ClusterEvent, ...]
+NO_EVENT: Events = ()
+JOINS: Events = (ClusterEvent.JOIN, ClusterEvent.QUORUM_GAIN)
+RELOADS: Events = (ClusterEvent.RELOAD, *JOINS)
+EDITS_CIB: Events = (ClusterEvent.CIB_CHANGE,)
+FINDS_TIME: Events = (ClusterEvent.TIME_SOURCE,)
 
 
 class Access(NamedTuple):
@@ -75,6 +95,8 @@ class Run(NamedTuple):
     while `do` is in effect. Without it, the undo command always runs, and its failure is ignored."""
 
     do: Argv
+    events: Events
+    """What `do` can set off. There is no default, as the gate only checks what is declared here."""
     undo: Argv = ()
     done_query: Argv = ()
     written_files: tuple[str, ...] = ()
@@ -87,6 +109,9 @@ class Run(NamedTuple):
     undo_is_harmless: bool = False
     """Whether the undo command also succeeds if `do` is not in effect. Then it always runs and must
     succeed, and `done_query` only runs before `do`, to see whether that is already in effect."""
+    awaited_members: int = 0
+    """For the start of Pacemaker, the number of nodes. If it could fence one that does not appear soon, the
+    node leaves the start to its fallback service."""
 
 
 class NftRule(NamedTuple):
@@ -98,6 +123,7 @@ class NftRule(NamedTuple):
     words: Argv
     """The rule without its comment."""
     comment: str
+    events: Events
 
     @property
     def command(self) -> Argv:

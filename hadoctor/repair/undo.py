@@ -21,6 +21,8 @@ from hadoctor.repair.records import FileRecord
 from hadoctor.repair.refusal import RefusedError, refuse_any
 from hadoctor.repair.rollout.record import RolloutRun, RunState
 from hadoctor.repair.sessions import Sessions
+from hadoctor.repair.step import ClusterEvent
+from hadoctor.repair.step_events import work_events
 from hadoctor.repair.undo_items import UndoItem, undo_items
 from hadoctor.repair.verification import unit_losses
 
@@ -190,7 +192,7 @@ class UndoRun:
             return UndoOutcome(item, UndoState.DECLINED)
         if self._ask:
             # The cluster may have changed while the user was answering, so the prediction is repeated.
-            refuse_any(predict().objections)
+            refuse_any(predict().refusals)
         baseline = self._operations.baseline(access, self._operator.tell_step)
         with self._operator.progress("undoing"):
             result = self._sessions[node].undo(item.identity)
@@ -216,6 +218,8 @@ class UndoRun:
         if self._stop_consent and stops_cluster(run.rollout):
             refuse_any(filter(None, [self._stop_consent.refusal(operator, yes=not self._ask)]))
         baseline = self._operations.baseline(sessions.access, operator.tell_step)
+        if ClusterEvent.JOIN in work_events(run.rollout):
+            baseline.save_cibs(sessions)
         outcome = self._operations.undo_run(
             run, sessions, prediction.approval(disruption), operator.tell_step
         )
@@ -230,7 +234,7 @@ class UndoRun:
     def _confirm(self, description: str, prediction: Prediction) -> bool:
         """Shows the prediction, asks the user if necessary, and returns whether to go on. Raises
         RefusedError if the prediction has objections."""
-        refuse_any(prediction.objections)
+        refuse_any(prediction.refusals)
         self._operator.tell_prediction(prediction)
         return not self._ask or self._operator.confirm_undo(description)
 

@@ -24,8 +24,10 @@ from hadoctor.repair.health import (
     read_health,
 )
 from hadoctor.repair.planners.context import symptoms_of
+from hadoctor.repair.precautions import SavedCib, save_cibs
 from hadoctor.repair.recorded_actions import ActionRecord
 from hadoctor.repair.rollout.actions import COROSYNC, PACEMAKER
+from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.status import ClusterStatus, NodeAccess, in_parallel, poll
 from hadoctor.repair.step import CuredSymptom
 from hadoctor.repair.waiting import Notify, wait
@@ -42,7 +44,8 @@ class Baseline:
 
     def __init__(self, access: NodeAccess, notify: Notify) -> None:
         self._access, self._notify = access, notify
-        polled = poll(access, access.routes)
+        polled = self._status = poll(access, access.routes)
+        self._saved: SavedCib | None = None
         self._health = read_health(access, polled)
         resources = self._health.resources
         self._record = ActionRecord(
@@ -58,6 +61,10 @@ class Baseline:
         if isinstance(resources, ResourceHealth):
             local = LocalCluster(resources.pacemaker, resources.cluster, polled.uname(self._client))
             self._requests = ask_services(access.world(self._client), local)
+
+    def save_cibs(self, sessions: Sessions) -> None:
+        """Prepares for a join. From now on, a resource that vanishes is a loss. Raises RefusedError."""
+        self._saved = save_cibs(sessions, self._status)
 
     def losses(self, accepted: Approval) -> list[LiveLoss]:
         """Waits for the cluster to recover, and returns the losses that the user has not accepted: what is
@@ -97,6 +104,8 @@ class Baseline:
         if isinstance(health.resources, ResourceHealth):
             further += self._record.losses(polled, health.resources)
             further += self._request_losses(polled, health.resources)
+        if self._saved:
+            further += self._saved.losses(self._access, polled)
         return new_losses + [loss for loss in further if not accepted.covers(loss)]
 
     def _request_losses(self, polled: ClusterStatus, state: ResourceHealth) -> Iterator[LiveLoss]:

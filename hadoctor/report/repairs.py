@@ -13,6 +13,7 @@ from hadoctor.repair.reversibility import planned_reversibility
 from hadoctor.repair.step import (
     NO_OP,
     Argv,
+    ClusterEvent,
     CuredSymptom,
     Disruption,
     MakeFolder,
@@ -142,9 +143,12 @@ def colored_step(step: Step) -> Lines:
     from hadoctor.repair.cib_patch import patch_diff
 
     changes = patch_diff(step) if isinstance(step, Run) else []
-    return colored_lines(
-        ["change the CIB:", *map(_mask_secrets, changes)] if changes else step_lines(step)
-    )
+    lines = ["change the CIB:", *map(_mask_secrets, changes)] if changes else step_lines(step)
+    if isinstance(step, Run) and ClusterEvent.END_OF_MAINTENANCE in step.events:
+        lines.insert(0, "probe the unmanaged resources again (crm_resource --refresh)")
+    elif isinstance(step, Run) and step.awaited_members > 1:
+        lines[0] += "    # as soon as it would fence no node"
+    return colored_lines(lines)
 
 
 def colored_lines(texts: Iterable[str]) -> Lines:

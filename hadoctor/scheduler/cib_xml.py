@@ -85,12 +85,6 @@ def expected_members(cib: bytes) -> frozenset[str]:
     )
 
 
-def shut_down_nodes(cib: bytes) -> frozenset[str]:
-    """Returns the nodes that have shut down cleanly or been fenced, unlike those that were never seen."""
-    states = node_states(ET.fromstring(cib))
-    return frozenset(state.get("uname", "") for state in states if state.get("expected") == "down")
-
-
 def with_attribute(cib: bytes, node: str, name: str, value: str) -> bytes:
     """Returns the CIB with a transient attribute of a node set."""
     root = ET.fromstring(cib)

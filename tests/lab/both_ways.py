@@ -20,8 +20,10 @@ from hadoctor.collect.snapshots import local_snapshots
 from hadoctor.diagnosis.run import diagnose
 from hadoctor.facts.node.gaps import Gaps, timed_out
 from hadoctor.repair.node_plan import plan_node
+from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.reversibility import planned_reversibility
 from hadoctor.repair.sessions import NodeSession
+from hadoctor.repair.step_events import work_events
 
 from .codes import group
 
@@ -82,7 +84,8 @@ def main(code: str, python: str) -> None:
     if wanted and found["direct"] == found["remote"]:
         with NodeSession(SshRoute()) as session:
             for one in wanted:
-                begun, ended = session.begin(one), session.decide("a test")
+                permission = Prediction(checked_events=work_events(one))
+                begun, ended = session.begin(one, permission), session.decide("a test")
                 expected = "undone" if planned_reversibility(one).is_possible else "stuck"
                 found["results"].append(
                     [begun.status.value, ended.status.value, expected, begun.why, ended.why]

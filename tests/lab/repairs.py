@@ -75,16 +75,6 @@ FILES = (
         "SYS001",
         hidden=True,
     ),
-    typical(
-        Mend(
-            "token-differs",
-            f"cp -a {CONF} /tmp/kept; sed -i 's/token: 1000/token: 1500/' {CONF}",
-            f"cp -a /tmp/kept {CONF}; corosync-cfgtool -R",
-            "RUN003",
-            "reload",
-            ("cmap",),  # a reload cannot be undone
-        )
-    ),
     Mend("key-of-a-user", f"chown nobody {KEY}", f"chown root {KEY}", "SEC003"),
     Mend(
         "folders-missing",

@@ -88,7 +88,9 @@ def test_members_get_two_node_one_by_one_and_undo_takes_it_back(pair: Cluster) -
     assert run(pair["n1"], "undo").code == 0
     assert pair["n1"].run("cat", CONF).out == faulty
     for node in reversed(pair.nodes):
-        fix(node)
+        assert RELOAD in fix(node).text
+    assert "2Node" not in pair["n1"].run("corosync-quorumtool", "-s").out
+    pair["n1"].sh(RELOAD, check=True)
     assert_both_have_two_node(pair)
     assert pids(pair) == daemons
 

@@ -20,11 +20,13 @@ pytestmark = pytest.mark.lab
 BEGIN = f"""
 import sys
 from hadoctor.collect.remote.route import SshRoute
+from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.sessions import NodeSession
 from hadoctor.repair.step import Access, Repair, SetAccess
 step = SetAccess({KEY!r}, Access(0o644), Access(0o400))
 with NodeSession(SshRoute("n2")) as node:
-    print(node.begin(Repair("close the key", (), (step,), may_disconnect=True)).status.value, flush=True)
+    repair = Repair("close the key", (), (step,), may_disconnect=True)
+    print(node.begin(repair, Prediction()).status.value, flush=True)
     if sys.stdin.readline():
         print(node.decide("").status.value)
 """

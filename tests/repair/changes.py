@@ -19,7 +19,7 @@ from hadoctor.repair.rollout.actions import (
     WhileStopped,
 )
 from hadoctor.repair.rollout.tasks import tasks_of
-from hadoctor.repair.step import CuredSymptom, Disruption, Repair, Run
+from hadoctor.repair.step import EDITS_CIB, JOINS, NO_EVENT, CuredSymptom, Disruption, Repair, Run
 from tests.repair.fake_cluster import conf, names
 
 STACK = (COROSYNC, PACEMAKER)
@@ -72,7 +72,15 @@ def execute(nodes: str, do: str, undo: str = "") -> Execute:
 
 
 def repair(*commands, cures: str = "PCM001") -> Repair:
-    return Repair("a repair", (CuredSymptom(cures, ""),), tuple(map(Run, commands)))
+    """Returns a repair whose steps declare what their planners would."""
+    opening = [Run(("ufw", "allow", "5405"), JOINS)] if cures in ("FW001", "FW003", "FW004") else []
+    return Repair("a repair", (CuredSymptom(cures, ""),), (*map(_step, commands), *opening))
+
+
+def _step(command: tuple[str, ...]) -> Run:
+    if command[:2] == ("systemctl", "start"):
+        return Run(command, JOINS, awaited_members=3 * (PACEMAKER in command))
+    return Run(command, EDITS_CIB if command[:2] == ("cibadmin", "--patch") else NO_EVENT)
 
 
 def patch(*changes: str) -> tuple[str, ...]:

@@ -94,6 +94,9 @@ class Node(DirectWorld):
     flags: str = ""
     """What crm_mon says about it: unclean, pending, shutdown or maintenance."""
     epoch: int = 1
+    unreadable: tuple[str, ...] = ()
+    written: dict[str, float] = field(default_factory=dict)
+    """When these files were written."""
     root = True
 
     def runs(self, daemon: str) -> bool:
@@ -108,17 +111,28 @@ class Node(DirectWorld):
         return 1000.0
 
     def read(self, path: str, size: int = 0) -> bytes | Unknown:
+        if path in self.unreadable:
+            return Unknown(f"{path}: permission denied", Missing.NO_PERMISSION)
         data = self.files.get(path)
         return Unknown(f"{path} does not exist", Missing.NO_FILE) if data is None else data
 
     tail = read
 
-    def names(self, folder: str) -> Unknown:
-        return Unknown(f"{folder} does not exist", Missing.NO_FILE)
+    def content(self, path: str) -> Iterator[bytes]:
+        yield self.files[path]
+
+    def names(self, folder: str) -> tuple[str, ...] | Unknown:
+        if folder in self.unreadable:
+            return Unknown(f"{folder}: permission denied", Missing.NO_PERMISSION)
+        parts = (path.rpartition("/") for path, data in self.files.items() if data is not None)
+        return tuple(name for parent, _, name in parts if parent == folder) or Unknown(
+            f"{folder} does not exist", Missing.NO_FILE
+        )
 
     def stat(self, path: str) -> FileStat | Unknown:
         data = self.read(path)
-        return data if isinstance(data, Unknown) else FileStat("file", 0o644, "root", "root", 1, 0)
+        state = FileStat("file", 0o644, "root", "root", 1, self.written.get(path, 0))
+        return data if isinstance(data, Unknown) else state
 
     def measure(self, kind: type) -> Unknown:
         return Unknown("not measured")

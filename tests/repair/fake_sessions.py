@@ -11,7 +11,7 @@ from hadoctor.repair.sessions import CALL_LIMIT, Sessions
 from tests.repair.fake_cluster import OTHER_KEY, Cluster, Node
 
 _READ_ONLY = ("records", "save", "stage", "holds", "check", "untouched", "text")
-_PREPARING = ("arm", "disarm", "make_key", "fetch_key", "systemctl reset-failed")
+_PREPARING = ("arm", "disarm", "make_key", "fetch_key", "systemctl reset-failed", "save_cib")
 
 
 class FakeSessions(Sessions):
@@ -100,6 +100,8 @@ class FakeSessions(Sessions):
                 files[staged_path(identity, number)] = OTHER_KEY
             case "fetch_key", identity, number, (origin, path, _), _:
                 files[staged_path(identity, number)] = self._nodes[origin].files[path]
+            case ["save_cib"]:
+                return "/saved.xml"
             case "text", path:
                 return files[path]
             case "holds", path, versions if files[path] not in versions:

@@ -18,7 +18,14 @@ from hadoctor.repair.journal import EntryState, Journal
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollback import recover, undo, undo_or_stuck
 from hadoctor.repair.rollback_timer import TIMER_MODULE
-from hadoctor.repair.step import Access, Repair, Run, SetAccess, WriteFile
+from hadoctor.repair.step import (
+    NO_EVENT,
+    Access,
+    Repair,
+    Run,
+    SetAccess,
+    WriteFile,
+)
 from tests.generated import rounds
 
 from .conftest import CONF, GROUP, USER
@@ -61,7 +68,7 @@ def test_a_step_that_fails_takes_the_others_back(journal: Journal, files: Path) 
     before = seen(files)
     steps = (
         WriteFile(str(files / "conf"), CONF, b"new\n"),
-        Run(("nft", "no", "such", "words")),
+        Run(("nft", "no", "such", "words"), NO_EVENT),
     )
     done = apply(journal, Repair("x", (), steps), fine)
     assert done.entry is not None

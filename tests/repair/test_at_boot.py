@@ -12,7 +12,7 @@ from hadoctor.facts.node.routing import Routes
 from hadoctor.model.boot_mounts import FSTAB, mount_of_unit, read_fstab
 from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.planners.systemd import RELOAD, and_reload, disable
-from hadoctor.repair.step import Disruption, MakeFolder, WriteFile
+from hadoctor.repair.step import NO_EVENT, Disruption, MakeFolder, WriteFile
 from tests.collect.probe.test_clock import SYSTEMD
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 
@@ -41,7 +41,7 @@ def test_noauto() -> None:
     after = raw.replace(b"xfs defaults", b"xfs defaults,noauto").replace(b" ro\n", b" ro,noauto\n")
     repair = only(mounts(world({FSTAB: raw}, stats=SYSTEMD)))
     assert (repair.title, repair.disruption) == (OF_BOTH, Disruption.RELOAD)
-    assert repair.steps == and_reload(RELOAD, WriteFile(FSTAB, raw, after))
+    assert repair.steps == and_reload(RELOAD, WriteFile(FSTAB, raw, after), events=NO_EVENT)
     assert len(repair.cures) == 2
     # Without systemd there is nothing to notify.
     assert only(mounts(world({FSTAB: raw}))).steps == (WriteFile(FSTAB, raw, after),)

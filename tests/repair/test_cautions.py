@@ -10,7 +10,11 @@ from hadoctor.repair import cautions
 from hadoctor.repair.cautions import ManagedFile, StoppedUnits, find_cautions, managing_tool
 from hadoctor.repair.rollout.actions import CONF, Install, NewKey, TextEdit
 from hadoctor.repair.status import NodeAccess
-from hadoctor.repair.step import Run, WriteFile
+from hadoctor.repair.step import (
+    NO_EVENT,
+    Run,
+    WriteFile,
+)
 from tests.repair.decisions.fakes import NODES, repair, rollout, transfer
 
 
@@ -48,8 +52,8 @@ def with_action(action):
     ("job", "files"),
     [
         (with_steps(WriteFile("/f", b"a", b"b")), [("n1", "/f")]),
-        (with_steps(Run(("save",), written_files=("/f",))), [("n1", "/f")]),
-        (with_steps(Run(("start",))), []),
+        (with_steps(Run(("save",), NO_EVENT, written_files=("/f",))), [("n1", "/f")]),
+        (with_steps(Run(("start",), NO_EVENT)), []),
         (transfer(), [("n2", CONF)]),
         (with_action(Install(NODES, CONF, TextEdit(b"a", b"b"))), [("n1", CONF), ("n2", CONF)]),
         (with_action(Install(NODES, CONF, TextEdit(b"a", b"a"))), []),

@@ -11,7 +11,13 @@ from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.services import Service
 from hadoctor.facts.node.time_sync import Clock, ClockStep, Synchronization, TimeDaemon
 from hadoctor.repair.planners.systemd import disable, enable, start, stop
-from hadoctor.repair.step import Disruption, Run, WriteFile
+from hadoctor.repair.step import (
+    FINDS_TIME,
+    NO_EVENT,
+    Disruption,
+    Run,
+    WriteFile,
+)
 from tests.collect.probe.frozen import Frozen
 from tests.collect.probe.test_clock import SYSTEMD
 from tests.collect.probe.worlds import world
@@ -48,7 +54,7 @@ def test_the_enabled_one_is_started() -> None:
     )
     for stack, cost in ((RUNS, Disruption.RESTART), (Stack(), Disruption.NONE)):
         repair = only(planned(NOTHING, Clock(daemons), stack))
-        assert repair.steps == (start("systemd-timesyncd"),)
+        assert repair.steps == (start("systemd-timesyncd", FINDS_TIME),)
         assert repair.disruption is cost
 
 
@@ -65,8 +71,8 @@ def test_one_that_was_given_up() -> None:
     repair = only(planned(units("chrony", chrony="failed start-limit-hit"), clock, Stack()))
     assert repair.steps == (
         enable("chrony"),
-        Run(("systemctl", "reset-failed", "chrony")),
-        start("chrony"),
+        Run(("systemctl", "reset-failed", "chrony"), NO_EVENT),
+        start("chrony", FINDS_TIME),
     )
 
 
@@ -114,7 +120,7 @@ def test_the_line_that_chronyd_rejects_is_commented_out() -> None:
     refusing = TimeDaemon("chrony", "chrony", False, True, failed=True, config_error=why)
     repair = only(planned(world({path: "pool a\nnonsense\n"}), Clock((refusing,)), Stack()))
     edit = WriteFile(path, b"pool a\nnonsense\n", b"pool a\n# hadoctor: nonsense\n")
-    assert (repair.steps, repair.needs_terminal) == ((edit, start("chrony")), True)
+    assert (repair.steps, repair.needs_terminal) == ((edit, start("chrony", FINDS_TIME)), True)
 
 
 @pytest.mark.parametrize(
@@ -183,7 +189,7 @@ def test_no_jumps() -> None:
     assert repair.disruption is Disruption.RELOAD
     assert repair.steps == (
         WriteFile("/etc/chrony/chrony.conf", TEXT.encode(), TEXT.replace("-1", "3").encode()),
-        Run(("chronyc", "makestep", "0.5", "0"), ("chronyc", "makestep", "0.5", "-1")),
+        Run(("chronyc", "makestep", "0.5", "0"), NO_EVENT, ("chronyc", "makestep", "0.5", "-1")),
     )
 
 

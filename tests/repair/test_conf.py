@@ -11,8 +11,12 @@ from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.rollout.actions import Expect, NewKey
-from hadoctor.repair.step import Disruption, Repair, Run
+from hadoctor.repair.rollout.actions import Expect, NewKey, Reload
+from hadoctor.repair.step import (
+    Disruption,
+    Repair,
+    Run,
+)
 from tests.collect.probe.worlds import ADDRESSES, world
 from tests.collect.probe.worlds import CONF as CONF_TEXT
 
@@ -232,9 +236,11 @@ def test_what_cannot_be_mended_comes_from_another_node() -> None:
 @pytest.mark.real
 def test_timers_are_read_again() -> None:
     made = planned(conf=lambda text: text.replace("5000", "6000"), commands=SOUND)
-    (repair,) = repairs(made)
-    assert repair.steps == (Run(("corosync-cfgtool", "-R"), limit=20.0),)
-    assert repair.disruption is Disruption.RELOAD
+    assert repairs(made) == []
+    (procedure,) = procedures(made)
+    (rollout,) = procedure.rollouts
+    assert (rollout.actions[-1], rollout.disruption) == (Reload("n1"), Disruption.RELOAD)
+    assert any("sha256sum -c; done; corosync-cfgtool -R" in line for line in procedure.lines)
 
 
 @pytest.mark.real
@@ -249,7 +255,7 @@ def test_a_mistake_is_not_brought_into_force() -> None:
 def test_not_where_the_daemon_refuses_the_file() -> None:
     refuses = {TEST: (8, "", "error")}
     made = planned(conf=lambda text: text.replace("5000", "6000"), commands=refuses)
-    assert repairs(made) == []
+    assert repairs(made) == procedures(made) == []
 
 
 @pytest.mark.real

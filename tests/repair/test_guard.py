@@ -11,7 +11,14 @@ from hadoctor.repair import node_plan as module
 from hadoctor.repair.node_plan import KEYS, Plan, all_planners, plan_node
 from hadoctor.repair.planners.context import Context, Planner, Repairs
 from hadoctor.repair.rollout.actions import CONF
-from hadoctor.repair.step import Access, Run, SetAccess, Step, WriteFile
+from hadoctor.repair.step import (
+    NO_EVENT,
+    Access,
+    Run,
+    SetAccess,
+    Step,
+    WriteFile,
+)
 from hadoctor.source import Source
 from hadoctor.target import Targets
 from tests.collect.probe.worlds import world
@@ -20,7 +27,7 @@ MAKERS = tuple(all_planners())
 OWN = "/etc/default/corosync"
 WRITES: tuple[Step, ...] = (
     *(WriteFile(path, b"old\n", b"new\n") for path in (CONF, "/etc/corosync/../corosync/authkey")),
-    *(Run(("systemctl", "start", "x"), written_files=(path,)) for path in (CONF, *KEYS)),
+    *(Run(("systemctl", "start", "x"), NO_EVENT, written_files=(path,)) for path in (CONF, *KEYS)),
     WriteFile("/etc/pve/corosync.conf", b"old\n", b"new\n"),
 )
 OWN_MATTERS: tuple[Step, ...] = (

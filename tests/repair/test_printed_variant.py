@@ -7,6 +7,7 @@ from hadoctor.repair.planners.script import script
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.rollout.actions import InMaintenance
 from tests.repair.changes import maintenance, restart
+from tests.repair.fake_cluster import Cluster
 from tests.repair.tables import table
 from tests.repair.test_rollouts import SITE
 
@@ -23,7 +24,7 @@ def test_the_printed_steps_follow_the_gate(objections, promise, other):
         in_maintenance = isinstance(rollout.actions[-1], InMaintenance)
         return Prediction(objections=objections if in_maintenance else ())
 
-    plan = repair_plan((), (), {"n2": Plan((), (procedure,))}, {}, None, predict)
+    plan = repair_plan((), (), {"n2": Plan((), (procedure,))}, {}, Cluster().gate, predict)
     text = "\n".join(plan.by_node["n2"].procedures[0].lines)
     assert promise in text
     assert other not in text

@@ -11,7 +11,13 @@ from hadoctor.facts.node.sbd import SbdDisk, SbdDisks, SbdSlot
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.watchdog import Softdog, Watchdog, Watchdogs
 from hadoctor.repair.planners.systemd import RELOAD, and_reload, enable
-from hadoctor.repair.step import Disruption, MakeFolder, Run, WriteFile
+from hadoctor.repair.step import (
+    NO_EVENT,
+    Disruption,
+    MakeFolder,
+    Run,
+    WriteFile,
+)
 from tests.collect.probe.worlds import CONF, world
 
 from .planned import commands, only, planned
@@ -71,7 +77,7 @@ def test_sbd_gets_the_time_that_its_delay_needs() -> None:
     folder = "/etc/systemd/system/sbd.service.d"
     text = b"# hadoctor:FEN022\n[Service]\nTimeoutStartSec=150\n"
     write = WriteFile(f"{folder}/zz-hadoctor.conf", None, text)
-    assert repair.steps == and_reload(RELOAD, MakeFolder(folder), write)
+    assert repair.steps == and_reload(RELOAD, MakeFolder(folder), write, events=NO_EVENT)
 
 
 @pytest.mark.real
@@ -133,14 +139,14 @@ def test_the_power_key() -> None:
         b"# hadoctor:FEN024\n[Login]\nHandlePowerKey=ignore\n",
     )
     repair = only(planned(NOTHING, PowerKey(), METAL, cib=BY_BOARD))
-    assert repair.steps == and_reload(AGAIN, MakeFolder(FOLDER), write)
+    assert repair.steps == and_reload(AGAIN, MakeFolder(FOLDER), write, events=NO_EVENT)
     assert repair.disruption is Disruption.RELOAD
 
 
 def test_what_the_file_says_and_nobody_has_read() -> None:
     stale = PowerKey("ignore", "/etc/systemd/logind.conf", "", running_action="poweroff")
     repair = only(planned(NOTHING, stale, METAL, cib=BY_BOARD))
-    assert repair.steps == (Run(AGAIN),)
+    assert repair.steps == (Run(AGAIN, NO_EVENT),)
     assert commands(repair) == [AGAIN]
 
 

@@ -8,7 +8,13 @@ from hadoctor.facts.node.network_setup import LinkSetup, NetworkSetup
 from hadoctor.facts.node.resource_units import UnitFiles
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.repair.planners.systemd import RELOAD, and_reload, disable, enable
-from hadoctor.repair.step import Disruption, MakeFolder, Run, WriteFile
+from hadoctor.repair.step import (
+    NO_EVENT,
+    Disruption,
+    MakeFolder,
+    Run,
+    WriteFile,
+)
 from tests.collect.probe.test_clock import SYSTEMD
 from tests.collect.probe.worlds import world
 
@@ -46,7 +52,9 @@ def test_settings_of_a_drop_in_become_comments() -> None:
         b"[Service]\n# hadoctor:SYS007 KillMode=control-group\nNice=0\n"
         b"# hadoctor:SYS007  TimeoutSec = 20\n"
     )
-    assert repair.steps == and_reload(RELOAD, WriteFile(DROP_IN, TEXT.encode(), text))
+    assert repair.steps == and_reload(
+        RELOAD, WriteFile(DROP_IN, TEXT.encode(), text), events=NO_EVENT
+    )
 
 
 @pytest.mark.real
@@ -58,7 +66,9 @@ def test_a_unit_of_the_administrator_is_left() -> None:
 
 def test_what_systemd_has_not_read_yet_is_read_first() -> None:
     stale = Services((OVERRIDDEN._replace(needs_daemon_reload=True),))
-    assert only(planned(world({DROP_IN: TEXT}), stale)).steps == (Run(RELOAD, limit=60.0),)
+    assert only(planned(world({DROP_IN: TEXT}), stale)).steps == (
+        Run(RELOAD, NO_EVENT, limit=60.0),
+    )
 
 
 def test_units_that_are_disabled_too_are_named() -> None:

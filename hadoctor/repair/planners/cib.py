@@ -25,9 +25,16 @@ from hadoctor.repair.cib_prediction import CibPrediction, predict_cib
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.context import Context, Repairs, repairs, symptoms_of
 from hadoctor.repair.planners.sound_peers import SoundPeers
-from hadoctor.repair.procedure import Procedure
+from hadoctor.repair.procedure import PROBE_AGAIN, Procedure
 from hadoctor.repair.status import why_busy
-from hadoctor.repair.step import Disruption, Repair, Run, Step
+from hadoctor.repair.step import (
+    EDITS_CIB,
+    ClusterEvent,
+    Disruption,
+    Repair,
+    Run,
+    Step,
+)
 from hadoctor.scheduler.cib_xml import without_attributes
 from hadoctor.thing import ThingKind, option
 
@@ -80,8 +87,12 @@ def least_disruption(reported: Reported, changes: Changes | Unknown) -> Disrupti
     return Disruption.FAILOVER if recent else Disruption.RESTART
 
 
+def _resumes_monitors(reported: Reported) -> bool:
+    return any(intent.unwatched for intent in reported.finding.intents)
+
+
 def preview_lines(reported: Reported, prediction: CibPrediction) -> tuple[str, ...]:
-    if any(intent.unwatched for intent in reported.finding.intents):
+    if _resumes_monitors(reported):
         return *prediction.lines, UNMONITORED
     return prediction.lines or (NO_EFFECT,)
 
@@ -131,6 +142,10 @@ def _repair(
     min_disruption: Disruption,
     risk: str,
 ) -> Repair:
+    if _resumes_monitors(reported):
+        edit, *others = steps
+        assert isinstance(edit, Run)
+        steps = edit._replace(events=(*edit.events, ClusterEvent.END_OF_MAINTENANCE)), *others
     return context.repair(
         _title(reported),
         *steps,
@@ -269,6 +284,7 @@ def _manual_procedure(
         _title(cure),
         why,
         *((PREDICTION_HEADING, *(f"  {line}" for line in lines)) if lines else ()),
+        *([PROBE_AGAIN] if _resumes_monitors(cure) else []),
         "$ crm_mon --one-shot --inactive",
         *((condition,) if condition else (_CHECK_IDLE, IF_HEALTHY)),
         *patch_instructions(patch, cure.finding.at.source.data, after, cluster.shell),
@@ -299,6 +315,7 @@ def end_transient_pauses(
             yield context.procedure(
                 _TITLES[name].format(node),
                 why,
+                *([PROBE_AGAIN] if _resumes_monitors(cure) else []),
                 "$ crm_mon --one-shot --inactive",
                 IF_HEALTHY,
                 f"  {cluster.shell.end_transient(node, name)}",
@@ -338,7 +355,7 @@ def _objection(context: Context, reported: Reported, prediction: CibPrediction) 
 def _unpredicted_restart(cure: Reported, state: ClusterState, findings: Iterable[Reported]) -> str:
     """Returns a warning if the fix resumes the monitors of a resource that has failed meanwhile. The
     scheduler cannot predict its recovery, as the cluster still takes it for working."""
-    if not any(intent.unwatched for intent in cure.finding.intents):
+    if not _resumes_monitors(cure):
         return ""
     unwatched = {
         rsc.id
@@ -366,6 +383,10 @@ def _unset_steps(
         return
     command = ("crm_attribute", *words, "--lifetime", "reboot")
     yield Run(
-        (*command, "--delete"), (*command, "--update", value[1]), limit=30.0, undo_is_harmless=True
+        (*command, "--delete"),
+        EDITS_CIB,
+        (*command, "--update", value[1]),
+        limit=30.0,
+        undo_is_harmless=True,
     )
     yield cib_patch.wait_step()

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator
 
 from hadoctor.collect.probe.clock.steps import NTP_FILES
 from hadoctor.collect.probe.clock.time_services import UNITS
-from hadoctor.collect.probe.world import World
+from hadoctor.collect.probe.world import World, running_programs
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
@@ -30,19 +30,35 @@ from hadoctor.repair.planners.systemd import (
     unmask,
 )
 from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.step import Disruption, Repair, Run, Step, WriteFile
+from hadoctor.repair.step import (
+    FINDS_TIME,
+    NO_EVENT,
+    Disruption,
+    Repair,
+    Run,
+    Step,
+    WriteFile,
+)
 
 _PREFERENCE = ("chrony", "ntp", "openntpd", "timesyncd")
 _KIND_BY_TOOL = {"chronyc": "chrony", "ntpq": "ntp", "timedatectl": "timesyncd"}
 """The time service, by the program that has reported the state of the clock."""
 _JUMP_RISK = "if the clock is wrong, it may jump when the service starts"
 SLEW_RISK = "if the clock is wrong, it is corrected slowly because the cluster is running"
-NO_STEP = Run(("chronyc", "makestep", "1", "0"), ("chronyc", "--version"), undo_is_harmless=True)
+NO_STEP = Run(
+    ("chronyc", "makestep", "1", "0"), NO_EVENT, ("chronyc", "--version"), undo_is_harmless=True
+)
 """Forbids clock jumps until chronyd restarts. It runs before a time source answers. Its undo is a no-op."""
 _PLACE_OF_ERROR = re.compile(r" at line (\d+) in file (/etc/\S+)$")
 _NEVER_STEPPED = 0.1
 """No time service steps a clock that is wrong by at most this many seconds."""
 _MAKESTEP = re.compile(r"^(\s*makestep\s+(\S+)\s+)-\d+", re.I)
+
+
+def forbidding_steps(world: World) -> tuple[Run, ...]:
+    """Returns what must precede the return of a time source, if chronyd runs beside corosync."""
+    running = running_programs(world, ("chronyd", "corosync"))
+    return (NO_STEP,) if not isinstance(running, Unknown) and len(running) == 2 else ()
 
 
 def _rank(daemon: TimeDaemon) -> int:
@@ -131,7 +147,7 @@ def _start_repair(
         *preparation,
         *([enable(unit)] if daemon.enabled is False else []),
         *reset_failed(unit, unit_states.get(daemon.unit, UnitState())),
-        start(unit),
+        start(unit, FINDS_TIME),
         *([NO_STEP] if slowly else []),
         disruption=Disruption.RESTART if cluster_runs and not slowly else Disruption.NONE,
         risk=SLEW_RISK if slowly else _JUMP_RISK,
@@ -327,7 +343,7 @@ def _fix_makestep(
     threshold = matches[-1][2] if matches[-1] else "1"
     if any(daemon.kind == "chrony" and daemon.running for daemon in clock.daemons):
         never, always = (("chronyc", "makestep", threshold, limit) for limit in ("0", "-1"))
-        changes.append(Run(never, always))
+        changes.append(Run(never, NO_EVENT, always))
     yield context.repair(
         f"let chronyd step the clock only right after it starts ({path})",
         *changes,

@@ -9,6 +9,7 @@ from hadoctor.command import Command, sh
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.local_node import LocalNodeFinder
 from hadoctor.facts.node.name_resolution import Names
@@ -50,6 +51,8 @@ class ClusterContext(NamedTuple):
     """How many clones have a promoted instance."""
     dependent_units: tuple[str, ...] = ()
     """The other active units that stop with the cluster on this node. No fact has them."""
+    key_file: str = ""
+    """The file from which the running corosync has its key; empty if it has none."""
 
     def uname(self, node: str) -> str:
         """Returns a node's name for Pacemaker's tools: a nodelist may have only addresses."""
@@ -142,7 +145,14 @@ class ClusterContext(NamedTuple):
             quorum=None if isinstance(quorum, Unknown) else quorum,
             shell=shell_of(facts.get(Identity)),
             primaries=state.promoted_clone_count,
+            key_file=_key_file(running),
         )
+
+
+def _key_file(running: RunningMap | Unknown) -> str:
+    if isinstance(running, Unknown) or not running.encrypts or "totem.key" in running.keys:
+        return ""
+    return running.keys.get("totem.keyfile", AUTHKEY)
 
 
 def _runs_another_file(running: RunningMap | Unknown, name: str) -> bool:

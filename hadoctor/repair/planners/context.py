@@ -72,6 +72,7 @@ class Context(NamedTuple):
             lines_with_standby=tuple(
                 line for script in scripts for line in script.lines_with_standby or script.lines
             ),
+            actions=tuple(action for script in scripts for action in script.actions),
         )
 
     def exists(self, path: str) -> bool:

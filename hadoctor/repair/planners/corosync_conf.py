@@ -28,7 +28,6 @@ from hadoctor.model.options import logging, timers
 from hadoctor.model.outline import outline
 from hadoctor.model.reload import Requires
 from hadoctor.phrase import SAME_FILE
-from hadoctor.repair.disk import digest
 from hadoctor.repair.planners.authkey import key_path, new_key
 from hadoctor.repair.planners.cluster_context import ClusterContext, local_name
 from hadoctor.repair.planners.conf_change import (
@@ -58,8 +57,16 @@ from hadoctor.repair.planners.remote_shell import fetch, on_each, scp_host
 from hadoctor.repair.planners.restarts import start_with
 from hadoctor.repair.planners.script import script
 from hadoctor.repair.procedure import Procedure, ProcedurePart, Script
-from hadoctor.repair.rollout.actions import CONF, Expect, Need, Require, Start
-from hadoctor.repair.step import Disruption, Run
+from hadoctor.repair.rollout.actions import (
+    CONF,
+    Expect,
+    Install,
+    Need,
+    Reload,
+    Require,
+    Start,
+    TextEdit,
+)
 from hadoctor.source import Span
 from hadoctor.syntax.corosync_tree import Section
 from hadoctor.target import Targets
@@ -79,7 +86,7 @@ def reload_conf(
     cluster: ClusterContext,
     sockets: Sockets | Unknown,
 ) -> Repairs:
-    """Reloads corosync.conf if that is harmless even when only this node has the new file."""
+    """Makes the running corosync and its file agree. A reload needs all nodes, as each reads its own file."""
     drift = differences(corosync, running, sockets)
     refused = [item for item in context.findings if isinstance(item.finding.data, RefusedReload)]
     cures = (*filter(is_drift, context.findings), *refused)
@@ -96,14 +103,14 @@ def reload_conf(
     warning = _warning_about_drift(context, corosync, drift)
     shared = [diff for diff in drift if not _is_harmless(diff.option)]
     if needs is Requires.RELOAD and not warning and not shared and _can_reload(context, quorum):
-        yield context.repair(
+        same_file = Install(cluster.nodes, CONF, TextEdit(text, text))
+        yield context.procedure(
             "reload corosync.conf on all nodes at once",
-            Run(("corosync-cfgtool", "-R"), limit=20.0),
+            "each node reads its own corosync.conf and key, which must be compared first",
+            script(
+                cluster, Require(Need.MEMBERS, cluster.nodes), same_file, Reload(cluster.nodes[0])
+            ),
             cures=cures,
-            disruption=Disruption.RELOAD,
-            risk="each node reads its own file, so compare them first (sha256 here:"
-            f" {digest(corosync.source.data)[:16]}…); a reload cannot be undone",
-            settle_seconds=15.0,
         )
     elif warning or shared or needs is not Requires.RELOAD:
         yield context.procedure(

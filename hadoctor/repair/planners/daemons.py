@@ -16,6 +16,7 @@ from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.model.distributions import settings_files
 from hadoctor.phrase import INTENTIONAL, masked_reason
+from hadoctor.repair.cib_choice import listed_nodes
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.cluster_files import chmod_exec
 from hadoctor.repair.planners.conf_change import check_conf_quietly
@@ -40,7 +41,14 @@ from hadoctor.repair.rollout.actions import (
     TextEdit,
     WhileStopped,
 )
-from hadoctor.repair.step import Disruption, Repair, Run, Step
+from hadoctor.repair.step import (
+    NO_EVENT,
+    Disruption,
+    Repair,
+    Run,
+    Step,
+)
+from hadoctor.repair.step_events import start_events
 from hadoctor.thing import daemon
 
 PROGRAMS = {
@@ -49,6 +57,7 @@ PROGRAMS = {
     "pacemaker": "/usr/sbin/pacemakerd",
 }
 JOIN_RISK = "the node joins the cluster, which may move resources to it or fence it"
+STARTUP_FENCING = "With quorum, the first Pacemaker fences each node that corosync does not see."
 _BLOCKING_CODES = tuple("COR TOT NET QUO FW CLU SYS SEC005 SEC006 FEN006 FEN023".split())
 """Errors of these rules may separate the node from the others, or prevent the start of the daemons."""
 _ISOLATING_CODES = ("QUO004", "PCM010")
@@ -112,7 +121,10 @@ def _start_repair(context: Context, units: list[Service], cures: tuple[Reported,
     for unit in units:
         state = UnitState(unit.unit_file_state, unit.active_state, unit.result)
         steps += reset_failed(unit.name, state)
-    steps += [Run(("systemctl", "start", name), limit=60.0) for name in names]
+    size = len(listed_nodes(context.world, context.targets)) or 1
+    for name in names:
+        start = Run(("systemctl", "start", name), start_events([name]), limit=60.0)
+        steps.append(start._replace(awaited_members=size) if name == "pacemaker" else start)
     only_qdevice = names == ["corosync-qdevice"]
     return context.repair(
         f"start {' and '.join(names)}",
@@ -150,7 +162,7 @@ def _start_without(overrides: list[StartOverride], start: Repair) -> Repair:
     paths = " and ".join(removal.path for removal in removals)
     return start._replace(
         title=f"{start.title} without the settings in {paths}",
-        steps=(*and_reload(RELOAD, *removals), *start.steps),
+        steps=(*and_reload(RELOAD, *removals, events=NO_EVENT), *start.steps),
         risk=f"{INTENTIONAL}; {start.risk}",
         needs_terminal=True,
     )
@@ -304,13 +316,14 @@ def _start_procedure(
         f"start {' and '.join(names)} on this node",
         why,
         *(sh("$ {}", line) for name in names for line in chmod_exec(context.world, PROGRAMS[name])),
+        *([STARTUP_FENCING] if "pacemaker" in names else []),
         "Start only if the reason above is resolved or acceptable,"
         f" and another node shows a healthy cluster ({status}):",
         *(f"  {command}" for command in lines),
         *([f"  start {' and '.join(names)} in the same way as at boot"] if why == _NO_UNIT else []),
         "$ corosync-quorumtool -s",
         cures=cures,
-    )
+    )._replace(actions=(Start((), tuple(names)),))
 
 
 _CONTINUE = ("systemctl", "kill", "--signal=CONT", "pacemaker")

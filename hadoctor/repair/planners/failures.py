@@ -26,7 +26,12 @@ from hadoctor.repair.planners.context import Context, Repairs, repairs
 from hadoctor.repair.planners.remote_shell import remote
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.status import why_busy
-from hadoctor.repair.step import Disruption, Run
+from hadoctor.repair.step import (
+    EDITS_CIB,
+    NO_EVENT,
+    Disruption,
+    Run,
+)
 
 _CLEANUP = ("crm_resource", "--cleanup", "--force")
 """--force limits the cleanup to the named resource; otherwise it covers the whole group or clone."""
@@ -144,7 +149,10 @@ def _cleanup(
     order = sorted(nodes, key=lambda node: node not in prediction.start_nodes)
     yield context.repair(
         f"clear the failures of '{rsc.id}' on {', '.join(nodes)}",
-        *(Run((*_CLEANUP, f"--resource={rsc.id}", f"--node={node}"), limit=30.0) for node in order),
+        *(
+            Run((*_CLEANUP, f"--resource={rsc.id}", f"--node={node}"), EDITS_CIB, limit=30.0)
+            for node in order
+        ),
         wait_step(),
         cures=cures,
         disruption=max(prediction.disruption, Disruption.RESTART),
@@ -220,7 +228,7 @@ def clear_fencing(context: Context, state: ClusterState, devices: FenceDevices) 
         if target and not others and (target in usable or target not in nodes):
             yield context.repair(
                 f"clear the failed fencing of '{target}'",
-                Run(("stonith_admin", "--cleanup", f"--history={target}")),
+                Run(("stonith_admin", "--cleanup", f"--history={target}"), NO_EVENT),
                 cures=(cure,),
                 disruption=Disruption.RELOAD,
                 risk="first find out why it failed and test the device by hand: this deletes the"

@@ -18,7 +18,11 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.context import Context, Repairs, repairs
 from hadoctor.repair.planners.systemd import and_reload
-from hadoctor.repair.step import Disruption, Run
+from hadoctor.repair.step import (
+    NO_EVENT,
+    Disruption,
+    Run,
+)
 
 
 @repairs("RUN008", "RUN004")
@@ -120,7 +124,7 @@ def ignore_power_key(context: Context, key: PowerKey) -> Repairs:
     if key.action == "ignore":
         yield context.repair(
             "reload the configuration of systemd-logind",
-            Run(_RELOAD_LOGIND),
+            Run(_RELOAD_LOGIND, NO_EVENT),
             disruption=Disruption.RELOAD,
             risk=_POWER_KEY_RISK,
         )
@@ -137,7 +141,7 @@ def ignore_power_key(context: Context, key: PowerKey) -> Repairs:
         return
     yield context.repair(
         _IGNORE_POWER_KEY,
-        *and_reload(_RELOAD_LOGIND, *context.new_file(_LOGIND_FILE, _LOGIND_TEXT)),
+        *and_reload(_RELOAD_LOGIND, *context.new_file(_LOGIND_FILE, _LOGIND_TEXT), events=NO_EVENT),
         disruption=Disruption.RELOAD,
         risk=_POWER_KEY_RISK,
     )

@@ -35,10 +35,21 @@ from hadoctor.model.firewall.obstacles import FirewallObstacle, obstacles_after_
 from hadoctor.model.firewall.packets import ConnectionState, Packet
 from hadoctor.model.firewall.passage import Passage
 from hadoctor.model.firewall.ruleset import FirewallRule, RuleSet
+from hadoctor.repair.planners.clock import forbidding_steps
 from hadoctor.repair.planners.context import Context, Repairs, repairs
 from hadoctor.repair.planners.firewall_boot_files import boot_file_steps
 from hadoctor.repair.planners.firewall_procedures import obstacles_of, packet_lines, rule_procedure
-from hadoctor.repair.step import NftRule, Run, Step, WriteFile
+from hadoctor.repair.step import (
+    FINDS_TIME,
+    JOINS,
+    NO_EVENT,
+    ClusterEvent,
+    Events,
+    NftRule,
+    Run,
+    Step,
+    WriteFile,
+)
 
 _CERTAINLY_BLOCKED = (Passage.BLOCKED, Passage.ONLY_AS_REPLY)
 _LINK_CODES = ("FW001", "FW003", "FW004")
@@ -80,7 +91,10 @@ def exempt_from_uncertain_rules(
     if any(rule for packet in dropped for rule in finder.final_rules(packet)):
         return
     openings = finder.openings(dropped)
-    steps = [*_opening_steps(openings), *boot_file_steps(openings, context.world, firewall, units)]
+    steps = [
+        *_opening_steps(openings, JOINS),
+        *boot_file_steps(openings, context.world, firewall, units),
+    ]
     yield context.repair(
         "exempt cluster traffic from the rule that drops it",
         *steps,
@@ -100,7 +114,12 @@ def end_panic_mode(context: Context, network: FirewallContext) -> Repairs:
     if not isinstance(panic, Unknown) and panic.ok:
         yield context.repair(
             "end firewalld's panic mode",
-            Run(("firewall-cmd", "--panic-off"), ("firewall-cmd", "--panic-on")),
+            *forbidding_steps(context.world),
+            Run(
+                ("firewall-cmd", "--panic-off"),
+                (*JOINS, *FINDS_TIME),
+                ("firewall-cmd", "--panic-on"),
+            ),
             risk="somebody may have cut this host off because of an attack",
             settle_seconds=15.0,
             needs_terminal=True,
@@ -117,6 +136,12 @@ def open_for_helpers(
     for group in ([item for item in blockers if item not in replies], replies):
         title = f"allow traffic of {' and '.join(dict.fromkeys(item.service for item in group))}"
         yield from _unblock(context, network.rules, group, firewall, units, title)
+
+
+def _helper_events(obstacles: Iterable[FirewallObstacle]) -> Events:
+    by_service = {"NTP": ClusterEvent.TIME_SOURCE, "qnetd": ClusterEvent.QUORUM_GAIN}
+    services = {obstacle.service for obstacle in obstacles}
+    return tuple(event for service, event in by_service.items() if service in services)
 
 
 def _are_replies(packets: Iterable[Packet]) -> bool:
@@ -148,13 +173,18 @@ def _unblock(
             passable += blocker.packets
             cured.append(blocker)
     openings = finder.openings(passable)
-    steps = [*_opening_steps(openings), *boot_file_steps(openings, context.world, firewall, units)]
+    events = JOINS if code in _LINK_CODES else _helper_events(cured)
+    steps = [
+        *_opening_steps(openings, events),
+        *boot_file_steps(openings, context.world, firewall, units),
+    ]
     if steps:
         names = " and ".join(dict.fromkeys(new.place.rule_manager.tool for new in openings))
         # FW003 and FW004 report rules that miss these packets, so they are fixed once all packets pass.
         related = {"FW003", "FW004"} if not final else set()
         yield context.repair(
             f"{title} ({names})",
+            *(forbidding_steps(context.world) if ClusterEvent.TIME_SOURCE in events else ()),
             *steps,
             cures=tuple(
                 hit for hit in context.findings if hit.finding.data in cured or hit.code in related
@@ -254,12 +284,14 @@ class _RuleFinder:
         return not isinstance(result, Unknown) and result.ok
 
 
-def _opening_steps(opened: list[AcceptRule]) -> Iterator[Step]:
+def _opening_steps(opened: list[AcceptRule], events: Events) -> Iterator[Step]:
     for rule in opened:
         if rule.place.rule_manager.tool == "nft":
-            yield NftRule(rule.place.table, rule.place.chain, rule.rule, rule.tag)
+            yield NftRule(rule.place.table, rule.place.chain, rule.rule, rule.tag, events)
         else:
-            yield Run(rule.add_command, rule.undo, rule.check_command, tuple(_written_files(rule)))
+            yield Run(
+                rule.add_command, events, rule.undo, rule.check_command, tuple(_written_files(rule))
+            )
 
 
 def _written_files(rule: AcceptRule) -> Iterator[str]:
@@ -325,7 +357,7 @@ def make_permanent(context: Context, firewall: FirewallUnits, corosync: Corosync
             )
             yield context.repair(
                 f"make {setting.entry} permanent in firewalld's zone {setting.zone}",
-                Run(do, undo, query, _firewalld_files(scope)),
+                Run(do, NO_EVENT, undo, query, _firewalld_files(scope)),
                 cures=cures,
                 may_disconnect=True,
             )

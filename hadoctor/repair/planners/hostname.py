@@ -16,7 +16,12 @@ from hadoctor.phrase import either
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.context import Context, Repairs, repairs
 from hadoctor.repair.planners.sound_peers import SoundPeers
-from hadoctor.repair.step import Run, Step, WriteFile
+from hadoctor.repair.step import (
+    NO_EVENT,
+    Run,
+    Step,
+    WriteFile,
+)
 
 HOSTNAME = "/etc/hostname"
 
@@ -82,7 +87,9 @@ def restore_hostname(
         return
     cures = context.findings if is_mistaken else context.with_code("SYS026", "SYS027", "NET013")
     wanted = stored if stored and comparable_name(stored) == comparable_name(name) else name
-    steps: list[Step] = [Run(_set_hostname(wanted), _set_hostname(current), undo_is_harmless=True)]
+    steps: list[Step] = [
+        Run(_set_hostname(wanted), NO_EVENT, _set_hostname(current), undo_is_harmless=True)
+    ]
     data = context.world.read(HOSTNAME)
     if stored and stored != wanted and not isinstance(data, Unknown):
         lines = _replace_hostname(data.decode("latin-1").splitlines(keepends=True), stored, wanted)

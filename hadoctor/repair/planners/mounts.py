@@ -12,7 +12,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import EVERY_NODE, INTENTIONAL
 from hadoctor.repair.planners.context import Context, Repairs, repairs
 from hadoctor.repair.planners.systemd import RELOAD, and_reload, disable, states
-from hadoctor.repair.step import Disruption, Step, WriteFile
+from hadoctor.repair.step import NO_EVENT, Disruption, Step, WriteFile
 
 _MOUNT_RISK = f"{INTENTIONAL}; if not, {EVERY_NODE}"
 
@@ -66,4 +66,4 @@ def _noauto_step(context: Context, mounts: list[BootMount]) -> WriteFile | None:
 def _with_reload(context: Context, step: WriteFile) -> tuple[Step, ...]:
     """Adds a reload of systemd, which generates its mount units from fstab."""
     runs = context.exists("/run/systemd/system")
-    return and_reload(RELOAD, step) if runs else (step,)
+    return and_reload(RELOAD, step, events=NO_EVENT) if runs else (step,)

@@ -30,7 +30,7 @@ from hadoctor.repair.rollout.actions import (
     Start,
     WhileStopped,
 )
-from hadoctor.repair.step import Argv, Disruption
+from hadoctor.repair.step import NO_EVENT, Argv, Disruption
 
 _MODULES_FILE = "/etc/modules-load.d/hadoctor-watchdog.conf"
 _SOFTDOG = b"# hadoctor:FEN023\nsoftdog\n"
@@ -106,7 +106,11 @@ def raise_start_timeout(
     if not context.exists(SBD_DROP_IN):
         yield context.repair(
             "raise the start timeout of sbd above its start delay",
-            *and_reload(RELOAD, *context.new_file(SBD_DROP_IN, timeout_drop_in(start_delay))),
+            *and_reload(
+                RELOAD,
+                *context.new_file(SBD_DROP_IN, timeout_drop_in(start_delay)),
+                events=NO_EVENT,
+            ),
             cures=cures,
         )
 

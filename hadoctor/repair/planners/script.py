@@ -46,7 +46,7 @@ def script(cluster: ClusterContext, *actions: Action, tool_node: str = "") -> Sc
 
     rollout = make_rollout(cluster, *actions)
     variant = with_standby(rollout) if rollout else None
-    return Script(lines(actions), rollout, lines(variant.actions) if variant else ())
+    return Script(lines(actions), rollout, lines(variant.actions) if variant else (), actions)
 
 
 def run_local(cluster: ClusterContext, do: Argv, undo: Argv = ()) -> Script:
@@ -110,6 +110,10 @@ def _all_lines(writer: ShellWriter, actions: Sequence[Action]) -> Iterator[str]:
             yield from diff_lines(file.path, file.content)
     if writer.by_pcsd:
         yield "pcsd must run on all nodes, and know them (pcs host auth)."
+        key = writer.cluster.key_file
+        reloads = any(isinstance(action, Reload) for action in flat)
+        if key and reloads and all(file.path != key for file in files):
+            yield sh("First check that this prints the same on all nodes: sha256sum {}", key)
     if files:
         yield _preparation_heading(files, required)
         yield "$ " + fail_fast(

@@ -26,7 +26,12 @@ from hadoctor.repair.planners.sound_peers import Peer, SoundPeers
 from hadoctor.repair.planners.systemd import RELOAD, also_units, and_reload, disable, enable, states
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.rollout.actions import UNITS, Execute
-from hadoctor.repair.step import Disruption, Run, WriteFile
+from hadoctor.repair.step import (
+    NO_EVENT,
+    Disruption,
+    Run,
+    WriteFile,
+)
 from hadoctor.thing import ThingKind, daemon, resources
 from hadoctor.thing import unit as unit_thing
 
@@ -129,7 +134,7 @@ def _order_after_network(context: Context, reported: Reported) -> Repairs:
     if not context.exists(path):
         yield context.repair(
             "start corosync only after the network is up",
-            *and_reload(RELOAD, *context.new_file(path, _ORDERING)),
+            *and_reload(RELOAD, *context.new_file(path, _ORDERING), events=NO_EVENT),
             cures=(reported,),
         )
 
@@ -212,7 +217,7 @@ def disable_systemd_restarts(context: Context, pacemaker: Pacemaker, restarts: R
         if not context.exists(path):
             yield context.repair(
                 f"let only the cluster restart {unit}",
-                *and_reload(RELOAD, *context.new_file(path, _NO_RESTART)),
+                *and_reload(RELOAD, *context.new_file(path, _NO_RESTART), events=NO_EVENT),
                 cures=cures,
                 disruption=Disruption.RELOAD,
                 risk=f"{INTENTIONAL}; if not, {EVERY_NODE}",
@@ -223,7 +228,9 @@ def disable_systemd_restarts(context: Context, pacemaker: Pacemaker, restarts: R
 def reload_units(context: Context, services: Services) -> Repairs:
     cures = tuple(cure for cure in context.findings if isinstance(cure.finding.data, StaleUnit))
     if services.systemd and cures:
-        yield context.repair("reload systemd's unit files", Run(RELOAD, limit=60.0), cures=cures)
+        yield context.repair(
+            "reload systemd's unit files", Run(RELOAD, NO_EVENT, limit=60.0), cures=cures
+        )
 
 
 @repairs("SYS007")
@@ -243,7 +250,7 @@ def restore_unit_settings(context: Context, services: Services) -> Repairs:
         if steps and not service.needs_daemon_reload and not service.path.startswith("/etc/"):
             yield context.repair(
                 title,
-                *and_reload(RELOAD, *steps),
+                *and_reload(RELOAD, *steps, events=NO_EVENT),
                 cures=cures,
                 disruption=Disruption.RELOAD,
                 risk=INTENTIONAL,

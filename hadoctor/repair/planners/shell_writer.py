@@ -157,6 +157,7 @@ class ShellWriter(NamedTuple):
         elif isinstance(action, Install):
             yield from self._install_file(action)
         elif isinstance(action, Reload):
+            yield from self._same_files_check()
             yield sh("corosync-cfgtool -R")
         elif isinstance(action, Start) and self.by_pcsd and _is_remote(action, self.cluster.local):
             # pcs gives up after a minute, which SBD_DELAY_START can exceed.
@@ -179,6 +180,14 @@ class ShellWriter(NamedTuple):
                 )
         else:
             yield from self._wrap_actions(action)
+
+    def _same_files_check(self) -> Iterator[Command]:
+        """Yields a command that fails if a member would reload other files. pcsd cannot compare keys."""
+        cluster = self.cluster
+        members = [peer for peer in cluster.peers if peer not in cluster.missing]
+        if members and not self.by_pcsd:
+            sums = remote(sh("sha256sum -- {}", [*filter(None, (CONF, cluster.key_file))]))
+            yield on_each(members, sh("{} | sha256sum -c", sums))
 
     def _install_file(self, file: Install) -> Iterator[Command]:
         move = sh("mv -- {} {}", new_path(file), _shell_path(file))

@@ -14,7 +14,13 @@ from hadoctor.repair.planners.cluster_context import distribution_lines
 from hadoctor.repair.planners.cluster_files import access_steps
 from hadoctor.repair.planners.context import Context, Repairs, repairs
 from hadoctor.repair.planners.systemd import and_reload
-from hadoctor.repair.step import Access, Disruption, MakeFolder, Run
+from hadoctor.repair.step import (
+    NO_EVENT,
+    Access,
+    Disruption,
+    MakeFolder,
+    Run,
+)
 from hadoctor.thing import file
 
 STATE_DIR = "/var/lib/pacemaker/"
@@ -130,10 +136,11 @@ def journal_on_disk(context: Context, journal: LogStorage) -> Repairs:
         return
     yield context.repair(
         "store the journal on disk",
-        *and_reload(_RESTART_JOURNALD, *context.new_file(path, _PERSISTENT)),
+        *and_reload(_RESTART_JOURNALD, *context.new_file(path, _PERSISTENT), events=NO_EVENT),
         # A journal that started in memory moves to disk only on request.
         Run(
             ("journalctl", "--flush"),
+            NO_EVENT,
             ("journalctl", "--version"),
             limit=60.0,
             undo_is_harmless=True,

@@ -7,7 +7,11 @@ from hadoctor.command import sh
 from hadoctor.facts.node.kernel_settings import Sysctls
 from hadoctor.phrase import EVERY_NODE
 from hadoctor.repair.planners.context import Context, Repairs, repairs
-from hadoctor.repair.step import Disruption, Run
+from hadoctor.repair.step import (
+    NO_EVENT,
+    Disruption,
+    Run,
+)
 from hadoctor.thing import option
 
 
@@ -53,7 +57,12 @@ def _enable_sysctl(
     yield context.repair(
         title,
         *context.new_file(path, f"# hadoctor:{cures[0].code}\n{name} = 1\n".encode()),
-        Run(("sysctl", "-w", f"{name}=1"), ("sysctl", "-w", f"{name}=0"), undo_is_harmless=True),
+        Run(
+            ("sysctl", "-w", f"{name}=1"),
+            NO_EVENT,
+            ("sysctl", "-w", f"{name}=0"),
+            undo_is_harmless=True,
+        ),
         cures=cures,
         disruption=disruption,
         risk=risk,

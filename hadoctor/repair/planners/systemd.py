@@ -8,7 +8,14 @@ from typing import NamedTuple
 from hadoctor.collect.probe.systemd.show import show_units
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
-from hadoctor.repair.step import NO_OP, Argv, Run, Step
+from hadoctor.repair.step import (
+    NO_EVENT,
+    NO_OP,
+    Argv,
+    Events,
+    Run,
+    Step,
+)
 
 LINK_FOLDERS = (
     "/etc/systemd/system",
@@ -20,13 +27,13 @@ RELOAD = ("systemctl", "daemon-reload")
 _ALSO = re.compile(r"(?m)^\s*Also\s*=(.*)$")
 
 
-def and_reload(command: Argv, *steps: Step) -> tuple[Step, ...]:
+def and_reload(command: Argv, *steps: Step, events: Events) -> tuple[Step, ...]:
     """Returns the steps, followed by a command that activates them. The command must also run after their
     undo, so it is the undo of a first step that changes nothing."""
     return (
-        Run(NO_OP, command, limit=60.0, undo_is_harmless=True),
+        Run(NO_OP, NO_EVENT, command, limit=60.0, undo_is_harmless=True),
         *steps,
-        Run(command, NO_OP, limit=60.0, undo_is_harmless=True),
+        Run(command, events, NO_OP, limit=60.0, undo_is_harmless=True),
     )
 
 
@@ -47,6 +54,7 @@ def enable(unit: str) -> Run:
     undo = ("systemctl", "disable", unit)
     return Run(
         ("systemctl", "enable", unit),
+        NO_EVENT,
         undo,
         done_query=is_enabled,
         link_folders=LINK_FOLDERS,
@@ -62,6 +70,7 @@ def disable(unit: str, *, runtime: bool = False) -> Run:
     undo = ("systemctl", "enable", *words)
     return Run(
         ("systemctl", "disable", *words),
+        NO_EVENT,
         undo,
         link_folders=links,
         limit=60.0,
@@ -74,6 +83,7 @@ def unmask(unit: str, state: UnitState) -> Run:
     words = ("--runtime", unit) if runtime else (unit,)
     return Run(
         ("systemctl", "unmask", *words),
+        NO_EVENT,
         ("systemctl", "mask", *words),
         link_folders=("/run/systemd/system",) if runtime else LINK_FOLDERS,
         limit=60.0,
@@ -94,10 +104,11 @@ def also_units(world: World, *units: str) -> Iterator[str]:
             yield from (unit for unit in line.split() if unit not in units)
 
 
-def start(unit: str) -> Run:
+def start(unit: str, events: Events) -> Run:
     active = ("systemctl", "is-active", "--quiet", unit)
     return Run(
         ("systemctl", "start", unit),
+        events,
         ("systemctl", "stop", unit),
         active,
         limit=60.0,
@@ -107,14 +118,18 @@ def start(unit: str) -> Run:
 
 def stop(unit: str) -> Run:
     return Run(
-        ("systemctl", "stop", unit), ("systemctl", "start", unit), limit=60.0, undo_is_harmless=True
+        ("systemctl", "stop", unit),
+        NO_EVENT,
+        ("systemctl", "start", unit),
+        limit=60.0,
+        undo_is_harmless=True,
     )
 
 
 def reset_failed(unit: str, state: UnitState) -> tuple[Step, ...]:
     """Returns the step that must precede the start of a unit that systemd has given up on."""
     if state.result == "start-limit-hit" or state.active_state == "failed":
-        return (Run(("systemctl", "reset-failed", unit)),)
+        return (Run(("systemctl", "reset-failed", unit), NO_EVENT),)
     return ()
 
 

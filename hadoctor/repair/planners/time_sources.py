@@ -20,7 +20,13 @@ from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.context import Context, Repairs, repairs
 from hadoctor.repair.planners.sound_peers import Peer, SoundPeers
 from hadoctor.repair.planners.systemd import and_reload
-from hadoctor.repair.step import NO_OP, Run, WriteFile
+from hadoctor.repair.step import (
+    FINDS_TIME,
+    NO_EVENT,
+    NO_OP,
+    Run,
+    WriteFile,
+)
 
 _SOURCE_FOLDER = "/etc/chrony/sources.d"
 _SOURCE_LINE = re.compile(r"(?mi)^[ \t]*(server|pool)[ \t]+(\S+)([^\n]*)")
@@ -30,7 +36,7 @@ _SERVES_OWN_CLOCK = tuple(re.compile(rf"(?mi)^[ \t]*{word}\b") for word in ("loc
 _TOLERATED_OFFSET = 0.5
 _TAG = "# hadoctor:"
 _AWAIT_SOURCE = Run(
-    ("chronyc", "waitsync", "40", "0", "0", "1"), NO_OP, limit=60.0, undo_is_harmless=True
+    ("chronyc", "waitsync", "40", "0", "0", "1"), NO_EVENT, NO_OP, limit=60.0, undo_is_harmless=True
 )
 """Fails unless chronyd selects a source within 40 s. The rules do not judge a daemon at its start."""
 
@@ -48,8 +54,10 @@ class _Source(NamedTuple):
 @repairs("TIM007")
 def set_sources_online(context: Context, clock: Clock) -> Repairs:
     if clock.state is not None and clock.state.offline:
-        online = Run(("chronyc", "online"), ("chronyc", "offline"), undo_is_harmless=True)
-        burst = Run(("chronyc", "burst", "4/8"), NO_OP, undo_is_harmless=True)
+        online = Run(
+            ("chronyc", "online"), FINDS_TIME, ("chronyc", "offline"), undo_is_harmless=True
+        )
+        burst = Run(("chronyc", "burst", "4/8"), FINDS_TIME, NO_OP, undo_is_harmless=True)
         yield context.repair(
             "set chronyd's time sources online",
             NO_STEP,
@@ -80,9 +88,7 @@ def use_sources_of_peers(
     if not agreed or not unit or not files.keys() & {*CHRONY_FILES}:
         return
     # New sources do not correct a wrong clock at once, and initstepslew would make it jump.
-    needs_right_clock = context.with_code("TIM008") or any(
-        map(_STEPS_AT_START.search, files.values())
-    )
+    needs_right_clock = context.with_code("TIM008") or steps_at_start(context.world)
     if needs_right_clock and not peers.clock_is_within(_TOLERATED_OFFSET):
         return
     wanted, names = agreed
@@ -91,13 +97,20 @@ def use_sources_of_peers(
     yield context.repair(
         f"use the time sources of {listed(names)}: {listed(sorted(item.host for item in wanted))}",
         *and_reload(
-            NO_STEP.do, *and_reload(("systemctl", "restart", unit), *_edits(files, wanted))
+            NO_STEP.do,
+            *and_reload(("systemctl", "restart", unit), *_edits(files, wanted), events=FINDS_TIME),
+            events=NO_EVENT,
         ),
         _AWAIT_SOURCE,
         risk=SLEW_RISK,
         settle_seconds=20.0,
         needs_terminal=True,
     )
+
+
+def steps_at_start(world: World) -> bool:
+    """Returns whether chronyd may step the clock at its start, before anybody can forbid that."""
+    return any(map(_STEPS_AT_START.search, _chrony_files(world).values()))
 
 
 def _can_help(wanted: frozenset[_Source], own: frozenset[_Source], state: Synchronization) -> bool:

@@ -23,7 +23,7 @@ from hadoctor.repair.rollout.actions import (
     flatten,
     nodes_of,
 )
-from hadoctor.repair.step import FILE_ARG, Argv
+from hadoctor.repair.step import FILE_ARG, JOINS, NO_EVENT, Argv, ClusterEvent, Events
 from hadoctor.util.masks import Masks
 
 _KEY_FILE = r"/etc/corosync/[\w.-]*key[\w.-]*"
@@ -46,19 +46,21 @@ _QUERIES = (
     rf"sha256sum {_KEY_FILE}",
     r"iptables --version",
 )
-_COMMANDS = (
-    r"corosync-quorumtool -e \d{1,5}",
-    rf"sbd( -d {_DISK}){{1,3}}( -[1-4] \d{{1,5}}){{0,4}} create",
-    rf"ip link set {_INTERFACE} (up|down|arp on|arp off)",
-    rf"ip address (del|replace) {_ADDRESS}/\d{{1,3}} {_INTERFACE}",
-    rf"ip route (del|replace) (blackhole {_ADDRESS}|{_ADDRESS} {_INTERFACE})",
-    rf"ip neigh (del|replace) {_ADDRESS} {_INTERFACE}( lladdr {_ADDRESS} nud permanent)?",
-    rf"ip6?tables -[ID] INPUT -s {_ADDRESS} -p udp --dport \d{{1,5}} -j DROP",
-    r"systemctl kill --signal=CONT pacemaker",
-    r"systemctl (daemon-reload|(mask|unmask|enable) (corosync|corosync-qdevice|pacemaker))",
-    r"mkdir -p /etc/systemd/system/sbd\.service\.d",
-    rf"env CIB_file=/var/lib/pacemaker/cib/cib\.xml crm_attribute --name ({_PROPERTY}) --update \d{{1,6}}s?",
-)
+_COMMANDS: dict[str, Events] = {
+    r"corosync-quorumtool -e \d{1,5}": (ClusterEvent.QUORUM_GAIN,),
+    rf"sbd( -d {_DISK}){{1,3}}( -[1-4] \d{{1,5}}){{0,4}} create": NO_EVENT,
+    rf"ip link set {_INTERFACE} (up|down|arp on|arp off)": JOINS,
+    rf"ip address (del|replace) {_ADDRESS}/\d{{1,3}} {_INTERFACE}": JOINS,
+    rf"ip route (del|replace) (blackhole {_ADDRESS}|{_ADDRESS} {_INTERFACE})": JOINS,
+    rf"ip neigh (del|replace) {_ADDRESS} {_INTERFACE}( lladdr {_ADDRESS} nud permanent)?": JOINS,
+    rf"ip6?tables -[ID] INPUT -s {_ADDRESS} -p udp --dport \d{{1,5}} -j DROP": JOINS,
+    r"systemctl kill --signal=CONT pacemaker": JOINS,
+    r"systemctl (daemon-reload|(mask|unmask|enable) (corosync|corosync-qdevice|pacemaker))": NO_EVENT,
+    r"mkdir -p /etc/systemd/system/sbd\.service\.d": NO_EVENT,
+    r"env CIB_file=/var/lib/pacemaker/cib/cib\.xml"
+    rf" crm_attribute --name ({_PROPERTY}) --update \d{{1,6}}s?": NO_EVENT,
+}
+"""The allowed commands, with the events that each can cause. A stored rollout is not trusted to say that."""
 
 
 def violations(rollout: Rollout) -> Iterator[str]:
@@ -70,6 +72,12 @@ def violations(rollout: Rollout) -> Iterator[str]:
         for name in set(nodes_of(action)) - set(rollout.nodes):
             yield f"{name!a:.80} is not a node of the cluster"
         yield from _check_action(action)
+
+
+def command_events(command: Argv) -> Events | None:
+    """Returns the events that a command can cause; None if it is not allowed."""
+    matches = (events for pattern, events in _COMMANDS.items() if _matches_any((pattern,), command))
+    return next(matches, None)
 
 
 def is_safe_value(text: str) -> bool:
@@ -96,7 +104,7 @@ def _check_action(action: Action) -> Iterator[str]:
         yield f"hadoctor does not run {sh('{}', action.command)!a:.200}"
     elif isinstance(action, Execute):
         for command in (action.do, *filter(None, [action.undo])):
-            if not _matches_any(_COMMANDS, command):
+            if command_events(command) is None:
                 yield f"hadoctor does not run {sh('{}', command)!a:.200}"
 
 

@@ -9,10 +9,11 @@ from hadoctor.repair.health import SYNC_TIME, Approval, LossKind
 from hadoctor.repair.objections import why_not_idle
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.refusal import refuse_any
-from hadoctor.repair.rollout.actions import Rollout
+from hadoctor.repair.rollout.actions import Action, Rollout
 from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.share_gate import gate_for
 from hadoctor.repair.status import ClusterStatus, PacemakerStatus, poll
+from hadoctor.repair.step import Events
 from hadoctor.repair.waiting import Notify, wait
 
 WAIT_TIMEOUT = 90.0
@@ -68,7 +69,7 @@ class RunMonitor:
             losses = (loss for loss in prediction.losses if loss.kind is not LossKind.LINK)
             texts = sorted(loss.text for loss in losses if not self.accepted.covers(loss))
             unplanned = [f"the next step would cause: {'; '.join(texts)}"] if texts else []
-            return next(iter((*prediction.objections, *unplanned)), "")
+            return next(iter((*prediction.refusals, *unplanned)), "")
 
         def predict_again() -> str:
             nonlocal prediction
@@ -80,6 +81,10 @@ class RunMonitor:
             wait(predict_again, SYNC_TIME if replica else ATTRIBUTE_TIMEOUT, self.notify)
         refuse_any(filter(None, [harm()]))
         return prediction
+
+    def require(self, action: Action, only: Events | None = None) -> None:
+        """Raises RefusedError unless the preconditions of an action hold, or `only` those of some events."""
+        refuse_any(Gate(self.access, self.nodes, self.latest).preconditions(action, only).refusals)
 
     def _is_busy(self) -> bool:
         answers = (node.pacemaker for node in self.latest.nodes.values())

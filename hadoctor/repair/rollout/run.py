@@ -17,10 +17,7 @@ from hadoctor.phrase import listed
 from hadoctor.repair.gate import narrow_rollout
 from hadoctor.repair.health import Approval
 from hadoctor.repair.objections import (
-    start_objections,
-    stop_objections,
     unmet_conditions,
-    watchdog_objections,
     why_not_joined,
 )
 from hadoctor.repair.prediction import Prediction
@@ -57,7 +54,7 @@ from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.share_gate import gate_for
 from hadoctor.repair.signals import DeferSignals, StoppedError
 from hadoctor.repair.status import SBD
-from hadoctor.repair.step import Argv
+from hadoctor.repair.step import EDITS_CIB, Argv
 from hadoctor.repair.waiting import Notify
 from hadoctor.scheduler.cib_xml import MAINTENANCE
 
@@ -195,6 +192,7 @@ def _roll_back(failed: TaskRunner, cause: str) -> RunOutcome:
     # A new runner, so that the failures that ended the old one do not end this one.
     run = failed.run._replace(why=cause)
     runner = TaskRunner(run, failed.sessions, failed.monitor.accepted, failed.notify)
+    runner.is_resumed = failed.is_resumed
     tasks = run.undo_tasks
     with DeferSignals():
         try:
@@ -263,6 +261,8 @@ class TaskRunner:
     def __init__(
         self, run: RolloutRun, sessions: Sessions, accepted: Approval, notify: Notify
     ) -> None:
+        self.is_resumed = bool(run.held)
+        """Whether an earlier process has left something in effect, perhaps long ago."""
         self.run = run
         self.sessions = sessions
         self.notify = notify
@@ -381,7 +381,6 @@ class TaskRunner:
             self._begin(task, "reloading corosync")
             steps.reload(monitor, nodes)
         elif isinstance(action, Start):
-            refuse_any(start_objections(status, action))
             self._pass_gate(task)
             self._begin(task, f"starting {listed(action.units)} on {listed(action.nodes)}")
             steps.start(monitor, action, {})
@@ -390,6 +389,7 @@ class TaskRunner:
             value = before if self.is_undoing else action.value
             if steps.get_property(monitor, action.name) not in (before, action.value):
                 raise RefusedError(f"somebody else has changed {action.name}")
+            monitor.require(action)
             self._begin(task, f"setting {action.name} to {value or 'its default'}")
             steps.set_property(monitor, action.name, value)
         elif isinstance(action, Execute):
@@ -415,9 +415,6 @@ class TaskRunner:
         if isinstance(action, WhileStopped):
             monitor.wait_idle(action.nodes)
             self._isolated = self._pass_gate(task, patient=True).isolated_nodes
-            refuse_any(stop_objections(monitor.latest, action))
-            refuse_any(start_objections(monitor.latest, action))
-            refuse_any(watchdog_objections(monitor.access, monitor.latest, action))
             dependents = steps.note_dependents(monitor, action, self.run.dependents)
             message = f"stopping {listed(action.units[::-1])} on {listed(action.nodes)}"
             self._hold(task, message, dependents=dependents)
@@ -431,6 +428,7 @@ class TaskRunner:
             self._mark(task, "begun")
         else:
             monitor.wait_idle(monitor.nodes)
+            monitor.require(action, EDITS_CIB)
             held = task.number in self.run.held
             before = self.run.maintenance if held else steps.get_property(monitor, MAINTENANCE)
             self._hold(task, "turning maintenance mode on", maintenance=before)
@@ -459,5 +457,5 @@ class TaskRunner:
             steps.end_standby(self.monitor, action.node)
         elif isinstance(action, InMaintenance):
             self.notify("restoring the earlier maintenance mode")
-            steps.end_maintenance(self.monitor, self.run.maintenance)
+            steps.end_maintenance(self.monitor, self.run.maintenance, is_resumed=self.is_resumed)
         self.save(held=tuple(held for held in self.run.held if held != task.number))

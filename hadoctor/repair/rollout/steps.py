@@ -6,17 +6,14 @@ the step if hadoctor's connection to the node ends."""
 
 from __future__ import annotations
 
-import time
 import xml.etree.ElementTree as ET
 from collections.abc import Iterator
 from contextlib import suppress
 from functools import partial
 
-from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.collect.probe.corosync import running_map
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.tasks.digests import key_summary
-from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.phrase import listed
 from hadoctor.repair.dependent_units import (
@@ -28,12 +25,11 @@ from hadoctor.repair.dependent_units import (
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import LossKind, node_health, node_losses
 from hadoctor.repair.objections import (
-    reload_objections,
-    start_objections,
     stop_objections,
     why_not_joined,
     why_offline,
 )
+from hadoctor.repair.precautions import probe_again
 from hadoctor.repair.refusal import RefusedError, refuse_any
 from hadoctor.repair.rollout.actions import (
     COROSYNC,
@@ -41,28 +37,25 @@ from hadoctor.repair.rollout.actions import (
     TEXT_FILES,
     Install,
     PeerCopy,
+    Reload,
     Start,
     TextEdit,
     WhileStopped,
 )
 from hadoctor.repair.rollout.allowlist import is_safe_value
-from hadoctor.repair.rollout.fallback import ONLINE_UNIT, START_UNIT
+from hadoctor.repair.rollout.fallback import JOIN_TIMEOUT, ONLINE_UNIT, START_UNIT
 from hadoctor.repair.rollout.file_source import find_source
 from hadoctor.repair.rollout.monitor import RunMonitor
 from hadoctor.repair.rollout.store import staged_path
 from hadoctor.repair.standby import online_command, standby_command
 from hadoctor.repair.status import DLM, ClusterStatus
-from hadoctor.repair.step import FILE_ARG
+from hadoctor.repair.step import FILE_ARG, ClusterEvent
 from hadoctor.repair.transfer import MAX_SSH_ADDRESSES
-from hadoctor.repair.waiting import MAX_WAIT, Notify, wait
+from hadoctor.repair.waiting import MAX_WAIT, wait
 from hadoctor.scheduler.cib_xml import MAINTENANCE, PROPERTIES_PATH
 
 START_TIMEOUT = 600.0
 """Seconds for a unit to start; SBD may delay a start by some minutes."""
-JOIN_TIMEOUT = 15.0
-"""Seconds that a node waits for the others after its share. They may not be ready until their own."""
-HEAD_START = 12.0
-"""Seconds in which the fallback service of a waiting node starts Pacemaker after a join."""
 
 
 def stage_file(monitor: RunMonitor, identity: str, number: int, action: Install) -> None:
@@ -191,14 +184,13 @@ def start(
             return
         if unit == PACEMAKER and (peers := monitor.rollout.peers):
             (node,) = action.nodes
-            world = monitor.access.world(node)
             if not _meets_peers(monitor, action):
                 others = _confirmed_units(monitor, node, dependents.get(node, ()))
                 sessions.ask(node, "arm_start", (PACEMAKER, *others), len(peers) + 1)
                 return
-            _yield_to_configured_peer(world, monitor.notify)
         if unit == PACEMAKER:
-            refuse_any(start_objections(monitor.wait_until(partial(_unjoined, action)), action))
+            monitor.wait_until(partial(_unjoined, action))
+            monitor.require(Start(action.nodes, (PACEMAKER,)), (ClusterEvent.JOIN,))
         # `reset-failed` fails for a unit that is not loaded, which does no harm.
         with suppress(RefusedError):
             sessions.execute(nodes, ("systemctl", "reset-failed", unit))
@@ -235,15 +227,6 @@ def _meets_peers(monitor: RunMonitor, action: Start | WhileStopped) -> bool:
     return not wait(obstacle, JOIN_TIMEOUT, monitor.notify)
 
 
-def _yield_to_configured_peer(world: World, notify: Notify) -> None:
-    """Lets the other nodes start Pacemaker first if this one has no resources. Alone, it would raise the
-    version of its empty CIB, which could then replace theirs."""
-    cib = world.read(CIB_PATH)
-    if isinstance(cib, Unknown) or b"<primitive" not in cib:
-        notify(f"leaving {HEAD_START:.0f} s to the other nodes, as this one has no resources")
-        time.sleep(HEAD_START)
-
-
 def _start_dependents(monitor: RunMonitor, node: str, names: tuple[str, ...]) -> None:
     """Starts the units that have stopped with the cluster. A failure does not end the run, as going back
     would not start the unit either; the verification names it."""
@@ -258,13 +241,11 @@ def _start_dependents(monitor: RunMonitor, node: str, names: tuple[str, ...]) ->
 
 def nodes_to_reload(monitor: RunMonitor, first: str, changed: frozenset[str]) -> list[str]:
     """Returns one node per partition: a node with a `changed` file may be alone after its restart."""
-    if monitor.rollout.peers:
-        return [first]  # The files of the other members cannot be compared; the gate has said so.
     status = monitor.latest
     chosen: list[str] = []
     for name in (first, *sorted(changed)):
         if name in status.running(COROSYNC) and status.partition(name).isdisjoint(chosen):
-            refuse_any(reload_objections(monitor.access, status, name))
+            monitor.require(Reload(name), (ClusterEvent.RELOAD,))
             chosen.append(name)
     return chosen
 
@@ -320,10 +301,13 @@ def begin_maintenance(monitor: RunMonitor) -> None:
         monitor.wait_idle(monitor.nodes, _not_in_maintenance)
 
 
-def end_maintenance(monitor: RunMonitor, before: str) -> None:
+def end_maintenance(monitor: RunMonitor, before: str, *, is_resumed: bool) -> None:
     """Restores the earlier value, unless the cluster would then fence a node or do unplanned harm."""
     monitor.poll()
     if get_property(monitor, MAINTENANCE) != before:
+        if is_resumed:
+            probe_again(monitor.sessions, monitor.notify)
+            monitor.poll()
         monitor.pass_gate(Gate.end_of_maintenance, patient=True)
         set_property(monitor, MAINTENANCE, before)
     if not monitor.lenient:

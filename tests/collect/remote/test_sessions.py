@@ -14,9 +14,16 @@ from hadoctor.collect.remote.route import READY, SshRoute
 from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.repair.agent_result import Status
 from hadoctor.repair.journal import EntryState, Unreadable
+from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.sessions import NodeSession, read_journal
-from hadoctor.repair.step import CuredSymptom, Repair, Run, WriteFile
+from hadoctor.repair.step import (
+    NO_EVENT,
+    CuredSymptom,
+    Repair,
+    Run,
+    WriteFile,
+)
 from hadoctor.thing import file
 from tests import old_python
 from tests.repair.conftest import files, steps
@@ -36,7 +43,7 @@ def journal(ssh, monkeypatch):
 
 
 def applied(node, repair):
-    assert node.begin(repair).status is Status.WAITING
+    assert node.begin(repair, Prediction()).status is Status.WAITING
     return node.decide("")
 
 
@@ -47,7 +54,9 @@ def state(folder):
 def test_kept_and_undone_by_the_next_run(journal, files):
     before = state(files)
     cures = (CuredSymptom("SEC003", "größe", (file("/a"),)),)
-    repair = Repair("mend everything", cures, (*steps(files), Run(*[("sysctl", "-V")] * 2)))
+    repair = Repair(
+        "mend everything", cures, (*steps(files), Run(("sysctl", "-V"), NO_EVENT, ("sysctl", "-V")))
+    )
     with NodeSession(N1) as node:
         kept = applied(node, repair)
         assert (kept.status, set(state(files))) == (Status.KEPT, {"conf", "new", "key", "log"})
@@ -86,13 +95,13 @@ def test_stars_never_replace_a_secret(journal, files):
     def edit(old, new):
         return Repair("edit", (), (WriteFile(str(path), seen, seen.replace(old, new)),))
 
-    patch = Run(("sysctl", "-V"), ("cibadmin", "--xml-text", '<nvpair value="**"/>'))
+    patch = Run(("sysctl", "-V"), NO_EVENT, ("cibadmin", "--xml-text", '<nvpair value="**"/>'))
     with NodeSession(N1) as node:
         for repair in (edit(b"cifs", b"smb3"), Repair("patch", (), (patch,))):
-            refused = node.begin(repair)
+            refused = node.begin(repair, Prediction())
             assert (refused.status, "secret" in refused.why) == (Status.UNCHANGED, True)
         assert applied(node, edit(b"defaults", b"noauto")).status is Status.KEPT
-        assert "has changed" in node.begin(edit(b"xfs", b"ext4")).why
+        assert "has changed" in node.begin(edit(b"xfs", b"ext4"), Prediction()).why
     assert path.read_bytes() == FSTAB.replace(b"defaults", b"noauto")
 
 
@@ -102,6 +111,6 @@ def test_an_invalid_answer_ends_the_connection(ssh, answer):
     replies = "; ".join(f"grep -q '^.{n},\"'; echo {line}" for n, line in enumerate(lines))
     ssh.script("n1", f"echo {READY}; {replies}; cat > {os.devnull}")
     with NodeSession(N1) as node:
-        assert node.begin(Repair("mend", (), ())).status is Status.LOST
+        assert node.begin(Repair("mend", (), ()), Prediction()).status is Status.LOST
         with pytest.raises(ConnectionLostError, match="invalid answer"):
             read_journal(node.connection)

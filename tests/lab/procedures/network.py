@@ -175,6 +175,14 @@ CASES = (
     ),
     Case(
         "planners.corosync_conf.reload_conf",
+        "reload corosync.conf on all nodes at once",
+        f"sed -i 's/token: 1000/token: 1500/' {CONF}; scp {CONF} root@n2:{CONF}",
+        check="ssh root@n2 corosync-cmapctl totem.token | grep 1500",
+        peers=("cmap",),
+        typical=True,
+    ),
+    Case(
+        "planners.corosync_conf.reload_conf",
         f"decide which is right: {CONF} or the running configuration",
         f"sed -i 's/cluster_name: lab/cluster_name: new/' {CONF}",
         ("; do scp ",),

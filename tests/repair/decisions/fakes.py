@@ -51,7 +51,13 @@ from hadoctor.repair.rollout.record import RolloutRun, RunOutcome, RunState
 from hadoctor.repair.sessions import RepairHistory, Sessions
 from hadoctor.repair.signals import StoppedError
 from hadoctor.repair.status import NodeAccess
-from hadoctor.repair.step import CuredSymptom, Disruption, Repair, Run
+from hadoctor.repair.step import (
+    NO_EVENT,
+    CuredSymptom,
+    Disruption,
+    Repair,
+    Run,
+)
 from hadoctor.repair.transfer import Transfer
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS
@@ -97,7 +103,7 @@ def _cures(title, code=""):
 def repair(
     title="a", disruption=Disruption.NONE, *, node="n1", code="", may_disconnect=False, **fields
 ):
-    cures, steps = _cures(title, code), (Run(("do", title), ("undo", title)),)
+    cures, steps = _cures(title, code), (Run(("do", title), NO_EVENT, ("undo", title)),)
     work = Repair(title, cures, steps, disruption, may_disconnect=may_disconnect)
     return Job(title, work, node, cures, **fields)
 
@@ -169,6 +175,8 @@ class FakeCluster:
     """The losses that an undo or a resumed run causes."""
     is_reacting: bool = False
     cautions: tuple = ()
+    earlier_losses: tuple[str, ...] = ()
+    at_probe: Callable[[], object] = lambda: None
     at_lock: Callable[[], object] = lambda: None
     """What happens when the nodes are locked."""
 
@@ -177,6 +185,8 @@ class FakeCluster:
         self.access = NodeAccess(lambda name: name, dict.fromkeys(NODES), {})
         self.locked_access = NodeAccess(*self.access)
         self.orders, self.locks, self.reasons, self.approvals, self.judged = [], [], [], [], []
+        self.saved_after = []
+        """For each time that the CIBs were saved, the number of orders before it."""
         self.scopes = []
         """The scopes for which a command has diagnosed the nodes."""
         self.applied, self.rolled_back, self.damage = [], [], []
@@ -200,6 +210,8 @@ class FakeCluster:
             undo_run=self._undo_run,
             read_local_runs=lambda: self.runs,
             find_cautions=lambda _job, _access: self.cautions,
+            probe_again=self._probe_again,
+            losses_after_waiting=lambda _: self.earlier_losses,
         )
 
     def open_jobs(self):
@@ -242,6 +254,10 @@ class FakeCluster:
             self.damage += fault.scars
         return answer, "" if answer is usual else f"cannot {verb}"
 
+    def _probe_again(self, sessions, notify):
+        self.orders.append("probe")
+        self.at_probe()
+
     def _poll(self, access, names):
         assert access is self.locked_access
         assert tuple(names) == NODES
@@ -278,7 +294,9 @@ class FakeCluster:
             return [loss for loss in present() if loss not in old and not accepted.covers(loss)]
 
         old = present()
-        return SimpleNamespace(losses=losses)
+        return SimpleNamespace(
+            losses=losses, save_cibs=lambda _: self.saved_after.append(len(self.orders))
+        )
 
     def _run_rollout(self, title, work, sessions, accepted, notify, verify):
         (fault,) = (fault for fault in self.faults if fault.job[:2] == (title, work))
@@ -327,7 +345,7 @@ class FakeSession:
             raise self.lost
         return journal
 
-    def begin(self, work):
+    def begin(self, work, prediction):
         (self._waiting,) = (fault for fault in self._cluster.faults if fault.job.work == work)
         assert self._waiting.job.node == self._name
         return self._order("apply", Status.WAITING)

@@ -24,7 +24,12 @@ from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollout.actions import Execute
-from hadoctor.repair.step import Disruption, Run, WriteFile
+from hadoctor.repair.step import (
+    NO_EVENT,
+    Disruption,
+    Run,
+    WriteFile,
+)
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table
 
@@ -283,7 +288,9 @@ def test_the_other_nodes_are_those_of_the_file():
 
 def cib_change(code):
     job = repair(code=code)
-    return job._replace(work=job.work._replace(steps=(Run(("cibadmin", "--patch", code)),)))
+    return job._replace(
+        work=job.work._replace(steps=(Run(("cibadmin", "--patch", code), NO_EVENT),))
+    )
 
 
 @table(
@@ -379,7 +386,11 @@ def test_a_rollout_whose_effects_cannot_be_read_still_has_a_result(diagnose, mon
     def losses(_accepted):
         raise RefusedError("n2 cannot be reached")
 
-    monkeypatch.setattr(FakeCluster, "_baseline", lambda *_: SimpleNamespace(losses=losses))
+    monkeypatch.setattr(
+        FakeCluster,
+        "_baseline",
+        lambda *_: SimpleNamespace(losses=losses, save_cibs=lambda _: None),
+    )
     done = diagnose(FakeCluster([RESTART]), "--fix-cluster --yes --allow failover --format json")
     (result,) = json.loads(done.stdout)["cluster_repair"]["results"]
     assert "n2 cannot be reached" in result["worse"][0]

@@ -15,7 +15,12 @@ from hadoctor.repair.job_run import SETTLE_SECONDS, JobRun
 from hadoctor.repair.jobs import Scope
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.rollout.record import RunState
-from hadoctor.repair.step import Disruption, MakeFolder, Run
+from hadoctor.repair.step import (
+    NO_EVENT,
+    Disruption,
+    MakeFolder,
+    Run,
+)
 from hadoctor.report.job_result import result_lines
 from hadoctor.thing import resources
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
@@ -93,7 +98,7 @@ def test_only_a_rollback_that_leaves_no_harm_is_called_one(state, worse):
     },
 )
 def test_an_undo_is_only_offered_if_it_is_possible(undo, state, said, not_said):
-    job = repair()._replace(work=repair().work._replace(steps=(Run(("start",), undo),)))
+    job = repair()._replace(work=repair().work._replace(steps=(Run(("start",), NO_EVENT, undo),)))
     (line,) = result_lines(JobResult(job, "id", state), "hadoctor undo id")
     assert said in line
     assert not_said not in line
@@ -175,7 +180,8 @@ def test_a_joining_node_may_reveal_errors(joining, new_error, expected):
 def test_a_loss_is_rolled_back_unless_that_would_not_end_it(job, kind):
     cluster, result = carry_out(Fault(job, losses=(LiveLoss(kind, "db", "OUTAGE of db"),)))
     assert not result.verified
-    if kind.name in "MOVE REPLICA INTERRUPTION FENCED UNIT REQUEST_AFTER_MOVE UNCHECKED".split():
+    kept = "MOVE REPLICA INTERRUPTION FENCED UNIT REQUEST_AFTER_MOVE CONFIGURATION UNCHECKED"
+    if kind.name in kept.split():
         assert (cluster.orders, result.why, result.worse) == (KEPT, "", ("OUTAGE of db",))
     else:
         assert (cluster.orders, result.why, result.worse) == (ROLLED_BACK, "OUTAGE of db", ())
@@ -293,7 +299,11 @@ def test_a_harmful_rollback_is_withheld(fault, expected, is_withheld):
 
 
 def test_the_gate_judges_the_commands_of_the_rollback_in_their_order():
-    steps = (Run(("open",), ("close",)), MakeFolder("/x"), Run(("start",), ("stop",)))
+    steps = (
+        Run(("open",), NO_EVENT, ("close",)),
+        MakeFolder("/x"),
+        Run(("start",), NO_EVENT, ("stop",)),
+    )
     job = repair(node="n2")._replace(work=repair().work._replace(steps=steps))
     cluster, _ = carry_out(Fault(job, helps=False))
     assert cluster.judged == [("n2", job.cures, [("stop",), ("close",)])]

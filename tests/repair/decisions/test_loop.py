@@ -14,7 +14,11 @@ from hadoctor.repair.journal import EntryState
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollout.record import RunState
-from hadoctor.repair.step import Disruption, Run
+from hadoctor.repair.step import (
+    NO_EVENT,
+    Disruption,
+    Run,
+)
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table
 
@@ -192,7 +196,10 @@ def test_nothing_is_changed_during_another_run(scope):
     {
         "nothing changes": ([A], ["a"]),
         "somebody repairs it": ([], []),
-        "it needs other steps": ([A._replace(work=A.work._replace(steps=(Run(("x",)),)))], []),
+        "it needs other steps": (
+            [A._replace(work=A.work._replace(steps=(Run(("x",), NO_EVENT),)))],
+            [],
+        ),
         "it would move a resource": ([A._replace(work=A.work._replace(preview=("moves",)))], []),
     },
 )

@@ -90,7 +90,13 @@ class Scene:
             assert None not in arguments
             return Prediction(objections=self.objections)
 
-        return SimpleNamespace(repair=predict, rollout=predict, predict_printed=predict)
+        return SimpleNamespace(
+            repair=predict,
+            rollout=predict,
+            predict_printed=predict,
+            procedure=predict,
+            rollback_note=lambda *_: "",
+        )
 
     def _poll(self, access, names):
         assert (access, tuple(names)) == (ACCESS, NODES)

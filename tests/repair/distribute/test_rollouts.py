@@ -96,3 +96,16 @@ def test_of_two_keys_that_of_the_node_with_quorum_stays():
     assert (restart.nodes, restart.actions[0].content.sources) == (("n2",), ("n1",))
     both = host(2, pair, key=OTHER_KEY, runs=pair, members=(2,), also=(QuorumState(True),))
     assert procedures(differ, [first, both]) == []
+
+
+def test_a_copied_key_is_only_for_root():
+    (copy,) = proposals([*cluster(GOOD, GOOD, runs=GOOD), host(3, key=None)])[0].transfers
+    assert (copy.is_key, copy.order.mode) == (True, 0o400)
+
+
+@pytest.mark.parametrize("quorate", [False, True])
+def test_only_a_person_may_restart_a_node_that_has_quorum_of_its_own(quorate):
+    others = cluster(GOOD, GOOD, runs=GOOD, members=(1, 2))
+    alone = host(3, runs=GOOD, members=(3,), also=(running_as(3), QuorumState(quorate)))
+    (restart,) = procedures([finding("CLU029", "n3")], [*others, alone])
+    assert restart.needs_terminal is quorate

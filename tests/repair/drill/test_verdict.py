@@ -20,6 +20,7 @@ from hadoctor.repair.drill_return import plan_return
 from hadoctor.repair.health import LiveLoss, LossKind
 from hadoctor.repair.signals import StoppedError
 from hadoctor.repair.status import pacemaker_status
+from hadoctor.repair.step_events import work_events
 from hadoctor.report.drill import outcome_lines
 from hadoctor.scheduler.moves import ActiveNodes, Move
 from hadoctor.scheduler.plan.stop import Handover
@@ -97,7 +98,9 @@ class Drill:
         plan = DrillPlan("n1", "n3", self.first, expected, (), LIMIT, again, allow_down=True)
         return run_drill(self.world, self, plan, [].append)
 
-    def begin(self, repair, within: int) -> Result:
+    def begin(self, repair, prediction, within: int) -> Result:
+        if not prediction.permits(work_events(repair)):
+            return Result(Status.UNCHANGED, "; ".join(prediction.objections))
         self.calls.append("begin")
         assert within > LIMIT, "the node's timer would end the standby during the drill"
         assert "n1" in str(repair.steps[0].do)

@@ -127,7 +127,11 @@ def test_only_a_repair_of_the_network_may_bring_on_the_fencing_of_a_lost_node():
             Cluster(*arguments, **settings).running(POWER._replace(on="")).on("3", flags="unclean")
         )
 
-    opening = without_quorum("1|2", down="3").gate.repair("n2", OPEN_FIREWALL)
+    sound = without_quorum("1|2", down="3").gate.repair("n2", OPEN_FIREWALL)
+    assert_objects(sound.objections, "would fence n3")
+    opening = (
+        without_quorum("1|2", down="3").on("3", reachable=False).gate.repair("n2", OPEN_FIREWALL)
+    )
     assert (opening.objections, opening.disruption) == ((), Disruption.FAILOVER)
     assert "once n2 has joined: the cluster fences n3" in opening.lines
     starting = repair(("systemctl", "start", "pacemaker"))

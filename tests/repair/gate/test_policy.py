@@ -6,6 +6,8 @@ import pytest
 
 from hadoctor.repair.gate import NOTHING_MOVES, Gate
 from hadoctor.repair.health import LiveLoss, LossKind
+from hadoctor.repair.jobs import Job
+from hadoctor.repair.plan_consent import interrupted_by
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.rollout.record import RolloutRun, RunProgress, RunState
 from hadoctor.repair.simulation import Simulation
@@ -22,6 +24,7 @@ EVERY_KIND = set(LossKind)
 
 def give_prediction(monkeypatch, prediction: Prediction) -> None:
     monkeypatch.setattr(Simulation, "result", lambda _: prediction)
+    monkeypatch.setattr(Simulation, "_live_state", None)
 
 
 POLICIES = {
@@ -43,7 +46,7 @@ POLICIES = {
 
 @table("judge, refused", POLICIES)
 def test_the_losses_that_must_not_remain(judge, refused, monkeypatch):
-    gate, found = corosync_only().gate, set()
+    gate, found = Cluster().gate, set()
     for kind in LossKind:
         loss = LiveLoss(kind, "app", "app is worse")
         give_prediction(monkeypatch, Prediction(losses=frozenset({loss}), lasting_losses=(loss,)))
@@ -59,7 +62,9 @@ def test_the_losses_that_must_not_remain(judge, refused, monkeypatch):
 def test_a_loss_that_ends_with_the_change_is_left_to_the_user(judge, monkeypatch):
     losses = frozenset(LiveLoss(kind, "app", "app is worse") for kind in LossKind)
     give_prediction(monkeypatch, Prediction(("app is worse",), losses))
-    assert judge(corosync_only().gate) == Prediction(("app is worse",), losses)
+    assert judge(Cluster().gate)._replace(checked_events=frozenset()) == Prediction(
+        ("app is worse",), losses
+    )
 
 
 @table(
@@ -71,7 +76,7 @@ def test_a_loss_that_ends_with_the_change_is_left_to_the_user(judge, monkeypatch
 )
 def test_an_objection_of_the_simulation_is_passed_on_once(judge, expected, monkeypatch):
     give_prediction(monkeypatch, Prediction(objections=("no",)))
-    assert judge(corosync_only().gate).objections == expected
+    assert judge(Cluster().gate).objections == expected
 
 
 @table("change", {
@@ -162,3 +167,12 @@ def test_a_loss_that_clients_notice_needs_consent_to_a_failover(kind):
     unnoticed = kind in (LossKind.LINK, LossKind.FENCING)
     prediction = Prediction(losses=frozenset({LiveLoss(kind, "", "")}))
     assert prediction.disruption is (Disruption.NONE if unnoticed else Disruption.FAILOVER)
+
+
+@pytest.mark.parametrize("kind", LossKind)
+def test_the_losses_that_need_a_question_about_an_outage(kind):
+    job = Job(
+        "a job", rollout(STEP), prediction=Prediction(losses=frozenset({LiveLoss(kind, "db", "")}))
+    )
+    is_outage = kind.name in "OUTAGE PRIMARY MOVE INTERRUPTION FENCED".split()
+    assert interrupted_by(job) == ({"db"} if is_outage else set())

@@ -125,9 +125,8 @@ def kinds(losses) -> str:
          "db cannot be promoted on n2"),
     "an unknown agent restores it at its start":
         (pair(DATABASE._replace(agent="ocf:site:store")), [restart("2")], "", ""),
-    "a node outside has a newer CIB":
-        (Cluster("12|3").running(APP).on("3", epoch=2), [restart("3")], "",
-         "the CIB on n3 has a higher version"),
+    "a node outside has a newer CIB with the same content":
+        (Cluster("12|3").running(APP).on("3", epoch=2), [restart("3")], "", ""),
     "a node outside has an equal CIB": (Cluster("12|3").running(APP), [restart("3")], "", ""),
     "its newer CIB replaces no resources": (Cluster("12|3").on("3", epoch=2), [restart("3")], "", ""),
     "a lost node is still to be fenced":

@@ -7,13 +7,12 @@ import pytest
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.repair.health import resource_health
 from hadoctor.repair.objections import (
-    reload_objections,
-    start_objections,
     stop_objections,
     why_not_idle,
     why_not_joined,
     why_offline,
 )
+from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.quorum_model import QuorumModel
 from hadoctor.repair.rollout.actions import (
     CONF,
@@ -67,7 +66,8 @@ IN_MAINTENANCE = {"maintenance-mode": "true"}
 
 @pytest.fixture(autouse=True)
 def nothing_is_simulated(monkeypatch):
-    monkeypatch.setattr(Simulation, "tasks", lambda *_: None)
+    monkeypatch.setattr(Simulation, "_live_state", None)
+    monkeypatch.setattr(Simulation, "result", lambda _: Prediction())
 
 
 def require(need: Need, nodes: str) -> Require:
@@ -282,8 +282,8 @@ def test_what_sbd_and_dlm_do_at_a_stop(cluster, actions, expected):
     "every Pacemaker restarts while a node is down":
         (Cluster("12", down="3"), [restart("12")], "would fence n3"),
     "the missing node is started first": (Cluster("12", down="3"), [start("3"), restart("12")], ""),
-    "after a command, the state is checked later":
-        (Cluster("12", down="3"), [RELOAD_UNITS, restart("12")], ""),
+    "a command comes first":
+        (Cluster("12", down="3"), [RELOAD_UNITS, restart("12")], "would fence n3"),
 })  # fmt: skip
 def test_a_rollout_in_the_present_state(cluster, actions, expected):
     prediction = cluster.gate.rollout(rollout(*actions)._replace(nodes=tuple(cluster.nodes)))
@@ -292,8 +292,8 @@ def test_a_rollout_in_the_present_state(cluster, actions, expected):
 
 
 def test_an_unreachable_node_would_be_fenced_by_the_first_pacemaker():
-    status = Cluster("", down="123").on("3", reachable=False).status
-    assert_objects(start_objections(status, start("12")), "would fence n3")
+    gate = Cluster("", down="123").on("3", reachable=False).gate
+    assert_objects(gate.preconditions(start("12")).objections, "would fence n3")
 
 
 @table("maintenance, expected", {
@@ -323,7 +323,7 @@ def with_keyfile() -> Cluster:
     "another key in totem.keyfile":
         (with_keyfile().on("2", files={KEYFILE: OTHER_KEY}), f"{KEYFILE} is not the same"),
     "another authkey beside totem.keyfile": (with_keyfile().on("2", files={AUTHKEY: OTHER_KEY}), ""),
-    "a member cannot be reached": (Cluster().on("3", reachable=False), "cannot check the membership of n1"),
+    "a member cannot be reached": (Cluster().on("3", reachable=False), "not all of them could be read"),
     "the members are unknown":
         (Cluster().on("1", hangs="corosync-quorumtool"), "cannot check the membership of n1"),
     "the running settings are unknown":
@@ -331,7 +331,7 @@ def with_keyfile() -> Cluster:
     "the HA manager of Proxmox is active": (proxmox("lrm n1 (active, now)"), HA_IN_USE),
 })  # fmt: skip
 def test_a_reload(cluster, expected):
-    assert_objects(reload_objections(cluster.access, cluster.status, "n1"), expected)
+    assert_objects(cluster.gate.preconditions(Reload("n1")).objections, expected)
 
 
 def busy(partitions: str = "123", **settings) -> Cluster:

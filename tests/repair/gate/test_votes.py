@@ -114,7 +114,8 @@ def test_a_stop_of_corosync(cluster, stopped, expected):
          "without the quorum device, n1 would lose quorum"),
     "the device, without quorum before":
         (alone_with_device().on("1", device="NR"), restart("1", units=(DEVICE,)), ""),
-    "only Pacemaker, while the device decides": (alone_with_device(), restart("1", units=("pacemaker",)), ""),
+    "only Pacemaker, while the device decides":
+        (alone_with_device(), restart("1", units=("pacemaker",)), "Pacemaker would fence n2"),
     "a second node while the first is stopped":
         (corosync_only(), restart_corosync("1", restart_corosync("2")), "n3 would lose quorum"),
     "the last node with two_node waits for the other":
@@ -297,7 +298,7 @@ def test_a_rollout(cluster, actions, expected):
         (corosync_only("1", down="2", quorum=WAIT_FOR_ALL), [RELOAD], False),
 })  # fmt: skip
 def test_whether_two_node_gives_quorum_to_a_node_that_is_alone(cluster, actions, quorate):
-    simulation = Simulation(cluster.access, cluster.status, scheduler=None)
+    simulation = Simulation(cluster.access, cluster.status, None, "", None, lambda *_: None)
     simulation.tasks(tasks(edit("1", conf(2, TWO_NODE)), *actions))
     assert simulation.membership.nodes["n1"].quorate is quorate
 

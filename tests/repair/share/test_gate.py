@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.repair.health import LossKind
 from hadoctor.repair.jobs import stops_cluster
-from hadoctor.repair.rollout import steps
 from hadoctor.repair.rollout.actions import CONF, PACEMAKER, Reload
 from hadoctor.repair.rollout.record import RunState
 from hadoctor.repair.rollout.run import predict_undo, read_runs, run_rollout, undo_run
@@ -35,6 +33,7 @@ from .nodes import (
 
 RELOAD = Reload("n1")
 ADD_TWO_NODE = (edit("1", SOUND, WITHOUT_TWO_NODE), RELOAD)
+NEW_TOKEN = (edit("1", OTHER_TOKEN, SOUND), RELOAD)
 NEW_TRANSPORT = edit("1", OTHER_TRANSPORT, SOUND)
 REJECTED = conf(2, f"{TWO_NODE}, {QDEVICE}")
 
@@ -42,7 +41,6 @@ REJECTED = conf(2, f"{TWO_NODE}, {QDEVICE}")
 @pytest.fixture(autouse=True)
 def no_resource_is_simulated(monkeypatch, clock):
     monkeypatch.setattr(Simulation, "_live_state", None)
-    monkeypatch.setattr(steps, "time", clock)
 
 
 def predict(cluster, *actions):
@@ -50,12 +48,14 @@ def predict(cluster, *actions):
 
 
 @table("cluster, actions, objection", {
-    "a member gets two_node": (members(""), ADD_TWO_NODE, ""),
-    "a member gets a timer": (members(), (edit("1", OTHER_TOKEN, SOUND), RELOAD), ""),
+    "a member stores two_node": (members(""), ADD_TWO_NODE[:1], ""),
+    "a member reloads it": (members(""), ADD_TWO_NODE, "not all of them could be read"),
+    "a member reloads a timer": (members(), NEW_TOKEN, "not all of them could be read"),
+    "a node that is alone reloads it": (serving_alone(), NEW_TOKEN, ""),
     "a member reloads a transport": (members(), (NEW_TRANSPORT, RELOAD), "could be cut off"),
     "a member only stores it": (members(), (NEW_TRANSPORT,), "could be cut off"),
     "a stopped node stores it": (stopped(), (NEW_TRANSPORT,), ""),
-    "the other node was shut down": (without_quorum(n2_is_lost=False), ADD_TWO_NODE, ""),
+    "the other node was shut down": (without_quorum(n2_is_lost=False), ADD_TWO_NODE, "could get quorum"),
     "the other node is lost": (without_quorum(n2_is_lost=True), ADD_TWO_NODE, "could get quorum"),
     "a member restarts": (members(), (restart("1"),), "n1 is a member"),
     "a node that is alone restarts": (serving_alone(), (restart("1"),), ""),
@@ -75,11 +75,6 @@ def test_a_restart_announces_its_outage_and_is_no_stop_of_all_nodes():
     assert "OUTAGE of app until n2 has joined" in prediction.lines
     assert not stops_cluster(share(restart("1")))
     assert stops_cluster(share(restart("1"))._replace(peers=()))
-
-
-def test_only_quorum_without_the_other_node_is_a_risk():
-    assert "without it" in predict(without_quorum(n2_is_lost=False), *ADD_TWO_NODE).risk
-    assert not predict(members(""), *ADD_TWO_NODE).risk
 
 
 @table("cluster, before, line", {
@@ -109,29 +104,16 @@ def test_pacemaker_waits_for_the_other_node(cluster, action):
     assert [line for line in sessions.log if "arm" in line][-1] == "n1: arm_start pacemaker 2"
 
 
-@table("cib, yields", {
-    "with resources": (b"<cib><primitive/></cib>", False),
-    "without": (b"<cib/>", True),
-})  # fmt: skip
-def test_pacemaker_starts_after_a_join_but_an_empty_cib_does_not_go_first(cib, yields, clock):
-    cluster = stopped().on("1", files={CIB_PATH: cib})
-    sessions, moments = FakeSessions(cluster), []
-    sessions.after("start pacemaker", lambda: moments.append(clock.elapsed))
-    accepted = predict(cluster, start("1")).approval(Disruption.FAILOVER)
-    run_rollout("a title", share(start("1")), sessions, accepted, [].append, lambda: "")
-    assert [moment >= steps.HEAD_START for moment in moments] == [yields]
-
-
 def test_an_undo_restores_and_reloads_the_file():
-    cluster = members("")
-    sessions = carry_out(cluster, *ADD_TWO_NODE)
+    cluster = serving_alone()
+    sessions = carry_out(cluster, *NEW_TOKEN)
     node = cluster.nodes["n1"]
-    assert node.loaded == SOUND
+    assert node.loaded == OTHER_TOKEN
     (run,) = read_runs(sessions)
     prediction = predict_undo(run, sessions)
     assert not prediction.objections
     undo_run(run, sessions, prediction.approval(Disruption.RELOAD), [].append)
-    assert node.loaded == node.files[CONF] == WITHOUT_TWO_NODE
+    assert node.loaded == node.files[CONF] == SOUND
 
 
 def test_an_undo_does_not_restart_a_node_that_has_joined():

@@ -17,7 +17,7 @@ from tests.repair.tables import table
     "it is no share": (Scope.CLUSTER, ("n2",), False),
 })  # fmt: skip
 def test_services_may_be_down_while_the_node_waits(scope, missing, is_kept, monkeypatch):
-    monkeypatch.setattr(job_module, "awaited_nodes", lambda _work, _facts: missing)
+    monkeypatch.setattr(job_module, "awaited_nodes", lambda _work, _facts, is_share: missing)
     fault = Fault(rollout(), losses=(OUTAGE,))
     cluster = FakeCluster([fault])
     monkeypatch.setattr(cluster, "_poll", lambda _access, _names: ClusterStatus({}, {}))

@@ -125,11 +125,11 @@ def waiting():
 @table("cluster, more, expected", {
     "all is well": (members(), (), ""),
     "an improvement can wait": (Cluster("12", quorum=TWO_NODE, totem=""), (), ""),
-    "members lack two_node": (members(""), (), "Install Reload"),
+    "members lack two_node": (members(""), (), "Install"),
     "only the daemon lacks it": (with_file(members(""), SOUND), (), "Reload"),
     "only the file lacks it": (with_file(members(), WITHOUT_TWO_NODE), (), "Install"),
     "a stopped node lacks it": (stopped(""), (), "Install"),
-    "the other node was shut down": (without_quorum(n2_is_lost=False), (), "Install Reload"),
+    "the other node was shut down": (without_quorum(n2_is_lost=False), (), "WhileStopped Install"),
     "the other node is lost": (without_quorum(n2_is_lost=True), (), "WhileStopped Install"),
     "a firewall keeps it out": (without_quorum(n2_is_lost=True), (FIREWALL,), ""),
     "two_node beside a device": (stopped(f"{TWO_NODE}, {QDEVICE}"), (), "Install"),
@@ -142,7 +142,7 @@ def waiting():
     "it also has SBD": (with_file(waiting().on("1", also="sbd"), OTHER_TRANSPORT), (), ""),
     "the key is newer": (with_new_key(serving_alone()), (), ""),
     "and it rejects packets": (with_new_key(serving_alone()), (REJECTED_PACKETS,), "Reload"),
-    "a member's reload would read a new key": (with_new_key(members("")), (), ""),
+    "a member's reload would read a new key": (with_new_key(members("")), (), "Install"),
     "the other node has the old key": (serving_alone(), (REJECTED_PACKETS,), ""),
 })  # fmt: skip
 def test_the_share_of_a_node(cluster, more, expected):
@@ -298,11 +298,12 @@ def test_the_quorum_device_starts_with_corosync(quorum, unit, stack, starts):
     "an edit": (stopped(), share(edit("1", conf())), "", "n2"),
     "corosync has not come up": (stopped(), share(start("1")), "", "n2"),
     "a repair without quorum": (Cluster("1", down="23"), START, "n2 n3", "n2 n3"),
-    "a repair with quorum": (Cluster("12", down="3"), START, "", "n3"),
+    "a repair with quorum": (Cluster("12", down="3", daemons="corosync"), START, "n3", "n3"),
+    "Pacemaker has started": (Cluster("12", down="3", daemons="corosync pacemakerd"), START, "", "n3"),
 })  # fmt: skip
 def test_the_nodes_that_are_missing_afterwards(cluster, work, awaited, absent):
     facts = diagnosed(cluster).facts
-    assert awaited_nodes(work, facts) == tuple(awaited.split())
+    assert awaited_nodes(work, facts, is_share=True) == tuple(awaited.split())
     assert absent_nodes(facts) == tuple(absent.split())
 
 

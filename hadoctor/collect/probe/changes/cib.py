@@ -60,7 +60,7 @@ def cib_changes(versions: Sequence[CibVersion], pacemaker: Pacemaker | None) -> 
             continue
         old, new = config_objects(old_section), config_objects(new_section)
         by_daemon = after.get("update-client") in DAEMONS
-        edits = [edit for edit in split_into_edits(old, new) if not _is_automatic(edit, by_daemon)]
+        edits = [edit for edit in split_into_edits(old, new) if not is_automatic(edit, by_daemon)]
         if not edits:
             continue
         details = [
@@ -149,7 +149,7 @@ def _parse_number(text: str | None) -> int:
     return int(text) if text and re.fullmatch(r"[0-9]{1,10}", text) else 0
 
 
-def _is_automatic(edit: Parts, by_daemon: bool) -> bool:
+def is_automatic(edit: Parts, by_daemon: bool) -> bool:
     """Returns whether Pacemaker or an agent made an edit. `by_daemon` says that the version's last author
     is a daemon. That decides only for edits of nodes, because Pacemaker may store a person's change and a
     daemon's later one as one version."""

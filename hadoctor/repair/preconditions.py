@@ -1,0 +1,368 @@
+"""The preconditions of the events in a cluster: one function for each event, for every way to change it.
+
+An event activates all that was waiting on any node, and not only hadoctor's own edit. So each function
+reads that, and a precondition that cannot be read is not met. A join is the one exception: see `_join`."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from typing import NamedTuple
+
+from hadoctor.collect.probe.clock.time_services import PROCESSES
+from hadoctor.collect.probe.commands import run_checked
+from hadoctor.collect.probe.corosync import running_map
+from hadoctor.collect.probe.pacemaker import live_cib
+from hadoctor.collect.probe.world import running_programs
+from hadoctor.command import sh
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.files import AUTHKEY
+from hadoctor.host_name import short_name
+from hadoctor.model.distributions import CHRONY_UNITS
+from hadoctor.phrase import listed
+from hadoctor.repair.cib_choice import (
+    PartitionCib,
+    WrongCib,
+    listed_nodes,
+    read_cibs,
+    right_cib,
+    wrong_cibs,
+)
+from hadoctor.repair.health import ResourceHealth, resource_health, second_copies
+from hadoctor.repair.objections import (
+    PACEMAKER_SILENT,
+    proxmox_objections,
+    stop_objections,
+)
+from hadoctor.repair.planners.clock import NO_STEP
+from hadoctor.repair.planners.conf_change import parse_conf
+from hadoctor.repair.planners.time_sources import steps_at_start
+from hadoctor.repair.quorum_model import QuorumModel
+from hadoctor.repair.refusal import Unmet
+from hadoctor.repair.rollout.actions import (
+    CONF,
+    COROSYNC,
+    PACEMAKER,
+    Action,
+    Execute,
+    Reload,
+    Start,
+    WhileStopped,
+)
+from hadoctor.repair.rollout.fallback import START_UNIT
+from hadoctor.repair.saved_cibs import PACEMAKER_FOLDER
+from hadoctor.repair.status import ClusterStatus, NodeAccess, PacemakerStatus
+from hadoctor.repair.step import Argv, ClusterEvent, Run, Step
+from hadoctor.repair.strays import OwnPartition, find_strays, name_on_joining
+from hadoctor.scheduler.cib_xml import expected_members
+
+_FIX = "  hadoctor diagnose --fix"
+_WITH_SSH = ("With ssh, hadoctor can check this:", "  hadoctor diagnose --all --fix")
+_FIND_CAUSE = ("Find out why, as root:", "  hadoctor diagnose --all")
+_COMPARE_CIBS = (
+    "Compare the CIBs. The highest admin_epoch wins, and then the highest epoch. On each node:",
+    f"  grep -E '<(cib|primitive) ' {PACEMAKER_FOLDER}/cib.xml",
+    "If the wrong one would win, run this on its node before that joins:",
+    f"  systemctl stop pacemaker && mv {PACEMAKER_FOLDER} /root/cib-aside",
+)
+_ON_A_TERMINAL = (
+    "On a terminal, hadoctor offers to set that CIB aside:",
+    "  hadoctor diagnose --all --fix",
+)
+
+
+class Occasion(NamedTuple):
+    """A step that can cause an event, and the cluster around it."""
+
+    access: NodeAccess
+    status: ClusterStatus
+    """The cluster as it is now."""
+    model: QuorumModel
+    """Its members and files as they will be after the step."""
+    step: Step | Action
+    nodes: tuple[str, ...]
+    """Where the step runs."""
+    commands: tuple[Argv, ...] = ()
+    """All commands of the repair that the step belongs to."""
+    in_maintenance: bool = False
+    """Whether an earlier step will have begun maintenance mode."""
+    firewalled: frozenset[str] = frozenset()
+    """The nodes whose firewall is known to block corosync."""
+
+    @property
+    def starts_pacemaker(self) -> bool:
+        if isinstance(self.step, (Start, WhileStopped)):
+            return PACEMAKER in self.step.units
+        return isinstance(self.step, Run) and self.step.do == ("systemctl", "start", PACEMAKER)
+
+    def all_nodes(self) -> tuple[str, ...]:
+        return listed_nodes(self.access.world(self.nodes[0]), self.access.targets[self.nodes[0]])
+
+    def unread_nodes(self) -> list[str]:
+        """Returns the nodes of the cluster that cannot be asked."""
+        asked, names = self.status.nodes, self.all_nodes()
+        # The nodelist may have other names for the hosts, so the numbers decide.
+        short = {short_name(name) for name in asked}
+        others = [name for name in names if name not in asked and short_name(name) not in short]
+        return others[len(asked) - len(names) :] if len(names) > len(asked) else [*self.status.lost]
+
+
+class Risk(NamedTuple):
+    """A possible effect that no precaution can prevent. The user must accept it in so many words."""
+
+    text: str
+
+
+def _reload(occasion: Occasion) -> Iterator[Unmet]:
+    """Each member reads its own corosync.conf and its own key, and leaves the others if they differ."""
+    access, model, (node,) = occasion.access, occasion.model, occasion.nodes
+    yield from _each(proxmox_objections(access, occasion.status), _FIND_CAUSE)
+    if COROSYNC not in model.nodes[node].daemons:
+        return
+    members, settings = sorted(model.partitions[node]), running_map(access.world(node))
+    if isinstance(settings, Unknown) or not members:
+        why = f": {settings.why}" if isinstance(settings, Unknown) else ""
+        yield Unmet(f"cannot check the membership of {node}{why}", _FIND_CAUSE)
+        return
+    text = model.file(node, CONF)
+    conf = parse_conf(text, access.targets[node]) if isinstance(text, bytes) else None
+    key = conf.text("totem.keyfile") if conf else settings.keys.get("totem.keyfile")
+    encrypts = settings.encrypts or (conf and conf.crypto.is_enabled and conf.transport == "knet")
+    has_key_file = encrypts and not (conf and conf.entry("totem.key"))
+    paths = (CONF, key or AUTHKEY) if has_key_file else (CONF,)
+    by_hand = (
+        "Or check that this prints the same on all nodes:",
+        sh("  sha256sum -- {}", paths),
+        "Only then, on one node:",
+        "  corosync-cfgtool -R",
+    )
+    if len(members) != model.nodes[node].members:
+        why = "a reload activates the files of all members, and not all of them could be read"
+        yield Unmet(why, (*_WITH_SSH, *by_hand), needs_ssh=True)
+        return
+    for path in paths:
+        versions = {model.file(name, path) for name in members}
+        if len(versions) > 1 or None in versions:
+            copy = ("Give all nodes the same file first:", "  hadoctor diagnose --all --fix")
+            yield Unmet(f"{path} is not the same on {listed(members)}", copy)
+
+
+def _join(occasion: Occasion) -> Iterator[Unmet]:
+    """The right CIB must win, and the first Pacemaker must see all nodes, as it fences the others.
+
+    A node must be able to join without ssh. So a CIB that cannot be compared is only in the way if it shows
+    a sign of danger."""
+    status, unread = occasion.status, occasion.unread_nodes()
+    if occasion.starts_pacemaker:
+        yield from _startup_fencing(occasion, unread)
+    joining = {*status.running(PACEMAKER), *_waiting_nodes(occasion)}
+    joining.update(occasion.nodes if occasion.starts_pacemaker else ())
+    if not joining or _share_one_cib(status, joining, len(status.nodes) + len(unread)):
+        return
+    cibs = read_cibs(occasion.access, status, joining)
+    if isinstance(cibs, Unknown):
+        yield Unmet(cibs.why, _COMPARE_CIBS)
+        return
+    wrong, right = [*wrong_cibs(cibs)], right_cib(cibs)
+    suspect = [*_suspect_cib(occasion, right, unread)] if right and unread and not wrong else []
+    for nodes, why, is_dispensable in (*wrong, *suspect):
+        offer = _ON_A_TERMINAL if is_dispensable else _WITH_SSH if suspect else ()
+        aside = nodes if is_dispensable else ()
+        yield Unmet(why, (*offer, *_COMPARE_CIBS), bool(suspect), aside)
+
+
+def _share_one_cib(status: ClusterStatus, joining: set[str], cluster_size: int) -> bool:
+    first = min(joining)
+    together = status.partition(first).intersection(status.running(PACEMAKER))
+    return joining <= together and len(status.nodes[first].members) >= cluster_size
+
+
+def _suspect_cib(occasion: Occasion, cib: PartitionCib, unread: list[str]) -> Iterator[WrongCib]:
+    sign = cib.sign_of_danger(len(occasion.status.nodes) + len(unread))
+    is_foreign = cib.node_names and not cib.resources and not {*unread} <= {*cib.node_names}
+    if not sign and is_foreign and isinstance(occasion.step, WhileStopped):
+        # Pacemaker raises its version when it learns the new names.
+        sign = "is empty, and belongs to another cluster"
+    if sign:
+        why = f"the CIB of {listed(cib.nodes)} {sign}, and could replace that of {listed(unread)}"
+        yield WrongCib(cib.nodes, why, is_dispensable=not cib.resources)
+
+
+def _waiting_nodes(occasion: Occasion) -> Iterator[str]:
+    """Yields the nodes that will start Pacemaker by themselves."""
+    for name, node in occasion.status.nodes.items():
+        query = ("systemctl", "is-active", START_UNIT)
+        if PACEMAKER not in node.running and not isinstance(
+            run_checked(occasion.access.world(name), *query), Unknown
+        ):
+            yield name
+
+
+def _startup_fencing(occasion: Occasion, unread: list[str]) -> Iterator[Unmet]:
+    status, step = occasion.status, occasion.step
+    if isinstance(step, Run):
+        if step.awaited_members < len(occasion.all_nodes()):
+            yield Unmet("Pacemaker would not wait for all nodes, and could fence them", _WITH_SSH)
+        return
+    assert isinstance(step, (Start, WhileStopped))
+    members = {name for name, node in occasion.model.nodes.items() if COROSYNC in node.daemons}
+    members.update(step.nodes if COROSYNC in step.units else ())
+    # A rollout names all nodes, except a share, whose Pacemaker waits for the others.
+    missing = sorted({*status.nodes, *status.lost} - members)
+    stay = set(status.running(PACEMAKER)).difference(step.nodes)
+    if missing and not any(status.nodes[name].quorate for name in stay):
+        why = f"Pacemaker would fence {listed(missing)}, where corosync is not running"
+        yield Unmet(why, (f"First run this on {listed(missing)}:", _FIX))
+
+
+def _quorum_gain(occasion: Occasion) -> Iterator[Unmet]:
+    """A partition that gains quorum starts the services, and fences the nodes that it does not see."""
+    status, model, node = occasion.status, occasion.model, occasion.nodes[0]
+    if status.nodes[node].quorate:
+        return
+    is_recounted = isinstance(occasion.step, (Reload, Execute)) and model.nodes[node].quorate
+    if is_recounted:
+        unread = occasion.unread_nodes()
+        is_complete = model.nodes[node].members >= len(status.nodes) + len(unread)
+        outside = sorted({*status.running(PACEMAKER), *unread} - model.partitions[node])
+        if outside and not is_complete:
+            why = f"{node} could get quorum while {listed(outside)} may run services"
+            connect = ("First connect the nodes:", "  hadoctor diagnose --all --fix")
+            yield Unmet(why, connect, needs_ssh=bool(unread))
+    elif not any(other.quorate for other in status.nodes.values()):
+        yield from _fencing_of_sound_nodes(occasion)
+
+
+def _fencing_of_sound_nodes(occasion: Occasion) -> Iterator[Unmet]:
+    """Objects if a majority forms while another node, which answers, is still stopped or shut out."""
+    status = occasion.status
+    stopped = status.nodes.keys() - status.running(COROSYNC)
+    absent = (stopped | occasion.firewalled).difference(occasion.nodes)
+    if 2 * len(status.nodes.keys() - absent) <= len(status.nodes) + len(status.lost):
+        return
+    for name in sorted({*status.running(PACEMAKER)} - absent):
+        polled = status.nodes[name].pacemaker
+        if not isinstance(polled, PacemakerStatus):
+            fenced = absent
+        else:
+            unclean = (other.name for other in polled.cluster.nodes if other.unclean)
+            exposed = absent | _expected_without_pacemaker(occasion, name)
+            fenced = exposed.intersection(unclean if polled.cluster.fencing_enabled else ())
+        if fenced:
+            way_forward = (
+                f"Run this on {listed(status.running(PACEMAKER))}, and then repair again. hadoctor"
+                " starts Pacemaker when all nodes are members:",
+                "  systemctl stop pacemaker",
+            )
+            yield Unmet(f"with quorum, {name} would fence {listed(sorted(fenced))}", way_forward)
+            return
+
+
+def _expected_without_pacemaker(occasion: Occasion, node: str) -> set[str]:
+    """Returns the nodes that would join without the Pacemaker that `node` still expects there."""
+    status = occasion.status
+    idle = {*status.running(COROSYNC)} - {*status.running(PACEMAKER)}
+    idle -= {*occasion.nodes} if occasion.starts_pacemaker else set()
+    cib = live_cib(occasion.access.world(node)) if idle else None
+    return idle & expected_members(cib) if isinstance(cib, bytes) else idle
+
+
+def _end_of_maintenance(occasion: Occasion) -> Iterator[Unmet]:
+    """The cluster must know where each resource runs. `precautions` has it probe its members before this is
+    asked for the last time, but it cannot probe the other nodes."""
+    access, status = occasion.access, occasion.status
+    state = resource_health(access, status)
+    if not isinstance(state, ResourceHealth):
+        if status.running(PACEMAKER):
+            yield Unmet(state.why if state else PACEMAKER_SILENT, _FIND_CAUSE)
+        return
+    by_hand = ("Stop one copy on its node, and have the cluster probe again:",)
+    for loss in second_copies(state.cluster):
+        stop = sh("  crm_resource --force-stop --resource {}; crm_resource --refresh", loss.subject)
+        yield Unmet(loss.text, (*by_hand, stop))
+    if all(item.managed for item in state.cluster.resources) and not state.cluster.maintenance:
+        return
+    asked = {name_on_joining(status, name, state): name for name in status.nodes}
+    services = {item.id for item in state.pacemaker.services if not item.clone}
+    to_start = sorted(
+        item.id
+        for item in state.cluster.resources
+        if item.id in services
+        and not (item.nodes or item.disabled or item.target_role == "Stopped")
+    )
+    for node in state.cluster.nodes:
+        if node.online or node.type != "member":
+            continue
+        first = (f"First let {node.name} join, so that the cluster can probe it. There:", _FIX)
+        if name := asked.get(node.name):
+            if PACEMAKER in occasion.model.nodes[name].daemons - status.nodes[name].running:
+                continue  # An earlier step starts Pacemaker there.
+            strays = find_strays(
+                access.world(name), node.name, state, OwnPartition(), restarts=True
+            )
+            if running := sorted(services.intersection(strays)):
+                yield Unmet(f"{listed(running)} runs on {name}, outside the cluster", first)
+        elif to_start:
+            why = f"{listed(to_start)} would start, but may still run on {node.name}"
+            off = f"If {node.name} is switched off, that reason does not apply."
+            yield Unmet(why, (*first, off), needs_ssh=True)
+
+
+def _stop(occasion: Occasion) -> Iterator[Unmet]:
+    """Nothing may be left behind that needs the daemons. The simulation judges quorum and the handover."""
+    access, status, step = occasion.access, occasion.status, occasion.step
+    if isinstance(step, Run):
+        step = WhileStopped(occasion.nodes, step.do[-1:])
+    assert isinstance(step, WhileStopped)
+    objections = (
+        *(proxmox_objections(access, status) if COROSYNC in step.units else ()),
+        *stop_objections(status, step, maintenance=occasion.in_maintenance),
+    )
+    ask = ("See what the stop needs:", sh("  hadoctor plan --stop {}", step.nodes[0]))
+    yield from _each(objections, ask)
+
+
+def _cib_change(occasion: Occasion) -> Iterator[Unmet]:
+    """Pacemaker must answer, so that the scheduler can predict the effect."""
+    status = occasion.status
+    is_started_first = any(
+        PACEMAKER in node.daemons - status.nodes[name].running
+        for name, node in occasion.model.nodes.items()
+    )
+    if status.pacemaker() is None and not is_started_first:
+        yield Unmet(PACEMAKER_SILENT, _FIND_CAUSE)
+
+
+def _time_source(occasion: Occasion) -> Iterator[Unmet | Risk]:
+    """The clock must not jump under corosync. A daemon that never had a source may still step it, and only
+    chronyd can be told not to."""
+    (node,), step = occasion.nodes, occasion.step
+    if COROSYNC not in occasion.status.nodes[node].running:
+        return
+    world = occasion.access.world(node)
+    if isinstance(step, Run) and step.do[0] == "systemctl":
+        is_chrony = step.do[-1].removesuffix(".service") in CHRONY_UNITS
+        can_forbid = is_chrony and not steps_at_start(world)
+    else:
+        daemons = running_programs(world, PROCESSES)
+        if isinstance(daemons, Unknown):
+            yield Unmet(f"the time service of {node} is not known: {daemons.why}", _FIND_CAUSE)
+        if isinstance(daemons, Unknown) or not daemons:
+            return
+        can_forbid = [*daemons] == ["chronyd"]
+    if not (can_forbid and NO_STEP.do in occasion.commands):
+        yield Risk(f"if the clock of {node} is wrong, it may jump while the cluster runs")
+
+
+def _each(objections: Iterable[str], way_forward: tuple[str, ...]) -> Iterator[Unmet]:
+    return (Unmet(why, way_forward) for why in objections)
+
+
+PRECONDITIONS: Mapping[ClusterEvent, Callable[[Occasion], Iterable[Unmet | Risk]]] = {
+    ClusterEvent.RELOAD: _reload,
+    ClusterEvent.JOIN: _join,
+    ClusterEvent.QUORUM_GAIN: _quorum_gain,
+    ClusterEvent.END_OF_MAINTENANCE: _end_of_maintenance,
+    ClusterEvent.STOP: _stop,
+    ClusterEvent.CIB_CHANGE: _cib_change,
+    ClusterEvent.TIME_SOURCE: _time_source,
+}

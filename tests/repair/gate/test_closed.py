@@ -1,0 +1,319 @@
+"""The gate is closed by default: no work reaches a node without the preconditions of its events, and a
+permission ends when a piece of its evidence is missing."""
+
+from __future__ import annotations
+
+import ast
+from copy import deepcopy
+from pathlib import Path
+from typing import get_args
+
+import pytest
+
+import hadoctor
+from hadoctor.collect.probe.configuration import CIB_PATH
+from hadoctor.collect.probe.pacemaker import CRM_MON
+from hadoctor.facts.node.files import AUTHKEY
+from hadoctor.repair import step_events
+from hadoctor.repair.agent_result import Status
+from hadoctor.repair.gate import Gate
+from hadoctor.repair.health import Approval, LossKind, losses, read_health
+from hadoctor.repair.jobs import Scope
+from hadoctor.repair.planners.clock import NO_STEP
+from hadoctor.repair.precautions import probe_again
+from hadoctor.repair.preconditions import PRECONDITIONS
+from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.procedure import Procedure
+from hadoctor.repair.refusal import Unmet
+from hadoctor.repair.rollout.actions import (
+    CONF,
+    Action,
+    Execute,
+    Reload,
+    SetProperty,
+    Start,
+    WhileStopped,
+)
+from hadoctor.repair.rollout.run import run_rollout
+from hadoctor.repair.saved_cibs import PACEMAKER_FOLDER
+from hadoctor.repair.sessions import NodeSession
+from hadoctor.repair.share_gate import gate_for
+from hadoctor.repair.simulation import Simulation
+from hadoctor.repair.step import (
+    FINDS_TIME,
+    ClusterEvent,
+    Disruption,
+    NftRule,
+    Repair,
+    Run,
+    Step,
+)
+from tests.repair.changes import execute, maintenance, patch, restart, rollout, standby, start
+from tests.repair.decisions import fakes
+from tests.repair.fake_cluster import APP, Cluster, Resource, _crm_mon
+from tests.repair.fake_sessions import FakeSessions
+from tests.repair.share.nodes import serving_alone, share
+from tests.repair.tables import assert_objects, table
+
+from .test_joins import START, cib, serving, stopped
+
+EACH_EVENT = pytest.mark.parametrize("event", ClusterEvent)
+OPEN_NTP = Run(("ufw", "allow", "out", "123"), FINDS_TIME)
+START_PACEMAKER = START.steps[-1]
+
+
+@pytest.fixture
+def forbid(monkeypatch, clock):
+    monkeypatch.setattr(Simulation, "_live_state", None)
+    return lambda event: monkeypatch.setitem(
+        PRECONDITIONS, event, lambda _: [Unmet("forbidden", ("Ask.",))]
+    )
+
+
+def causing(*events) -> Repair:
+    return Repair("a repair", (), (Run(("true",), events),))
+
+
+def test_each_event_has_preconditions_and_each_step_declares_its_events():
+    assert {*PRECONDITIONS} == {*ClusterEvent}
+    assert "events" not in Run._field_defaults | NftRule._field_defaults
+    by_value = {Run, NftRule, Execute, Start, WhileStopped}
+    assert {*get_args(Step), *get_args(Action)} == by_value | step_events._BY_TYPE.keys()
+
+
+def test_what_is_not_declared_is_refused():
+    gate = Cluster().gate
+    for prediction in (
+        gate.preconditions(execute("1", "reboot")),
+        gate.undo("n1", (), [("reboot", "now")]),
+        gate.undo("n1", (), [("systemctl", "start", "pacemaker")]),
+        gate.repair("n1", Repair("a repair", (), (object(),))),
+    ):
+        assert_objects(prediction.objections, "it is not known what this does")
+
+
+@EACH_EVENT
+def test_a_repair_or_drill_reaches_the_agent_only_with_the_gate_s_answer(
+    event, forbid, monkeypatch
+):
+    session, work, sent = object.__new__(NodeSession), causing(event), []
+    monkeypatch.setattr(session, "_result", lambda *call, limit: sent.append(call[1]))
+    forbid(event)
+    others = Prediction(checked_events=frozenset(ClusterEvent) - {event})
+    gate = Cluster().gate
+    for answer in (
+        Prediction(),
+        others,
+        gate.repair("n1", work),
+        gate.preconditions_of_steps("n1", work.steps),
+    ):
+        assert session.begin(work, answer).status is Status.UNCHANGED
+    assert sent == []
+    monkeypatch.setitem(PRECONDITIONS, event, lambda _: ())
+    session.begin(work, gate.repair("n1", work))
+    assert sent == [work]
+
+
+ACTIONS = {
+    "reload": (Reload("n1"), "corosync-cfgtool -R"),
+    "start": (start("1"), "systemctl start"),
+    "restart": (restart("1"), "systemctl stop"),
+    "standby": (standby("1"), "--update on"),
+    "maintenance": (maintenance(), "maintenance-mode --delete"),
+    "property": (SetProperty("dc-deadtime", "5"), "dc-deadtime"),
+    "link": (execute("1", "ip link set dev eth0 up"), "ip link"),
+    "votes": (execute("1", "corosync-quorumtool -e 3"), "quorumtool"),
+}
+
+
+@table("action, command, event", {
+    f"{name}, {event.value}": (action, command, event)
+    for name, (action, command) in ACTIONS.items()
+    for event in step_events.step_events(action)
+})  # fmt: skip
+def test_an_action_is_neither_planned_nor_printed_nor_run_against_a_precondition(
+    action, command, event, forbid
+):
+    def is_run() -> bool:
+        sessions = FakeSessions(Cluster())
+        run_rollout(
+            "a run", rollout(action), sessions, Approval(Disruption.FAILOVER), [].append, lambda: ""
+        )
+        return sessions.made(command)
+
+    assert is_run()
+    forbid(event)
+    assert not is_run()
+    for prediction in (
+        Cluster().gate.rollout(rollout(action)),
+        Cluster().gate.predict_printed(rollout(action)),
+        gate_for(serving_alone().access, share(action)).rollout(share(action)),
+    ):
+        assert "forbidden. Ask." in prediction.refusals
+
+
+@table("event, judge", {
+    "an undo of the CIB": (ClusterEvent.CIB_CHANGE, lambda gate: gate.undo("n1", (), [patch()])),
+    "an undo that starts ntpd":
+        (ClusterEvent.TIME_SOURCE, lambda gate: gate.undo("n1", (), [("systemctl", "start", "ntpd")])),
+    "a start by hand":
+        (ClusterEvent.JOIN,
+         lambda gate: gate.procedure("n1", Procedure("", (), "", (), actions=(start("1"),)))),
+})  # fmt: skip
+def test_an_undo_and_instructions_have_the_same_preconditions(event, judge, forbid):
+    assert_objects(judge(Cluster().gate).objections, "")
+    forbid(event)
+    assert_objects(judge(Cluster().gate).objections, "forbidden")
+
+
+def test_no_other_module_sends_work_to_the_agent():
+    senders = {
+        path.name
+        for folder in ("repair", "cli")
+        for path in (Path(hadoctor.__file__).parent / folder).rglob("*.py")
+        for call in ast.walk(ast.parse(path.read_bytes()))
+        if isinstance(call, ast.Call) and isinstance(call.func, ast.Attribute)
+        if call.func.attr in ("begin", "execute", "undo", "ask", "ask_all")
+        if "session" in ast.unparse(call.func.value)
+    }
+    assert senders == {"drill.py", "job_run.py", "precautions.py", "run.py", "steps.py", "undo.py"}
+
+
+def in_maintenance(*resources, **settings) -> Cluster:
+    return Cluster(**settings).running(*resources).having(properties={"maintenance-mode": "true"})
+
+
+def hanging(nodes, program):
+    return nodes, {"hangs": program}
+
+
+def unreadable(nodes, path):
+    return nodes, {"unreadable": (path,)}
+
+
+def lost(nodes):
+    return nodes, {"reachable": False}
+
+
+@table("cluster, step, evidence", {
+    "a reload": (Cluster(), Reload("n1"), [
+        *(unreadable(node, path) for node in "123" for path in (CONF, AUTHKEY)),
+        *(hanging(node, "corosync-quorumtool") for node in "123"),
+        *map(lost, "123"),
+        hanging("1", "corosync-cmapctl"),
+    ]),
+    "a join": (serving([cib(9)], [cib(8)]), start("2"), [
+        unreadable("2", CIB_PATH),
+        ("1", {"hangs": "cibadmin", "unreadable": (CIB_PATH,)}),
+        *map(lost, "12"),
+    ]),
+    "a join without ssh": (stopped([cib(9)]).on("2", reachable=False), START_PACEMAKER, [
+        unreadable("1", CIB_PATH), unreadable("1", PACEMAKER_FOLDER), lost("1"),
+    ]),
+    "the end of maintenance":
+        (in_maintenance(APP._replace(on=""), partitions="12", down="3"), maintenance(), [
+            hanging("12", "crm_mon"), hanging("12", "cibadmin"), lost("3"),
+        ]),
+    "a stop": (Cluster().running(APP), restart("1"), [hanging("123", "crm_mon"), lost("1")]),
+    "a change of the CIB": (Cluster(), standby("1"), [hanging("123", "crm_mon"), lost("123")]),
+    "a time source": (Cluster().on("1", also="chronyd"), OPEN_NTP, [lost("1")]),
+})  # fmt: skip
+def test_a_permission_needs_each_piece_of_its_evidence(cluster, step, evidence):
+    def answer(gate: Gate) -> Prediction:
+        if isinstance(step, Run):
+            return gate.preconditions_of_steps("n1", (NO_STEP, step))
+        return gate.preconditions(step)
+
+    assert answer(cluster.gate).permits(frozenset(step_events.step_events(step)))
+    for nodes, gap in evidence:
+        refusal = answer(deepcopy(cluster).on(nodes, **gap).gate)
+        assert refusal.unmet, (nodes, gap)
+        assert all(
+            any(line.startswith("  ") for line in item.way_forward) for item in refusal.unmet
+        )
+
+
+def running_twice() -> Cluster:
+    cluster = in_maintenance(APP)
+    place = '<node name="n1"></node></resource>'
+    status = _crm_mon(cluster.nodes["n1"]).replace(place, f'<node name="n2"></node>{place}')
+    return cluster.on("123", answers={" ".join(CRM_MON): status})
+
+
+NGINX = Resource("web", "", "ocf:heartbeat:nginx")
+
+
+@table("cluster, objection", {
+    "one copy": (in_maintenance(APP), ""),
+    "two copies": (running_twice(), "app runs on n1 and n2 at once"),
+    "a stopped node runs nothing": (in_maintenance(NGINX, partitions="12", down="3"), ""),
+    "it runs the service":
+        (in_maintenance(NGINX, partitions="12", down="3").on("3", also="nginx"), "web runs on n3"),
+    "it is off, and nothing starts":
+        (in_maintenance(APP, partitions="12", down="3").on("3", reachable=False), ""),
+})  # fmt: skip
+def test_the_end_of_maintenance(cluster, objection):
+    assert_objects(cluster.gate.preconditions(maintenance()).objections, objection)
+
+
+def test_a_second_copy_is_a_loss_unless_it_ran_before():
+    once, twice = (
+        read_health(item.access, item.status) for item in (in_maintenance(APP), running_twice())
+    )
+    assert LossKind.SECOND_COPY in {loss.kind for loss in losses(once, twice)}
+    assert not list(losses(twice, twice))
+
+
+@table("cluster, options", {
+    "the cluster": (in_maintenance(APP), [""]),
+    "a resource":
+        (Cluster().running(APP._replace(flags={"managed": "false"}), NGINX), [" --resource=app --force"]),
+    "a node": (Cluster().running(APP).on("2", flags="maintenance"), [" --node=n2"]),
+})  # fmt: skip
+def test_only_what_is_unmanaged_is_probed_again(cluster, options, clock):
+    sessions = FakeSessions(cluster)
+    probe_again(sessions, [].append)
+    assert sessions.log[:-1] == [f"n1: crm_resource --refresh{words}" for words in options]
+
+
+@table("is_still_planned, orders", {
+    "nothing has moved": (True, ["probe", "apply a", "keep a"]),
+    "the gate now objects": (False, ["probe"]),
+})  # fmt: skip
+def test_maintenance_ends_only_after_new_probes_and_a_new_plan(is_still_planned, orders, clock):
+    job = fakes.repair()
+    job = job._replace(work=job.work._replace(steps=causing(ClusterEvent.END_OF_MAINTENANCE).steps))
+    cluster = fakes.FakeCluster([job], at_probe=lambda: is_still_planned or cluster.faults.clear())
+    fakes.run_loop(cluster, Scope.NODE)
+    assert cluster.orders == orders
+
+
+@table("job, saved_after", {"a join": (fakes.rollout(), [0]), "no join": (fakes.repair(), [])})
+def test_the_cibs_are_saved_before_a_join(job, saved_after, clock):
+    cluster = fakes.FakeCluster([job])
+    fakes.run_loop(cluster, Scope.CLUSTER)
+    assert cluster.saved_after == saved_after
+
+
+def test_a_loss_after_a_wait_fails_the_next_run():
+    outcome = fakes.run_loop(fakes.FakeCluster(earlier_losses=("app vanished",)), Scope.NODE)
+    assert (outcome.failed, outcome.is_worse) == (True, True)
+
+
+START_CHRONY = Run(("systemctl", "start", "chrony"), FINDS_TIME)
+
+
+@table("node, steps, may_jump", {
+    "steps are forbidden": ({"also": "chronyd"}, (NO_STEP, OPEN_NTP), False),
+    "they are not": ({"also": "chronyd"}, (OPEN_NTP,), True),
+    "ntpd cannot forbid them": ({"also": "ntpd"}, (NO_STEP, OPEN_NTP), True),
+    "no time service runs": ({}, (OPEN_NTP,), False),
+    "no corosync runs": ({"daemons": "ntpd"}, (OPEN_NTP,), False),
+    "chronyd starts": ({}, (START_CHRONY, NO_STEP), False),
+    "it steps at its start":
+        ({"files": {"/etc/chrony.conf": b"initstepslew 1 a"}}, (START_CHRONY, NO_STEP), True),
+    "ntpd starts": ({}, (Run(("systemctl", "start", "ntpd"), FINDS_TIME),), True),
+})  # fmt: skip
+def test_a_jump_of_the_clock_needs_a_question(node, steps, may_jump):
+    prediction = Cluster().on("1", **node).gate.repair("n1", Repair("a repair", (), steps))
+    assert (prediction.objections, bool(prediction.risk)) == ((), may_jump)

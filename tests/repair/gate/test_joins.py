@@ -1,0 +1,188 @@
+"""At a join, the right CIB must win. Without ssh, only a sign of danger on this node prevents it."""
+
+from __future__ import annotations
+
+from hadoctor.collect.probe.configuration import CIB_PATH
+from hadoctor.repair.cib_aside import STOP_PACEMAKER, sets_cib_aside
+from hadoctor.repair.gate import Gate
+from hadoctor.repair.health import LossKind
+from hadoctor.repair.jobs import repair_plan
+from hadoctor.repair.needs import for_scripts
+from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.precautions import losses_after_waiting, save_cibs
+from hadoctor.repair.rollout.actions import COROSYNC
+from hadoctor.repair.saved_cibs import LOST_CIB, PACEMAKER_FOLDER
+from tests.repair.changes import repair, restart, start
+from tests.repair.fake_cluster import APP, POWER, TWO_NODE, Cluster
+from tests.repair.fake_sessions import FakeSessions
+from tests.repair.tables import assert_objects, table
+
+OPEN_FIREWALL = repair(cures="FW001")
+START = repair(("systemctl", "start", "corosync"), ("systemctl", "start", "pacemaker"))
+SPLIT = '<node_state id="2" uname="n2" in_ccm="false" expected="member"/>'
+
+
+def cib(
+    epoch, resources="app", *, admin=0, quorum=1, by="cibadmin", option="", status="", node="n1"
+):
+    primitives = "".join(
+        f'<primitive id="{name}" class="ocf" provider="heartbeat" type="Dummy"/>'
+        for name in resources.split()
+    )
+    author = f' update-origin="n1" update-client="{by}"' if by else ""
+    pair = f'<nvpair id="o" name="{option}" value="1"/>' if option else ""
+    return (
+        f'<cib admin_epoch="{admin}" epoch="{epoch}" have-quorum="{quorum}"{author}><configuration>'
+        f'<crm_config><cluster_property_set id="options">{pair}</cluster_property_set></crm_config>'
+        f'<nodes><node id="1" uname="{node}"/></nodes><resources>{primitives}</resources>'
+        f"</configuration><status>{status}</status></cib>"
+    )
+
+
+def with_cibs(cluster: Cluster, *histories: list[str]) -> Cluster:
+    """Gives the nodes their versions of the CIB, the present one last."""
+    for digit, versions in enumerate(histories, 1):
+        paths = [*(f"{PACEMAKER_FOLDER}/cib-{n}.raw" for n in range(len(versions) - 1)), CIB_PATH]
+        for time, (path, text) in enumerate(zip(paths, versions, strict=False), 1):
+            cluster.on(str(digit), files={path: text.encode()}, written={path: time})
+            cluster.on(str(digit), answers={"cibadmin --query": text})
+    return cluster
+
+
+def serving(*histories):
+    return with_cibs(Cluster("1", down="2", quorum=TWO_NODE).running(APP), *histories)
+
+
+def stopped(*histories):
+    return with_cibs(Cluster("", down="12", quorum=TWO_NODE), *histories)
+
+
+def split(*histories):
+    return with_cibs(Cluster("1|2", quorum=TWO_NODE).running(APP), *histories)
+
+
+def set_aside(prediction) -> str:
+    return " ".join(name for unmet in prediction.unmet for name in unmet.cibs_to_set_aside)
+
+
+@table("cluster, objection, aside", {
+    "an older one": (serving([cib(9, "app mail")], [cib(8)]), "", ""),
+    "none": (serving([cib(9)], []), "", ""),
+    "a newer one lacks a resource": (serving([cib(9, "app mail")], [cib(10)]), "lacks mail", "n2"),
+    "the same version lacks it": (serving([cib(9, "app mail")], [cib(9)]), "lacks mail", "n2"),
+    "a newer one has an option": (serving([cib(9)], [cib(10, option="stop-all-resources")]), "replace", "n2"),
+    "only Pacemaker has edited it": (serving([cib(9)], [cib(12, option="dc-version", node="n2")]), "", ""),
+    "an erased one": (serving([cib(9)], [cib(9), cib(1, "", admin=1)]), "lacks app", "n2"),
+    "the serving one is empty": (serving([cib(11, "")], [cib(8)]), "lacks app", "n1"),
+    "both are empty": (serving([cib(5, "")], [cib(8, "", option="a")]), "", ""),
+    "a resource was deleted meanwhile": (serving([cib(8, "app mail"), cib(9)], [cib(8, "app mail")]), "", ""),
+    "only the older one ever had it": (serving([cib(9)], [cib(8, "app mail")]), "has mail", ""),
+    "a majority never had it":
+        (with_cibs(Cluster("13", down="2").running(APP), [cib(9)], [cib(8, "app mail")]), "has mail", "n2"),
+    "all are stopped": (stopped([cib(8)], [cib(9, "app mail")]), "", ""),
+    "and the last one deleted it": (stopped([cib(8, "app mail")], [cib(8, "app mail"), cib(9)]), "", ""),
+    "and the newer one never had it": (stopped([cib(8, "app mail")], [cib(7), cib(9)]), "lacks mail", "n2"),
+    "and it was erased and filled": (stopped([cib(8)], [cib(8), cib(2, "test", admin=1)]), "has app", ""),
+    "each side has its own": (split([cib(9, "app a")], [cib(10, "app b")]), "has a", ""),
+    "only a backup is left":
+        (serving([cib(9)], [cib(10, ""), "<cib"]), "lacks app", "n2"),
+})  # fmt: skip
+def test_the_cibs_are_compared(cluster, objection, aside):
+    prediction = cluster.gate.preconditions(start("12"))
+    assert_objects(prediction.objections, objection)
+    assert set_aside(prediction) == aside
+
+
+@table("history, objection, aside", {
+    "it was stopped": ([cib(8), cib(9)], "", ""),
+    "it has started alone": ([cib(8), cib(9), cib(9, quorum=0), cib(10, quorum=0, by="crmd")], "", ""),
+    "it is new": ([], "", ""),
+    "Pacemaker has created it": ([cib(0, "", by=""), cib(5, "", by="crmd")], "", ""),
+    "it was erased": ([cib(9), cib(1, "", admin=1)], "was erased", "n1"),
+    "it is empty but edited": ([cib(6, ""), cib(7, "", by="crmd")], "is empty", "n1"),
+    "it is empty and old": ([cib(40, "", by="crmd")], "is empty", "n1"),
+    "it was edited without quorum": ([cib(8), cib(9, quorum=0), cib(10, quorum=0, by="crmd")], "cut off", ""),
+    "its file was edited": ([cib(8), cib(9, by="")], "cut off", ""),
+    "it has joined since": ([cib(8), cib(9, quorum=0), cib(9)], "", ""),
+})  # fmt: skip
+def test_without_ssh_only_a_sign_of_danger_prevents_a_start(history, objection, aside):
+    prediction = Gate(stopped(history).access, ["n1"]).repair("n1", START)
+    assert_objects(prediction.objections, objection)
+    assert set_aside(prediction) == aside
+    assert all(unmet.needs_ssh for unmet in prediction.unmet)
+
+
+@table("status, split_at, objection", {
+    "edited after the split": (SPLIT, 1.5, "cut off"),
+    "edited before it": (SPLIT, 3, ""),
+    "the peer was shut down": (SPLIT.replace("member", "down"), 1.5, ""),
+})  # fmt: skip
+def test_one_side_of_a_split_brain(status, split_at, objection):
+    ring = "/var/lib/corosync/ringid_1"
+    cluster = split([cib(8), cib(9, status=status)]).on(
+        "1", files={ring: b""}, written={ring: split_at}
+    )
+    assert_objects(Gate(cluster.access, ["n1"]).repair("n1", OPEN_FIREWALL).objections, objection)
+
+
+def test_the_empty_cib_of_the_package_s_cluster_does_not_survive_a_restart_without_ssh():
+    gate = Gate(split([cib(5, "", by="crmd", node="node1")]).access, ["n1"])
+    assert set_aside(gate.preconditions(restart("1"))) == "n1"
+
+
+@table("answers, objection", {
+    "it waits": ({"systemctl is-active hadoctor-start-again": "active"}, "lacks app"),
+    "it stays down": ({}, ""),
+})  # fmt: skip
+def test_a_pacemaker_that_starts_by_itself_takes_part(answers, objection):
+    cluster = split([cib(8)], [cib(11, "")]).on("2", daemons=COROSYNC, answers=answers)
+    assert_objects(cluster.gate.repair("n1", OPEN_FIREWALL).objections, objection)
+
+
+def test_a_start_of_pacemaker_must_wait_for_all_nodes():
+    plain = START._replace(steps=tuple(step._replace(awaited_members=2) for step in START.steps))
+    gate = Gate(Cluster("2", down="13", daemons=COROSYNC).access, ["n1"])
+    assert_objects(gate.repair("n1", plain).objections, "would not wait for all nodes")
+    assert_objects(gate.repair("n1", START).objections, "")
+
+
+@table("cluster, objection", {
+    "all join": (Cluster("1|2|3"), ""),
+    "a sound node is stopped": (Cluster("1|2", down="3"), "would fence n3"),
+    "it joins without its Pacemaker": (Cluster("1|2|3").on("3", daemons=COROSYNC), "would fence n3"),
+    "it is dead": (Cluster("1|2", down="3").on("3", reachable=False), ""),
+    "no majority forms": (Cluster("1|2", down="345"), ""),
+    "fencing is off": (Cluster("1|2", down="3").having(properties={"stonith-enabled": "false"}), ""),
+})  # fmt: skip
+def test_a_gain_of_quorum_fences_no_sound_node(cluster, objection):
+    cluster.running(POWER._replace(on="")).on("3", flags="unclean")
+    assert_objects(cluster.gate.repair("n2", OPEN_FIREWALL).objections, objection)
+
+
+def test_only_a_person_can_set_a_cib_aside_and_the_join_waits_for_that():
+    gate = split([cib(8)], [cib(11, "")]).gate
+    plan = repair_plan((), (), {"n1": Plan((OPEN_FIREWALL,), ())}, {}, gate, gate.rollout)
+    (job,) = plan.jobs
+    assert sets_cib_aside(job.work)
+    assert (job.node, job.work.steps[0], job.is_prerequisite) == ("n2", STOP_PACEMAKER, True)
+    assert "lacks app" in job.intent
+    assert for_scripts(plan).jobs == ()
+    (refused,) = plan.by_hand["n1"].procedures
+    assert not any(line.startswith("$") for line in refused.lines)
+
+
+@table("after, kinds", {
+    "all are there": (cib(9, "app mail more"), []),
+    "one has vanished": (cib(10), [LossKind.CONFIGURATION]),
+    "the CIB is unreadable": ("<cib", [LossKind.UNCHECKED]),
+})  # fmt: skip
+def test_the_resources_are_counted_after_a_join(after, kinds):
+    cluster = serving([cib(9, "app mail")], [cib(8)])
+    sessions = FakeSessions(cluster)
+    saved = save_cibs(sessions, cluster.status)
+    assert sorted(sessions.log) == ["n1: save_cib", "n2: save_cib"]
+    with_cibs(cluster, [after]).on("1", files={LOST_CIB: cib(9, "app mail").encode()})
+    losses = list(saved.losses(cluster.access, cluster.status))
+    assert [loss.kind for loss in losses] == kinds
+    assert all("/saved.xml" in loss.text for loss in losses)
+    assert len(list(losses_after_waiting(cluster.access))) == len(kinds)
