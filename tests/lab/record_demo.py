@@ -1,4 +1,4 @@
-"""Records the outage of the README in the lab. As root: python -m tests.lab.record_demo fixtures/demo"""
+"""Records the outage of the tour in the lab. As root: python -m tests.lab.record_demo fixtures/demo"""
 
 from __future__ import annotations
 

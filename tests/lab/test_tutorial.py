@@ -1,6 +1,6 @@
 """The well-known tutorial, followed word for word, ends in a working cluster after one repair.
 
-The first test has the one cluster that `make test` starts, so its mark is `real`, not `lab`."""
+The first test has the one cluster that `make test-real` starts, so its mark is `real`, not `lab`."""
 
 from __future__ import annotations
 
@@ -87,7 +87,7 @@ def test_the_tutorial_works_after_one_plain_fix(lab: Lab) -> None:
         assert 1 <= len(session.questions) <= 4
         assert "sample" in " ".join(session.lines[: session.questions[0].line])
         assert re.search("cluster (now )?works", session.lines[-1])
-        assert shows(REPAIR_OUTPUT, session.screen), f"the README differs from:\n{session}"
+        assert shows(REPAIR_OUTPUT, session.screen), f"the tour differs from:\n{session}"
 
 
 @pytest.mark.lab

@@ -201,5 +201,6 @@ def test_once_put_back_it_is_not_put_back_again(tmp_path: Path) -> None:
     ],
     ids=["nothing", "no xml", "nothing in it", "an id twice", "quotes", "another order"],
 )
+@pytest.mark.real
 def test_what_no_patch_is_made_for(after: str) -> None:
     assert patch_steps(CIB.encode(), after.encode()) == ()
