@@ -9,7 +9,13 @@ from functools import cached_property
 from itertools import pairwise
 from typing import NamedTuple
 
-from hadoctor.collect.probe.changes.cib import DAEMONS, is_automatic, read_versions, version_number
+from hadoctor.collect.probe.changes.cib import (
+    DAEMONS,
+    is_automatic,
+    read_versions,
+    version_number,
+    versions_since_split,
+)
 from hadoctor.collect.probe.configuration import CIB_PATH, CONF_PATH
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import World
@@ -26,8 +32,6 @@ from hadoctor.target import Targets
 
 _AUTOMATIC_EPOCHS = 10
 """Pacemaker raises the epoch of a new CIB less often than this, apart from once for each node."""
-_RING_FILE = "/var/lib/corosync/ringid_{}"
-"""Corosync writes this file at each change of the membership."""
 
 
 class PartitionCib:
@@ -67,9 +71,20 @@ class PartitionCib:
         return missing.difference(*map(resource_ids, self._history))
 
     def differs_from(self, other: PartitionCib) -> bool:
-        """Returns whether more differs than what Pacemaker and its agents write."""
-        parts = changed_parts(_objects(self._root), _objects(other._root))
-        return not all(is_automatic((part,), by_daemon=not part.tag) for part in parts)
+        return _differ(self._root, other._root)
+
+    def descends_from(self, other: PartitionCib) -> bool:
+        """Returns whether this CIB has once had the content of the other."""
+        earlier = () if isinstance(self._history, Unknown) else self._history
+        is_erased = self.version[0] != other.version[0] and bool(other.resources - self.resources)
+        return not is_erased and not all(
+            _differ(cib, other._root) for cib in (self._root, *earlier)
+        )
+
+    @property
+    def was_edited_without_quorum(self) -> bool:
+        history = self._history
+        return isinstance(history, Unknown) or _was_edited_without_quorum([*history, self._root])
 
     def sign_of_danger(self, cluster_size: int) -> str:
         """Returns why this CIB may wrongly win against those that cannot be read; empty without a sign."""
@@ -81,26 +96,25 @@ class PartitionCib:
             return f"may have been edited ({self._history.why})"
         versions = [*self._history, self._root]
         if self.resources:
-            is_edited = _was_edited_without_quorum(versions) or self._was_edited_in_split_brain()
+            # Only in a pair can both sides have quorum.
+            is_edited = self.was_edited_without_quorum or (
+                cluster_size == 2 and self._was_edited_in_split_brain()
+            )
             return "was edited while the node was cut off" if is_edited else ""
         is_high = self.version[1] > _AUTOMATIC_EPOCHS + cluster_size
         return "is empty, but was edited" if is_high or any(map(_is_by_hand, versions)) else ""
 
     def _was_edited_in_split_brain(self) -> bool:
-        """Returns whether the last edit came after the loss of a node that nobody has stopped or fenced."""
-        states = (element for element in self._root.walk() if element.tag == "node_state")
-        is_split = any(
-            state.get("expected") != "down" and state.get("in_ccm") in ("false", "0")
-            for state in states
-            if not state.get("remote_node")
+        """Returns whether an edit came after the loss of a node that nobody has stopped or fenced."""
+        inputs = versions_since_split(self._world)
+        if isinstance(inputs, Unknown):
+            return True
+        if not inputs or self._root.get("dc-uuid") not in (None, inputs[0].get("dc-uuid")):
+            return False  # Another node has led the cluster since.
+        return any(
+            version_number(newer) > version_number(older) and _is_by_hand(newer)
+            for newer, older in pairwise(inputs)
         )
-        if not (is_split and _is_by_hand(self._root)):
-            return False
-        ring = self._world.stat(_RING_FILE.format(self._status.nodeid))
-        stored = read_versions(self._world, 0)
-        if isinstance(ring, Unknown) or isinstance(stored, Unknown):
-            return False
-        return all(item.time > ring.modified for item in stored if item.number == self.version)
 
 
 class WrongCib(NamedTuple):
@@ -169,7 +183,21 @@ def wrong_cibs(cibs: Sequence[PartitionCib]) -> Iterator[WrongCib]:
     for cib in (cib for cib in cibs if cib is not right):
         own, missing = sorted(right.lacks(cib)), sorted(right.resources - cib.resources)
         subject, others = f"the CIB of {listed(cib.nodes)}", listed(right.nodes)
-        if cib.version >= right.version and cib.differs_from(right):
+        would_win = cib.version >= right.version and cib.differs_from(right)
+        if (
+            would_win
+            and cib.resources
+            and cib.descends_from(right)
+            and not cib.was_edited_without_quorum
+        ):
+            why = f"{subject} has later edits than the one in service on {others}, which would take effect"
+            yield WrongCib(cib.nodes, why, is_dispensable=False)
+            continue
+        if not own and _are_rivals(right, cib):
+            why = f"{subject} and that of {others} were both edited, and the edits of one would be lost"
+            yield WrongCib(cib.nodes, why, is_dispensable=False)
+            continue
+        if would_win:
             loss = f", and lacks {listed(missing)}" if missing else ""
             gain = f"; only it has {listed(own)}" if own else ""
             why = f"{subject} would replace that of {others}{loss}{gain}"
@@ -181,6 +209,14 @@ def wrong_cibs(cibs: Sequence[PartitionCib]) -> Iterator[WrongCib]:
             len(other.nodes) for other in cibs
         )
         yield WrongCib(cib.nodes, why, not own or is_outvoted)
+
+
+def _are_rivals(right: PartitionCib, other: PartitionCib) -> bool:
+    """Returns whether two CIBs have diverged, and only its version speaks for the `right` one."""
+    if (right.serving_members, right.resources) != (other.serving_members, other.resources):
+        return False
+    was_apart = bool(right.serving_members) or right.was_edited_without_quorum
+    return was_apart and not right.descends_from(other)
 
 
 def _stored_cib(world: World) -> Element | Unknown | None:
@@ -218,6 +254,12 @@ def _was_edited_without_quorum(versions: Sequence[Element]) -> bool:
         if newer.get("have-quorum") == "1" and older.get("have-quorum") != "1":
             return False
     return False
+
+
+def _differ(first: Element, second: Element) -> bool:
+    """Returns whether more differs than what Pacemaker and its agents write."""
+    parts = changed_parts(_objects(first), _objects(second))
+    return not all(is_automatic((part,), by_daemon=not part.tag) for part in parts)
 
 
 def _objects(cib: Element) -> Objects:

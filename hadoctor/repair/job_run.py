@@ -247,12 +247,9 @@ class JobRun:
             states = (
                 node.facts.get(QuorumState) for node in self._planner.diagnosis.snapshots.members
             )
-            is_majority = any(
-                isinstance(state, QuorumState) and 2 * state.total > state.expected
-                for state in states
-            )
+            is_quorate = any(isinstance(state, QuorumState) and state.quorate for state in states)
             return result._replace(
-                worse=worse, awaited=awaited, can_start_without=bool(awaited) and is_majority
+                worse=worse, awaited=awaited, can_start_without=bool(awaited) and is_quorate
             )
         if result.state in (Status.UNCHANGED, Status.NO_ROUTE, RunState.REFUSED):
             return result

@@ -172,7 +172,9 @@ class RepairLoop:
 
     def _probe_again(self, job: Job, sessions: Sessions, access: NodeAccess) -> None:
         with self._showing_progress():
-            self._operations.probe_again(sessions, self._operator.tell_step)
+            self._operations.probe_again(
+                sessions, job.prediction.affected, self._operator.tell_step
+            )
         self._planner.diagnose_again()
         plan = self._plan(access)
         if all(other.key != job.key for other in plan.jobs):

@@ -47,7 +47,7 @@ class Operations(NamedTuple):
     undo_run: Callable[[RolloutRun, Sessions, Approval, Notify], RunOutcome]
     read_local_runs: Callable[[], Sequence[RolloutRun]]
     find_cautions: Callable[[Job, NodeAccess], Iterable[Caution]]
-    probe_again: Callable[[Sessions, Notify], None]
+    probe_again: Callable[[Sessions, frozenset[str], Notify], None]
     losses_after_waiting: Callable[[NodeAccess], Iterable[str]]
 
 

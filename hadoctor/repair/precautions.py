@@ -3,7 +3,7 @@ before the end of maintenance. After a join, it looks for resources that are gon
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from typing import NamedTuple
 
 from hadoctor.collect.probe.pacemaker import live_cib
@@ -66,18 +66,21 @@ def losses_after_waiting(access: NodeAccess) -> Iterable[str]:
     for name in access.routes:
         if (cib := parse_cib(access.world(name).read(LOST_CIB))) is not None:
             saved = SavedCib(name, LOST_CIB, resource_ids(cib))
-            yield from (loss.text for loss in saved.losses(access, poll(access, [name])))
+            for loss in saved.losses(access, poll(access, [name])):
+                is_lost = loss.kind is LossKind.CONFIGURATION
+                yield f"{loss.text} && rm {LOST_CIB}" if is_lost else loss.text
 
 
-def probe_again(sessions: Sessions, notify: Notify) -> None:
+def probe_again(sessions: Sessions, affected: Collection[str], notify: Notify) -> None:
     """Lets the cluster find out where its unmanaged resources run. The end of maintenance alone only resumes
-    the old monitors. Raises RefusedError."""
+    the old monitors. `affected` are the resources that it is predicted to stop or reload.
+    Raises RefusedError."""
     access, names = sessions.access, sessions.reached(sessions)
     answer = poll(access, names).pacemaker()
     if answer is None:
         raise RefusedError(PACEMAKER_SILENT)
     notify("probing the unmanaged resources again")
-    for options in _refresh_options(answer[1].cluster):
+    for options in _refresh_options(answer[1].cluster, affected):
         sessions.execute([answer[0]], ("crm_resource", "--refresh", *options), PROBE_TIMEOUT)
     sessions.execute([answer[0]], wait_step().do, wait_step().limit)
 
@@ -88,12 +91,26 @@ def probe_again(sessions: Sessions, notify: Notify) -> None:
         raise RefusedError(f"the resources were not probed again: {why}")
 
 
-def _refresh_options(cluster: ClusterState) -> list[Argv]:
-    if cluster.maintenance:
+def _refresh_options(cluster: ClusterState, affected: Collection[str]) -> list[Argv]:
+    """A refresh erases the history, by which the cluster stops a resource that was edited or deleted
+    meanwhile. So such a resource is only probed where it is not known to run."""
+    instances = [(without_instance_number(item.id), item) for item in cluster.resources]
+    kept = {
+        (id_, node)
+        for id_, item in instances
+        if item.orphaned or id_ in affected
+        for node in item.nodes
+    }
+    if cluster.maintenance and not kept:
         return [()]
-    unmanaged = {without_instance_number(item.id) for item in cluster.resources if not item.managed}
-    nodes = (node.name for node in cluster.nodes if node.maintenance and node.online)
-    return [
-        *((f"--resource={id_}", "--force") for id_ in sorted(unmanaged)),
-        *((f"--node={name}",) for name in nodes),
-    ]
+    unwatched = {
+        (id_, node.name)
+        for id_, item in instances
+        for node in cluster.nodes
+        if node.online and not (item.orphaned or item.agent.startswith("stonith:"))
+        if cluster.maintenance or node.maintenance or not item.managed
+    }
+    # The known place comes last: without it, the cluster could start what it has not yet found elsewhere.
+    places = {(id_, node) for id_, item in instances for node in item.nodes}
+    ordered = sorted(unwatched - kept, key=lambda place: (place in places, place))
+    return [(f"--resource={id_}", f"--node={node}", "--force") for id_, node in ordered]

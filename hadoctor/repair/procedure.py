@@ -26,7 +26,9 @@ from hadoctor.repair.step import (
     check_command,
 )
 
-PROBE_AGAIN = "$ crm_resource --refresh && crm_resource --wait    # finds what was moved by hand"
+PROBE_AGAIN = (
+    "First, for each resource that was started or stopped by hand: crm_resource --refresh -r NAME"
+)
 
 
 class Urgency(Enum):

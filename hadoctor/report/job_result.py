@@ -41,7 +41,7 @@ def result_lines(result: JobResult, undo: str | None) -> Iterator[str]:
         yield f"done; this node waits for {listed(result.awaited)}{undo_note}"
         if result.can_start_without:
             nodes = listed(result.awaited)
-            yield f"only if the cluster may fence {nodes}, end the wait with: systemctl start pacemaker"
+            yield f"only if {nodes} is switched off, and may be fenced: systemctl start pacemaker"
     elif result.succeeded:
         yield f"done{undo_note}" if worse else f"done and verified{undo_note}"
     elif result.state in (Status.UNDONE, RunState.UNDONE) and worse:

@@ -53,7 +53,8 @@ for id in $(grep -o '<primitive [^>]*' "$saved" | sed 's/.* id="\([^"]*\)".*/\1/
 done
 if [ -n "$gone" ]; then
     cp "$saved" {LOST_CIB}
-    echo "FAILED: these resources have vanished:$gone. To restore them: {RESTORE} $saved"
+    echo "FAILED: these resources have vanished:$gone. To restore them:"
+    echo "{RESTORE} $saved && rm {LOST_CIB}"
     exit 1
 fi
 if {{ crm_mon -1 --output-as=xml || crm_mon --as-xml; }} | grep 'nodes_running_on="[2-9]'; then

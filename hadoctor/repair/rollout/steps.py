@@ -306,7 +306,8 @@ def end_maintenance(monitor: RunMonitor, before: str, *, is_resumed: bool) -> No
     monitor.poll()
     if get_property(monitor, MAINTENANCE) != before:
         if is_resumed:
-            probe_again(monitor.sessions, monitor.notify)
+            pending = Gate(monitor.access, monitor.nodes, monitor.latest).end_of_maintenance()
+            probe_again(monitor.sessions, pending.affected, monitor.notify)
             monitor.poll()
         monitor.pass_gate(Gate.end_of_maintenance, patient=True)
         set_property(monitor, MAINTENANCE, before)

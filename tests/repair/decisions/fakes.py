@@ -254,7 +254,7 @@ class FakeCluster:
             self.damage += fault.scars
         return answer, "" if answer is usual else f"cannot {verb}"
 
-    def _probe_again(self, sessions, notify):
+    def _probe_again(self, sessions, affected, notify):
         self.orders.append("probe")
         self.at_probe()
 

@@ -264,15 +264,22 @@ def test_a_second_copy_is_a_loss_unless_it_ran_before():
     assert not list(losses(twice, twice))
 
 
-@table("cluster, options", {
-    "the cluster": (in_maintenance(APP), [""]),
+def places(text: str) -> list[str]:
+    return [f" --resource={word[:-1]} --node=n{word[-1]} --force" for word in text.split()]
+
+
+@table("cluster, affected, options", {
+    "the cluster": (in_maintenance(APP), (), [""]),
+    "a resource was edited": (in_maintenance(APP, NGINX), ["app"], places("app2 app3 web1 web2 web3")),
+    "one was deleted":
+        (in_maintenance(APP._replace(flags={"orphaned": "true"}), NGINX), (), places("web1 web2 web3")),
     "a resource":
-        (Cluster().running(APP._replace(flags={"managed": "false"}), NGINX), [" --resource=app --force"]),
-    "a node": (Cluster().running(APP).on("2", flags="maintenance"), [" --node=n2"]),
+        (Cluster().running(APP._replace(flags={"managed": "false"}), NGINX), (), places("app2 app3 app1")),
+    "a node": (Cluster().running(APP).on("2", flags="maintenance"), (), places("app2")),
 })  # fmt: skip
-def test_only_what_is_unmanaged_is_probed_again(cluster, options, clock):
+def test_only_what_is_unmanaged_is_probed_again(cluster, affected, options, clock):
     sessions = FakeSessions(cluster)
-    probe_again(sessions, [].append)
+    probe_again(sessions, affected, [].append)
     assert sessions.log[:-1] == [f"n1: crm_resource --refresh{words}" for words in options]
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from hadoctor.collect.probe.configuration import CIB_PATH
+from hadoctor.collect.probe.tasks.cib_backups import SCHEDULER_INPUTS
 from hadoctor.repair.cib_aside import STOP_PACEMAKER, sets_cib_aside
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import LossKind
@@ -84,6 +85,11 @@ def set_aside(prediction) -> str:
     "and the newer one never had it": (stopped([cib(8, "app mail")], [cib(7), cib(9)]), "lacks mail", "n2"),
     "and it was erased and filled": (stopped([cib(8)], [cib(8), cib(2, "test", admin=1)]), "has app", ""),
     "each side has its own": (split([cib(9, "app a")], [cib(10, "app b")]), "has a", ""),
+    "the one in service is stale": (serving([cib(9)], [cib(9), cib(10, option="a")]), "later edits", ""),
+    "the later edit had no quorum":
+        (serving([cib(9)], [cib(9), cib(10, option="a", quorum=0)]), "would replace", "n2"),
+    "one side of a split was edited": (split([cib(9)], [cib(9), cib(10, option="a")]), "", ""),
+    "both were": (split([cib(9), cib(10, option="b")], [cib(9), cib(11, option="a")]), "both edited", ""),
     "only a backup is left":
         (serving([cib(9)], [cib(10, ""), "<cib"]), "lacks app", "n2"),
 })  # fmt: skip
@@ -112,17 +118,17 @@ def test_without_ssh_only_a_sign_of_danger_prevents_a_start(history, objection, 
     assert all(unmet.needs_ssh for unmet in prediction.unmet)
 
 
-@table("status, split_at, objection", {
-    "edited after the split": (SPLIT, 1.5, "cut off"),
-    "edited before it": (SPLIT, 3, ""),
-    "the peer was shut down": (SPLIT.replace("member", "down"), 1.5, ""),
+@table("inputs, objection", {
+    "edited after the split": ([cib(8), cib(8, status=SPLIT), cib(9, status=SPLIT)], "cut off"),
+    "edited before it": ([cib(8), cib(9, status=SPLIT), cib(9, status=SPLIT)], ""),
+    "the split is over": ([cib(8, status=SPLIT), cib(9, status=SPLIT), cib(9)], ""),
+    "the peer was shut down": ([cib(n, status=SPLIT.replace("member", "down")) for n in (8, 9)], ""),
 })  # fmt: skip
-def test_one_side_of_a_split_brain(status, split_at, objection):
-    ring = "/var/lib/corosync/ringid_1"
-    cluster = split([cib(8), cib(9, status=status)]).on(
-        "1", files={ring: b""}, written={ring: split_at}
-    )
-    assert_objects(Gate(cluster.access, ["n1"]).repair("n1", OPEN_FIREWALL).objections, objection)
+@table("state, work", {"it runs": (split, OPEN_FIREWALL), "it was stopped": (stopped, START)})
+def test_one_side_of_a_split_brain(state, work, inputs, objection):
+    files = {f"{SCHEDULER_INPUTS}/pe-warn-{n}": text.encode() for n, text in enumerate(inputs)}
+    cluster = state([cib(8), cib(9)]).on("1", files=files)
+    assert_objects(Gate(cluster.access, ["n1"]).repair("n1", work).objections, objection)
 
 
 def test_the_empty_cib_of_the_package_s_cluster_does_not_survive_a_restart_without_ssh():

@@ -13,6 +13,7 @@ from hadoctor.collect.probe.tasks.cib_backups import (
     SCHEDULER_INPUT_NAME,
     SCHEDULER_INPUTS,
     VERSIONS_MAX,
+    heads_since_split,
     stored_cibs,
 )
 from hadoctor.collect.probe.world import FileStat, World
@@ -124,6 +125,19 @@ def read_versions(
         if time and root is not None:
             parsed.append(CibVersion(time, version_number(root), root, path not in times))
     return sorted(parsed, key=lambda version: (version.time, version.number))
+
+
+def versions_since_split(world: World) -> list[Element] | Unknown:
+    """Returns the root elements of the scheduler's inputs since this node has lost another one that may
+    still run, the latest first. Unlike the CIB's status, they outlast a stop of Pacemaker."""
+    inputs = _files_newest_first(world, SCHEDULER_INPUTS, SCHEDULER_INPUT_NAME)
+    if isinstance(inputs, Unknown):
+        return inputs
+    heads = world.on_node(heads_since_split, [path for path, _ in inputs[:INPUTS_MAX]])
+    if isinstance(heads, Unknown):
+        return heads
+    roots = (parse_xml_output(SCHEDULER_INPUTS, head.decode("utf-8", "replace")) for head in heads)
+    return [root for root in roots if root is not None]
 
 
 def _files_newest_first(

@@ -20,7 +20,7 @@ from __future__ import annotations
 from hadoctor.collect.probe.tasks.action_logs import read_failed_actions
 from hadoctor.collect.probe.tasks.change_times import changed_since, monotonic_origin
 from hadoctor.collect.probe.tasks.changed_files import diff_with_copy, find_changed_files
-from hadoctor.collect.probe.tasks.cib_backups import stored_cibs
+from hadoctor.collect.probe.tasks.cib_backups import heads_since_split, stored_cibs
 from hadoctor.collect.probe.tasks.config_settings import read_settings
 from hadoctor.collect.probe.tasks.digests import file_digests, key_summary
 from hadoctor.collect.probe.tasks.excerpts import file_excerpts
@@ -55,6 +55,7 @@ TASKS = (
     changed_since,
     monotonic_origin,
     stored_cibs,
+    heads_since_split,
     redis_replication,
     redis_min_replicas,
 )

@@ -15,6 +15,10 @@ KEPT_MAX = 2 * 1024 * 1024
 """Maximum number of bytes to keep of all versions together."""
 UNPACKED_MAX = 16 * 1024 * 1024
 """Maximum number of bytes to unpack from all files together. Most inputs differ only in their status."""
+_HEAD = re.compile(rb"\s*(?:<\?xml[^>]*>\s*)?<cib( [^>]{0,4000})>")
+_LOST_NODE = re.compile(
+    rb'<node_state(?![^>]* (?:expected="down"|remote_node=))[^>]* in_ccm="(?:false|0)"'
+)
 _CONFIGURATION_END = b"</configuration>"
 
 
@@ -36,10 +40,10 @@ def stored_cibs(world: Any, paths: list[str], zone: int | None) -> tuple[StoredC
     cibs: list[StoredCib] = []
     seen, bytes_left = set(), UNPACKED_MAX
     for path in paths:
-        data = _read_configuration_part(world.content(path), bytes_left)
+        data = _read_until(_CONFIGURATION_END, world.content(path), bytes_left)
         bytes_left -= len(data)
         text, end, _ = data.partition(_CONFIGURATION_END)
-        head = re.match(rb"\s*(?:<\?xml[^>]*>\s*)?<cib( [^>]{0,4000})>", text)
+        head = _HEAD.match(text)
         if head and end:
             attributes = dict(re.findall(rb' ([\w-]+)="([^"]*)"', head[1]))
             version = attributes.get(b"admin_epoch"), attributes.get(b"epoch")
@@ -53,17 +57,26 @@ def stored_cibs(world: Any, paths: list[str], zone: int | None) -> tuple[StoredC
     return tuple(cibs)
 
 
-def _read_configuration_part(pieces: Iterator[bytes], limit: int) -> bytes:
-    """Reads at least up to the end of the configuration section, unless `limit` bytes or any damage come
-    first."""
+def heads_since_split(world: Any, paths: list[str]) -> tuple[bytes, ...]:
+    """Returns the root elements, without content, of the first of these scheduler inputs, as long as each
+    lacks a node that was neither shut down nor fenced."""
+    heads, bytes_left = [], UNPACKED_MAX
+    for path in paths:
+        data = _read_until(b"</cib>", world.content(path), bytes_left)
+        head, bytes_left = _HEAD.match(data), bytes_left - len(data)
+        if not (head and _LOST_NODE.search(data)) or bytes_left <= 0:
+            break
+        heads.append(b"<cib" + head[1] + b"/>")
+    return tuple(heads)
+
+
+def _read_until(end: bytes, pieces: Iterator[bytes], limit: int) -> bytes:
+    """Reads at least up to `end`, unless `limit` bytes or any damage come first."""
     data = b""
     try:
         for piece in pieces:
             data += piece
-            if (
-                len(data) > limit
-                or _CONFIGURATION_END in data[-len(piece) - len(_CONFIGURATION_END) :]
-            ):
+            if len(data) > limit or end in data[-len(piece) - len(end) :]:
                 break
     except OSError:
         return data
