@@ -13,7 +13,7 @@ from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import when_of
 from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
-from hadoctor.phrase import listed
+from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.repair.achievements import repaired_causes, undo_offer
 from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.planning import RepairPlanner
@@ -27,7 +27,7 @@ from hadoctor.repair.remainder import (
 )
 from hadoctor.report import jobs
 from hadoctor.report.diagnosis import short_report_lines
-from hadoctor.report.next_step import FIX_COMMAND, next_line
+from hadoctor.report.next_step import next_line
 from hadoctor.report.repairs import procedure_lines, selection_of
 from hadoctor.report.services import operation_line, services_line
 from hadoctor.report.text import HANG, Piece, printable

@@ -17,7 +17,6 @@ if TYPE_CHECKING:
     from hadoctor.report.causes import FoldedCause
 
 
-__all__ = ["FIX_COMMAND", "next_line", "with_next_step", "with_remedy"]
 BROKEN_DEVICE = Condition.FENCE_DEVICE_FAILED | Condition.RESOURCE_FAULTY
 
 

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
 from hadoctor.command import sh
-from hadoctor.phrase import PREDICTION_HEADING
+from hadoctor.phrase import FIX_COMMAND, PREDICTION_HEADING
 from hadoctor.repair.procedure import Procedure, Urgency
 from hadoctor.repair.reversibility import planned_reversibility
 from hadoctor.repair.step import (
@@ -24,7 +24,6 @@ from hadoctor.repair.step import (
     Step,
     WriteFile,
 )
-from hadoctor.report.next_step import FIX_COMMAND
 from hadoctor.report.text import HANG, Lines, Piece, difference, plural, printable
 from hadoctor.util.secrets import mask_named_secrets
 

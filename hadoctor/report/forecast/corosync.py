@@ -45,7 +45,7 @@ STEPS = {
     CorosyncAction.COPY_KEY: "Make sure that the same key is on {}.",
     CorosyncAction.COPY: "Copy the new file to {}.",
     CorosyncAction.STOP: "Stop Pacemaker and corosync on {}.",
-    CorosyncAction.RELOAD: "Run corosync-cfgtool -R on one node. It reloads {}.",
+    CorosyncAction.RELOAD: "If the keys are equal, run corosync-cfgtool -R on one node. It reloads {}.",
     CorosyncAction.RESTART: "Restart corosync and Pacemaker on {}. Wait for each to rejoin before the next.",
     CorosyncAction.START: "Start corosync on {}. Start Pacemaker once corosync sees all nodes.",
     CorosyncAction.STOP_DEVICE: "Stop corosync-qdevice on {}.",
