@@ -33,7 +33,7 @@ WEB_SERVER_MOVE = 8.0
 _PREDICTION = re.compile(r"^( *)(?=\S).*\bpredict(?:s|ion by\b.*):\n((?:\1 +.*\n)+)", re.MULTILINE)
 _STOP_OF_INSTANCES = re.compile(r"(?:stops|restart\w*) on ((?:\w+\d(?:, | and )?)+)")
 _ASKS_FOR_OUTAGE = "(?i)outage|stops? .*(all nodes|the cluster)"
-_SET_ASIDE = re.compile(r"(?i)set the CIB of (?:n|node)(\d+) aside")
+_SET_ASIDE = re.compile(r"(?i)set the CIB aside on (?:n|node)(\d+)")
 _HOST = re.compile(r"\b(?:n|node)(\d+)\b")
 
 

@@ -235,10 +235,10 @@ def test_a_yes_accepts_nothing_from_the_run_on_another_node() -> None:
 @pytest.mark.parametrize(
     ("screen", "waiting", "fencers", "is_accepted"),
     [
-        ("Set the CIB of n2 aside? [y/N] y\n", (), (), True),
-        ("Set the CIB of n2 aside? [y/N] n\n", (), (), False),
-        ("Set the CIB of n1 aside? [y/N] y\n", (), (), False),
-        ("Set the CIB of n2 aside? [y/N] y\n", (), ("n2",), False),
+        ("Set the CIB aside on n2? [y/N] y\n", (), (), True),
+        ("Set the CIB aside on n2? [y/N] n\n", (), (), False),
+        ("Set the CIB aside on n1? [y/N] y\n", (), (), False),
+        ("Set the CIB aside on n2? [y/N] y\n", (), ("n2",), False),
         (YES, ("n2",), (), True),
         (YES, ("n2",), ("n2",), False),
         (YES, (), (), False),
