@@ -19,6 +19,7 @@ from hadoctor.repair.journal import EntryState
 from hadoctor.repair.needs import codes_of_outage, for_scripts, is_advice, repairs_outage
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.operator import RepairOperator
+from hadoctor.repair.own_share import starts_corosync
 from hadoctor.repair.plan_consent import PLAN_CHANGED, PlanConsent
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.refusal import RefusedError
@@ -263,6 +264,9 @@ class RepairLoop:
         # A setting that has helped to cause the outage must be repaired, even if the outage is over.
         self._outage_codes |= codes_of_outage(report)
         offered = {job.key for job in self._shown}
+        if any(starts_corosync(job.work) for job in plan.jobs):
+            # Without ssh, an edit of corosync.conf only takes effect if it comes before the start.
+            offered |= {job.key for job in plan.jobs if job.is_share}
         self._postponed = tuple(
             job
             for job in plan.jobs
