@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hadoctor.command import sh
 from hadoctor.repair.preconditions import PRECONDITIONS, Occasion, Risk
-from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.prediction import Prediction, Unchecked
 from hadoctor.repair.quorum_model import QuorumModel
 from hadoctor.repair.refusal import Unmet
 from hadoctor.repair.rollout.actions import Action, Execute, nodes_of
@@ -21,7 +21,7 @@ class Checklist:
         self, access: NodeAccess, status: ClusterStatus, firewalled: frozenset[str]
     ) -> None:
         self._access, self._status, self._firewalled = access, status, firewalled
-        self._found: list[Unmet | Risk] = []
+        self._found: list[Unmet | Risk | Unchecked] = []
         self._events: set[ClusterEvent] = set()
 
     def action(
@@ -71,6 +71,7 @@ class Checklist:
             ),
             risk="; ".join(risks),
             unmet=unmet,
+            unchecked=tuple(item for item in found if isinstance(item, Unchecked)),
             checked_events=frozenset(self._events),
         )
 

@@ -52,7 +52,8 @@ class PartitionCib:
             return 0
         online = polled.cluster.online_names
         services = (item for item in polled.cluster.resources if "stonith:" not in item.agent)
-        serves = self._status.quorate or any(online.intersection(item.nodes) for item in services)
+        is_formed = self._status.quorate and 2 * len(online) > len(self._status.members)
+        serves = is_formed or any(online.intersection(item.nodes) for item in services)
         return len(self._status.members) if serves else 0
 
     @property

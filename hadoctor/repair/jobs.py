@@ -280,10 +280,11 @@ def _node_job(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Proced
     if prediction.objections:
         procedure = Procedure(repair.title, repair.cures, "", (*repair_lines(repair),))
         return _mark_unsafe(procedure, prediction)
+    unchecked = (item.text for item in prediction.unchecked)
     repair = repair._replace(
         disruption=max(repair.disruption, prediction.disruption),
         preview=repair.preview or prediction.lines,
-        risk="; ".join(filter(None, (repair.risk, gate.rollback_note(node, repair)))),
+        risk="; ".join(filter(None, (repair.risk, *unchecked, gate.rollback_note(node, repair)))),
     )
     prediction = prediction._replace(affected=prediction.affected.union(repair.affected))
     notes = (plan.intents.get(symptom.key) for symptom in repair.cures)

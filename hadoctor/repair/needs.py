@@ -45,7 +45,8 @@ def need_for_other_nodes(plan: RepairPlan, report: Report) -> Need | None:
     ]
     if _has_foreign_bindnetaddr(report) or _shared_procedures(plan):
         return Need.REPAIR
-    return Need.CAUSE if any(map(_may_concern_other_nodes, left)) else None
+    is_doubtful = any(item.is_grave for job in plan.jobs for item in job.prediction.unchecked)
+    return Need.CAUSE if is_doubtful or any(map(_may_concern_other_nodes, left)) else None
 
 
 def codes_repaired_with_others(plan: RepairPlan, report: Report) -> tuple[str, ...]:

@@ -18,7 +18,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.host_name import short_name
 from hadoctor.model.distributions import CHRONY_UNITS
-from hadoctor.phrase import listed
+from hadoctor.phrase import either, listed
 from hadoctor.repair.cib_choice import (
     PartitionCib,
     WrongCib,
@@ -36,6 +36,7 @@ from hadoctor.repair.objections import (
 from hadoctor.repair.planners.clock import NO_STEP
 from hadoctor.repair.planners.conf_change import parse_conf
 from hadoctor.repair.planners.time_sources import steps_at_start
+from hadoctor.repair.prediction import Unchecked
 from hadoctor.repair.quorum_model import QuorumModel
 from hadoctor.repair.refusal import Unmet
 from hadoctor.repair.rollout.actions import (
@@ -61,7 +62,7 @@ _FIND_CAUSE = ("Find out why, as root:", "  hadoctor diagnose --all")
 _COMPARE_CIBS = (
     "Compare the CIBs. The highest admin_epoch wins, and then the highest epoch. On each node:",
     f"  grep -E '<(cib|primitive) ' {PACEMAKER_FOLDER}/cib.xml",
-    "If the wrong one would win, run this on its node before that joins:",
+    "If the right one would win, the nodes may join. Otherwise first run this where the wrong one is:",
     f"  systemctl stop pacemaker && mv {PACEMAKER_FOLDER} /root/cib-aside",
 )
 _ON_A_TERMINAL = (
@@ -146,7 +147,7 @@ def _reload(occasion: Occasion) -> Iterator[Unmet]:
             yield Unmet(f"{path} is not the same on {listed(members)}", copy)
 
 
-def _join(occasion: Occasion) -> Iterator[Unmet]:
+def _join(occasion: Occasion) -> Iterator[Unmet | Unchecked]:
     """The right CIB must win, and the first Pacemaker must see all nodes, as it fences the others.
 
     A node must be able to join without ssh. So a CIB that cannot be compared is only in the way if it shows
@@ -168,6 +169,8 @@ def _join(occasion: Occasion) -> Iterator[Unmet]:
         offer = _ON_A_TERMINAL if is_dispensable else _WITH_SSH if suspect else ()
         aside = nodes if is_dispensable else ()
         yield Unmet(why, (*offer, *_COMPARE_CIBS), bool(suspect), aside)
+    if unread:
+        yield Unchecked(f"the CIB of {listed(unread)} was not compared")
 
 
 def _share_one_cib(status: ClusterStatus, joining: set[str], cluster_size: int) -> bool:
@@ -214,7 +217,7 @@ def _startup_fencing(occasion: Occasion, unread: list[str]) -> Iterator[Unmet]:
         yield Unmet(why, (f"First run this on {listed(missing)}:", _FIX))
 
 
-def _quorum_gain(occasion: Occasion) -> Iterator[Unmet]:
+def _quorum_gain(occasion: Occasion) -> Iterator[Unmet | Unchecked]:
     """A partition that gains quorum starts the services, and fences the nodes that it does not see."""
     status, model, node = occasion.status, occasion.model, occasion.nodes[0]
     if status.nodes[node].quorate:
@@ -230,6 +233,22 @@ def _quorum_gain(occasion: Occasion) -> Iterator[Unmet]:
             yield Unmet(why, connect, needs_ssh=bool(unread))
     elif not any(other.quorate for other in status.nodes.values()):
         yield from _fencing_of_sound_nodes(occasion)
+        yield from _fencing_of_unread_nodes(occasion)
+
+
+def _fencing_of_unread_nodes(occasion: Occasion) -> Iterator[Unchecked]:
+    """One node cannot tell whether the others have quorum without it, or are each cut off too."""
+    answer = occasion.status.pacemaker()
+    if answer is None or not answer[1].cluster.fencing_enabled:
+        return
+    unclean = {node.name for node in answer[1].cluster.nodes if node.unclean}
+    exposed = sorted(unclean.intersection(occasion.unread_nodes()))
+    if exposed[1:]:
+        text = (
+            f"if {either(exposed)} is cut off too, the new quorum fences it; if no node has quorum,"
+            " first stop Pacemaker on all nodes"
+        )
+        yield Unchecked(text, is_grave=True)
 
 
 def _fencing_of_sound_nodes(occasion: Occasion) -> Iterator[Unmet]:
@@ -357,7 +376,7 @@ def _each(objections: Iterable[str], way_forward: tuple[str, ...]) -> Iterator[U
     return (Unmet(why, way_forward) for why in objections)
 
 
-PRECONDITIONS: Mapping[ClusterEvent, Callable[[Occasion], Iterable[Unmet | Risk]]] = {
+PRECONDITIONS: Mapping[ClusterEvent, Callable[[Occasion], Iterable[Unmet | Risk | Unchecked]]] = {
     ClusterEvent.RELOAD: _reload,
     ClusterEvent.JOIN: _join,
     ClusterEvent.QUORUM_GAIN: _quorum_gain,

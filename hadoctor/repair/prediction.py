@@ -18,6 +18,14 @@ _RESOLVE_FIRST = (
 )
 
 
+class Unchecked(NamedTuple):
+    """What only ssh could show about a join, which is allowed all the same."""
+
+    text: str
+    is_grave: bool = False
+    """Whether a person is asked for ssh first."""
+
+
 class Prediction(NamedTuple):
     lines: tuple[str, ...] = ()  # what will happen, for the user to read
     losses: frozenset[LiveLoss] = frozenset()
@@ -39,6 +47,7 @@ class Prediction(NamedTuple):
     """What the user must accept in so many words, although nothing is lost."""
     unmet: tuple[Unmet, ...] = ()
     """Those objections that are preconditions of an event."""
+    unchecked: tuple[Unchecked, ...] = ()
     checked_events: frozenset[ClusterEvent] = frozenset()
 
     def permits(self, events: frozenset[ClusterEvent]) -> bool:

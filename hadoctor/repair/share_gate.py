@@ -89,7 +89,11 @@ class ShareGate(Gate):
             checklist, model = self._checklist(), QuorumModel(self._access, self.status)
             for action in actions:
                 checklist.action(action, model)
-            return checklist.added_to(self._predict_start(starts[0], text))
+            start = checklist.added_to(self._predict_start(starts[0], text))
+            notes = (
+                item.text for item in start.unchecked if not item.is_grave
+            )  # its Pacemaker waits
+            return start._replace(lines=(*start.lines, *notes))
         prediction = super().tasks(tasks, undoing)
         if any(isinstance(action, Reload) for action in actions):
             own = Prediction(objections=tuple(self._split_objections(self._drift(text))))

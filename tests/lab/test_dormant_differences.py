@@ -123,6 +123,31 @@ def test_an_erased_cib_does_not_replace_that_of_the_cluster(pair: Cluster) -> No
     assert resources(one) == resources(two) == wanted
 
 
+def test_the_later_version_of_the_same_cib_is_kept(pair: Cluster) -> None:
+    one, two = pair.nodes
+    sh(two, STOP)
+    sh(one, f"crm_resource -r app --meta -p migration-threshold -v 7; crm_resource --wait; {STOP}")
+    sh(one, "systemctl start corosync")
+    sh(two, f"{START}; {AWAIT_DC}")
+    fix(one, "--all")
+    assert two.sh("crm_resource -r app --meta -g migration-threshold").out.strip() == "7"
+
+
+def test_an_edit_in_a_split_brain_is_still_a_sign_after_a_stop(lab: Lab) -> None:
+    with lab.cluster(fencing=False, **KNET) as cluster:
+        one, two = cluster.nodes
+        cluster.switch.cut("n2")
+        assert len(until(lambda: with_address(cluster), lambda names: names[1:], LIMIT)) == 2
+        everywhere(
+            cluster, "until crm_mon -1 | grep -q OFFLINE; do sleep 1; done; crm_resource --wait"
+        )
+        sh(one, ADD_MAIL)
+        sh(two, f"{TOGGLE_STANDBY}; crm_resource --wait; {STOP}")
+        cluster.switch.heal()
+        assert "edited while" in fix(two, ssh=False).text
+        assert "Mail" in resources(one)
+
+
 def test_a_loss_that_no_sign_foretold_is_reported_and_can_be_restored(pair: Cluster) -> None:
     one, two = pair.nodes
     sh(two, STOP)

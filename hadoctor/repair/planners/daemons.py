@@ -318,7 +318,7 @@ def _start_procedure(
         *(sh("$ {}", line) for name in names for line in chmod_exec(context.world, PROGRAMS[name])),
         *([STARTUP_FENCING] if "pacemaker" in names else []),
         "Start only if the reason above is resolved or acceptable,"
-        f" and another node shows a healthy cluster ({status}):",
+        f" and another node shows a healthy cluster ({status}) or all others are switched off:",
         *(f"  {command}" for command in lines),
         *([f"  start {' and '.join(names)} in the same way as at boot"] if why == _NO_UNIT else []),
         "$ corosync-quorumtool -s",

@@ -7,13 +7,14 @@ from hadoctor.collect.probe.tasks.cib_backups import SCHEDULER_INPUTS
 from hadoctor.repair.cib_aside import STOP_PACEMAKER, sets_cib_aside
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import LossKind
-from hadoctor.repair.jobs import repair_plan
-from hadoctor.repair.needs import for_scripts
+from hadoctor.repair.jobs import Scope, repair_plan
+from hadoctor.repair.needs import for_scripts, need_for_other_nodes
 from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.precautions import losses_after_waiting, save_cibs
 from hadoctor.repair.rollout.actions import COROSYNC
 from hadoctor.repair.saved_cibs import LOST_CIB, PACEMAKER_FOLDER
 from tests.repair.changes import repair, restart, start
+from tests.repair.decisions.fakes import FakeCluster
 from tests.repair.fake_cluster import APP, POWER, TWO_NODE, Cluster
 from tests.repair.fake_sessions import FakeSessions
 from tests.repair.tables import assert_objects, table
@@ -163,6 +164,21 @@ def test_a_start_of_pacemaker_must_wait_for_all_nodes():
 def test_a_gain_of_quorum_fences_no_sound_node(cluster, objection):
     cluster.running(POWER._replace(on="")).on("3", flags="unclean")
     assert_objects(cluster.gate.repair("n2", OPEN_FIREWALL).objections, objection)
+
+
+@table("cluster, is_grave", {
+    "two peers are unknown": (Cluster("1|2|3").on("23", flags="unclean"), True),
+    "one was shut down": (Cluster("1|2", down="3").on("2", flags="unclean"), False),
+    "this side has quorum": (Cluster("123|4|5").on("45", flags="unclean"), False),
+})  # fmt: skip
+def test_without_ssh_a_firewall_opens_with_a_note_on_what_was_not_read(cluster, is_grave):
+    gate = Gate(cluster.running(POWER._replace(on="")).access, ["n1"])
+    plan = repair_plan((), (), {"n1": Plan((OPEN_FIREWALL,), ())}, {}, gate, gate.rollout)
+    (job,) = plan.jobs
+    assert "was not compared" in job.work.risk
+    assert ("the new quorum fences it" in job.work.risk) is is_grave
+    report = FakeCluster().diagnosis(Scope.NODE).report
+    assert (need_for_other_nodes(plan, report) is not None) is is_grave
 
 
 def test_only_a_person_can_set_a_cib_aside_and_the_join_waits_for_that():
