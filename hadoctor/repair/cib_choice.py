@@ -52,7 +52,10 @@ class PartitionCib:
             return 0
         online = polled.cluster.online_names
         services = (item for item in polled.cluster.resources if "stonith:" not in item.agent)
-        is_formed = self._status.quorate and 2 * len(online) > len(self._status.members)
+        joined = sum(
+            node.is_steady_member for node in polled.cluster.nodes if node.type == "member"
+        )
+        is_formed = self._status.quorate and 2 * joined > len(self._status.members)
         serves = is_formed or any(online.intersection(item.nodes) for item in services)
         return len(self._status.members) if serves else 0
 

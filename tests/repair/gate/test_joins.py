@@ -87,6 +87,9 @@ def set_aside(prediction) -> str:
     "and it was erased and filled": (stopped([cib(8)], [cib(8), cib(2, "test", admin=1)]), "has app", ""),
     "each side has its own": (split([cib(9, "app a")], [cib(10, "app b")]), "has a", ""),
     "the one in service is stale": (serving([cib(9)], [cib(9), cib(10, option="a")]), "later edits", ""),
+    "the stale one still waits for the node":
+        (with_cibs(Cluster("12").on("2", flags="pending", daemons=COROSYNC),
+                   [cib(9)], [cib(9), cib(10, option="a")]), "", ""),
     "the later edit had no quorum":
         (serving([cib(9)], [cib(9), cib(10, option="a", quorum=0)]), "would replace", "n2"),
     "one side of a split was edited": (split([cib(9)], [cib(9), cib(10, option="a")]), "", ""),
