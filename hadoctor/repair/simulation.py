@@ -226,6 +226,7 @@ class Simulation:
 
     def _show_restarts(self, services: Iterable[tuple[str, str]]) -> None:
         for service, node in services:
+            self._stopped_outside.add(service)
             text = f"{service} is restarted if the cluster runs it too; to avoid this, first stop it there"
             self._show(f"once {node} has joined", [LiveLoss(LossKind.INTERRUPTION, service, text)])
 
