@@ -106,6 +106,9 @@ def fix(
             harmless = [reported for reported in waiting if not _removes_lines(reported)]
             if harmless or Applicability.UNSAFE not in applicabilities:
                 waiting = harmless
+        if confirm is None:
+            # A misspelt key comes first, or another fix would add the key that seems to be missing.
+            waiting = [reported for reported in waiting if reported.code == "COR005"] or waiting
         batch = non_overlapping(waiting)
         if not batch:
             held_back = open_findings()
