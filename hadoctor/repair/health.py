@@ -164,7 +164,12 @@ def losses(before: ClusterHealth, after: ClusterHealth) -> Iterator[LiveLoss]:
     if isinstance(after.resources, ResourceHealth):
         old = before.resources
         known = [*second_copies(old.cluster)] if isinstance(old, ResourceHealth) else []
-        yield from (loss for loss in second_copies(after.resources.cluster) if loss not in known)
+        # The cluster starts no unmanaged resource, and its record of one may be out of date.
+        cluster = after.resources.cluster
+        managed = {resource.id for resource in cluster.resources if resource.managed}
+        yield from (
+            loss for loss in second_copies(cluster) if loss not in known and loss.subject in managed
+        )
 
 
 def second_copies(cluster: ClusterState) -> Iterator[LiveLoss]:

@@ -294,10 +294,13 @@ def _end_of_maintenance(occasion: Occasion) -> Iterator[Unmet]:
         if status.running(PACEMAKER):
             yield Unmet(state.why if state else PACEMAKER_SILENT, _FIND_CAUSE)
         return
-    by_hand = ("Stop one copy on its node, and have the cluster probe again:",)
     for loss in second_copies(state.cluster):
-        stop = sh("  crm_resource --force-stop --resource {}; crm_resource --refresh", loss.subject)
-        yield Unmet(loss.text, (*by_hand, stop))
+        way_forward = (
+            "That record may be out of date. Have the cluster probe again:",
+            sh("  crm_resource --refresh --resource={}", loss.subject),
+            "If it still runs twice, stop one copy by hand, and probe once more.",
+        )
+        yield Unmet(loss.text, way_forward)
     if all(item.managed for item in state.cluster.resources) and not state.cluster.maintenance:
         return
     asked = {name_on_joining(status, name, state): name for name in status.nodes}

@@ -34,7 +34,7 @@ Never.
 
 from hadoctor.command import sh
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.finding import Severity
+from hadoctor.finding import Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 
 from .._trouble import TroubleKind, find_troubles
@@ -57,8 +57,15 @@ def resource_active_twice(cluster: ClusterState) -> Findings:
         if kind == "lsb":
             status = sh("{} status", f"/etc/init.d/{script}")
             why += f"; or its init script is not LSB-compliant: {status} must exit with 3 where it is stopped"
-        yield trouble_finding(
+        finding = trouble_finding(
             trouble,
             f"resource '{trouble.instances.id}' is active on {' and '.join(trouble.instances.nodes)} at the same time",
             why,
         )
+        if not trouble.instances.first.managed:
+            probe = sh("crm_resource --refresh --resource={}", trouble.instances.id)
+            advice = (
+                f"it is unmanaged, so one place may be out of date; before you stop a copy: {probe}"
+            )
+            finding = finding._replace(fix=guided(advice))
+        yield finding

@@ -233,8 +233,8 @@ def test_a_permission_needs_each_piece_of_its_evidence(cluster, step, evidence):
         )
 
 
-def running_twice() -> Cluster:
-    cluster = in_maintenance(APP)
+def running_twice(**flags) -> Cluster:
+    cluster = in_maintenance(APP._replace(flags=flags))
     place = '<node name="n1"></node></resource>'
     status = _crm_mon(cluster.nodes["n1"]).replace(place, f'<node name="n2"></node>{place}')
     return cluster.on("123", answers={" ".join(CRM_MON): status})
@@ -262,6 +262,8 @@ def test_a_second_copy_is_a_loss_unless_it_ran_before():
     )
     assert LossKind.SECOND_COPY in {loss.kind for loss in losses(once, twice)}
     assert not list(losses(twice, twice))
+    unmanaged = running_twice(managed="false")
+    assert not list(losses(once, read_health(unmanaged.access, unmanaged.status)))
 
 
 def places(text: str) -> list[str]:
