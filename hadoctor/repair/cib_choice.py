@@ -4,6 +4,7 @@ Pacemaker keeps the CIB with the highest version. Quorum, content and the order 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 from itertools import pairwise
@@ -16,12 +17,15 @@ from hadoctor.collect.probe.changes.cib import (
     version_number,
     versions_since_split,
 )
+from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.configuration import CIB_PATH, CONF_PATH
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import World
 from hadoctor.collect.probe.xml_output import parse_xml_output
 from hadoctor.facts import Missing, Unknown
-from hadoctor.model.versions.edits import changed_parts
+from hadoctor.facts.logs.events import shorten_and_mask
+from hadoctor.model.versions.descriptions import describe_edit
+from hadoctor.model.versions.edits import changed_parts, split_into_edits
 from hadoctor.model.versions.parts import Objects, config_objects
 from hadoctor.phrase import listed
 from hadoctor.repair.planners.conf_change import parse_conf
@@ -30,6 +34,7 @@ from hadoctor.repair.status import ClusterStatus, NodeAccess, NodeStatus, Pacema
 from hadoctor.syntax.element import Element
 from hadoctor.target import Targets
 
+LAST_UNIT_MESSAGE = ("journalctl", "-bqn1", "-oshort-unix", "_PID=1", "UNIT=pacemaker.service")
 _AUTOMATIC_EPOCHS = 10
 """Pacemaker raises the epoch of a new CIB less often than this, apart from once for each node."""
 
@@ -88,7 +93,29 @@ class PartitionCib:
     @property
     def was_edited_without_quorum(self) -> bool:
         history = self._history
-        return isinstance(history, Unknown) or _was_edited_without_quorum([*history, self._root])
+        if isinstance(history, Unknown) or self._was_written_after_stop():
+            return True
+        return _was_edited_without_quorum([*history, self._root])
+
+    def _was_written_after_stop(self) -> bool:
+        """An edit with CIB_file leaves the author and have-quorum as they were, so only its time shows it."""
+        if PACEMAKER in self._status.running:
+            return False
+        entry, file = run_checked(self._world, *LAST_UNIT_MESSAGE), self._world.stat(CIB_PATH)
+        if isinstance(entry, Unknown) or isinstance(file, Unknown):
+            return False
+        seconds = re.match(r"\d+\.\d+", entry.out)
+        return seconds is not None and file.modified > float(seconds[0])
+
+    def edits_beyond(self, other: PartitionCib) -> list[str]:
+        """Describes what a win of this CIB would change in the other, apart from whole resources."""
+        old, new = _objects(other._root), _objects(self._root)
+        return [
+            shorten_and_mask(describe_edit(edit, old, new), 60)
+            for edit in split_into_edits(old, new)
+            if not is_automatic(edit, by_daemon=False)
+            and all(part.tag or part.key.section == "constraints" for part in edit)
+        ]
 
     def sign_of_danger(self, cluster_size: int) -> str:
         """Returns why this CIB may wrongly win against those that cannot be read; empty without a sign."""
@@ -205,6 +232,8 @@ def wrong_cibs(cibs: Sequence[PartitionCib]) -> Iterator[WrongCib]:
             loss = f", and lacks {listed(missing)}" if missing else ""
             gain = f"; only it has {listed(own)}" if own else ""
             why = f"{subject} would replace that of {others}{loss}{gain}"
+            if cib.resources and (edits := cib.edits_beyond(right)):
+                why += f"; its other differences: {listed(edits, 3)}"
         elif own:
             why = f"only {subject} has {listed(own)}, and that of {others} would replace it"
         else:
@@ -250,8 +279,7 @@ def _was_edited_without_quorum(versions: Sequence[Element]) -> bool:
     """Returns whether somebody has raised the version since it was last written with quorum."""
     for newer, older in pairwise(reversed(versions)):
         is_raised = version_number(newer) > version_number(older)
-        # An edit of the file of a stopped node names no origin, and leaves have-quorum as it was.
-        if newer.get("have-quorum") == "1" and newer.get("update-origin") and is_raised:
+        if newer.get("have-quorum") == "1" and is_raised:
             return False
         if is_raised and newer.get("update-client") not in DAEMONS:
             return True

@@ -21,6 +21,7 @@ from .mishaps import NEW_KEY, START, STOP, edit
 from .node import Node
 from .plan import FLOATING
 from .polling import until
+from .state import CIB
 from .terminal import Session, always_yes, no_to, on_a_terminal
 from .test_fix_without_ssh import is_active, remove_two_node
 from .test_tutorial import tutorial_cluster
@@ -113,7 +114,9 @@ def test_a_cib_that_was_edited_behind_a_firewall_is_set_aside(pair: Cluster) -> 
 def test_an_erased_cib_does_not_replace_that_of_the_cluster(pair: Cluster) -> None:
     one, two = pair.nodes
     wanted = resources(one)
-    sh(two, f"{STOP}; {CLOSE}; {START}; {AWAIT_DC}; cibadmin --erase --force; sleep 2; {STOP}")
+    sh(two, f"{STOP}; sleep 1; CIB_file={CIB} crm_attribute -n batch-limit -v 9")
+    assert "edited while" in script(two, "--select", "RUN017,RUN018")
+    sh(two, f"{CLOSE}; {START}; {AWAIT_DC}; cibadmin --erase --force; sleep 2; {STOP}")
     sh(two, "iptables -F")
     said = script(two, "--select", "RUN017,RUN018")
     assert resources(one) == wanted

@@ -5,6 +5,7 @@ from __future__ import annotations
 from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.collect.probe.tasks.cib_backups import SCHEDULER_INPUTS
 from hadoctor.repair.cib_aside import STOP_PACEMAKER, sets_cib_aside
+from hadoctor.repair.cib_choice import LAST_UNIT_MESSAGE
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import LossKind
 from hadoctor.repair.jobs import Scope, repair_plan
@@ -72,7 +73,7 @@ def set_aside(prediction) -> str:
     "none": (serving([cib(9)], []), "", ""),
     "a newer one lacks a resource": (serving([cib(9, "app mail")], [cib(10)]), "lacks mail", "n2"),
     "the same version lacks it": (serving([cib(9, "app mail")], [cib(9)]), "lacks mail", "n2"),
-    "a newer one has an option": (serving([cib(9)], [cib(10, option="stop-all-resources")]), "replace", "n2"),
+    "a newer one has an option": (serving([cib(9)], [cib(10, option="batch-limit")]), "batch-limit", "n2"),
     "only Pacemaker has edited it": (serving([cib(9)], [cib(12, option="dc-version", node="n2")]), "", ""),
     "an erased one": (serving([cib(9)], [cib(9), cib(1, "", admin=1)]), "lacks app", "n2"),
     "the serving one is empty": (serving([cib(11, "")], [cib(8)]), "lacks app", "n1"),
@@ -112,7 +113,6 @@ def test_the_cibs_are_compared(cluster, objection, aside):
     "it is empty but edited": ([cib(6, ""), cib(7, "", by="crmd")], "is empty", "n1"),
     "it is empty and old": ([cib(40, "", by="crmd")], "is empty", "n1"),
     "it was edited without quorum": ([cib(8), cib(9, quorum=0), cib(10, quorum=0, by="crmd")], "cut off", ""),
-    "its file was edited": ([cib(8), cib(9, by="")], "cut off", ""),
     "it has joined since": ([cib(8), cib(9, quorum=0), cib(9)], "", ""),
 })  # fmt: skip
 def test_without_ssh_only_a_sign_of_danger_prevents_a_start(history, objection, aside):
@@ -120,6 +120,13 @@ def test_without_ssh_only_a_sign_of_danger_prevents_a_start(history, objection, 
     assert_objects(prediction.objections, objection)
     assert set_aside(prediction) == aside
     assert all(unmet.needs_ssh for unmet in prediction.unmet)
+
+
+@table("stop, objection", {"after the stop": (1.5, "cut off"), "before it": (2.5, "")})
+def test_an_edit_of_the_file(stop, objection):
+    journal = {" ".join(LAST_UNIT_MESSAGE): f"{stop} n1 systemd[1]: Stopped pacemaker.service"}
+    cluster = stopped([cib(8), cib(9)]).on("1", answers=journal)
+    assert_objects(Gate(cluster.access, ["n1"]).repair("n1", START).objections, objection)
 
 
 @table("inputs, objection", {
