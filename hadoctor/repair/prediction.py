@@ -18,6 +18,14 @@ _RESOLVE_FIRST = (
 )
 
 
+_OUTDATED_PEERS = (
+    "The others may run with older settings than their files. Run this there, and decline ssh:",
+    "  hadoctor diagnose --fix",
+    "Or check that corosync.conf and the key are the same everywhere. Then stop the cluster on all nodes,"
+    " which stops its services, and repair again.",
+)
+
+
 class Unchecked(NamedTuple):
     """What only ssh could show about a join, which is allowed all the same."""
 
@@ -56,7 +64,9 @@ class Prediction(NamedTuple):
     @property
     def way_forward(self) -> tuple[str, ...]:
         """Returns what the user can do about the objections."""
-        return self.unmet[0].way_forward if self.unmet else _RESOLVE_FIRST
+        if self.unmet:
+            return self.unmet[0].way_forward
+        return _OUTDATED_PEERS if self.isolated_nodes else _RESOLVE_FIRST
 
     @property
     def refusals(self) -> tuple[str, ...]:
