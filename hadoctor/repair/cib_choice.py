@@ -34,7 +34,15 @@ from hadoctor.repair.status import ClusterStatus, NodeAccess, NodeStatus, Pacema
 from hadoctor.syntax.element import Element
 from hadoctor.target import Targets
 
-LAST_UNIT_MESSAGE = ("journalctl", "-bqn1", "-oshort-unix", "_PID=1", "UNIT=pacemaker.service")
+LAST_UNIT_MESSAGE = (
+    "journalctl",
+    "-q",
+    "-b",
+    "-n1",
+    "-oshort-unix",
+    "_PID=1",
+    "UNIT=pacemaker.service",
+)
 _AUTOMATIC_EPOCHS = 10
 """Pacemaker raises the epoch of a new CIB less often than this, apart from once for each node."""
 
