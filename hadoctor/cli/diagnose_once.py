@@ -53,8 +53,7 @@ def run_diagnose(
 def _without_expected_gaps(report: Report) -> Report:
     """Returns the report without the gaps (parts of a node's state that could not be checked) that some
     bundle tools always leave, so that these do not change the exit code."""
-    from hadoctor.collect.bundle.collected_node import NOT_COLLECTED
-    from hadoctor.facts.node.gaps import ClusterPart
+    from hadoctor.facts.node.gaps import NOT_COLLECTED, ClusterPart
 
     optional = ClusterPart.MEMBERSHIP, ClusterPart.QUORUM, ClusterPart.FENCING
     # `unseen` lists the gaps. Each is a tuple, and contains `NOT_COLLECTED` if that is its reason.

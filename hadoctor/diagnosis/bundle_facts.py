@@ -13,7 +13,6 @@ from hadoctor import thing
 from hadoctor.collect.bundle.cib_status import ORIGIN, CibStatus
 from hadoctor.collect.bundle.collected_node import (
     CONF_FILE,
-    NOT_COLLECTED,
     PACEMAKER_LOG,
     CollectedNode,
 )
@@ -45,6 +44,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.firewall import Firewall
+from hadoctor.facts.node.gaps import NOT_COLLECTED
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.membership import Membership
 from hadoctor.facts.node.name_resolution import Names

@@ -7,9 +7,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple, TypeVar
 
-from hadoctor.collect.bundle.collected_node import (
-    NOT_COLLECTED,
-)
 from hadoctor.collect.bundle.layouts import SAME_STATE_SECONDS, find_nodes
 from hadoctor.collect.bundle.load import load
 from hadoctor.collect.bundle.logs import logged_events
@@ -25,6 +22,9 @@ from hadoctor.diagnosis.bundle_facts import snapshot_of_bundle, undecided_rules
 from hadoctor.diagnosis.cluster_members import absent_nodes, find_unrelated_pair
 from hadoctor.facts.hosts_file import Hosts
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.gaps import (
+    NOT_COLLECTED,
+)
 from hadoctor.facts.node.membership import Membership
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import Quorate, QuorumState

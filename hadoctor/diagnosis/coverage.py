@@ -87,8 +87,8 @@ def _caveats(snapshots: Snapshots, causes: Sequence[Cause]) -> Iterator[str]:
     if not snapshots.bundle_origins:
         return
     # Live nodes do not need the readers of bundles.
-    from hadoctor.collect.bundle.collected_node import NOT_COLLECTED
     from hadoctor.collect.bundle.layouts import SAME_STATE_SECONDS
+    from hadoctor.facts.node.gaps import NOT_COLLECTED
 
     no_firewall = [
         member.name for member in snapshots.members if member.facts.get(Firewall) is NOT_COLLECTED

@@ -8,7 +8,6 @@ from typing import Any, TypeVar
 
 from hadoctor.collect.bundle.collected_node import (
     CONF_FILE,
-    NOT_COLLECTED,
     CollectedNode,
     command_name,
 )
@@ -43,6 +42,7 @@ from hadoctor.facts.logs.events import NodeLog
 from hadoctor.facts.node.cluster import ClusterState, NoCluster, without_instance_number
 from hadoctor.facts.node.daemon_status import Daemons
 from hadoctor.facts.node.fencing import FenceHistory
+from hadoctor.facts.node.gaps import NOT_COLLECTED
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.subject import Input, Subject

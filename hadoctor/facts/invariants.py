@@ -17,7 +17,7 @@ from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.node import gaps
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceDevices, FenceHistory
-from hadoctor.facts.node.gaps import ClusterPart
+from hadoctor.facts.node.gaps import ClusterPart, has_failed
 from hadoctor.facts.node.instances import INFINITY, Instances, by_resource, stopped_resources
 from hadoctor.facts.node.links import KnetLinks, LinkHealth, Ring
 from hadoctor.facts.node.log import Log
@@ -647,7 +647,7 @@ def _requests(facts: Facts) -> CheckResults:
     # Without the cluster's state these probes cannot run, and that gap is reported already.
     if cluster and known_or_none(facts, Pacemaker) and known_or_none(facts, RunningMap):
         for fact in (requests, facts.get(RunningServices)):
-            if isinstance(fact, Unknown) and fact.kind in (Missing.NO_ANSWER, Missing.OTHER):
+            if isinstance(fact, Unknown) and has_failed(fact):
                 yield fact
     if isinstance(requests, Unknown):
         yield requests if requests.kind is Missing.NO_ANSWER else "no request was sent"

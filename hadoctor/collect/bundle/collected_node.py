@@ -9,9 +9,7 @@ from typing import NamedTuple
 
 from hadoctor.collect.bundle.tree import FileTree
 from hadoctor.collect.probe.declarations import BundledCommand
-from hadoctor.facts import Unknown
 
-NOT_COLLECTED = Unknown("not in the bundle")
 CONF_FILE = "etc/corosync/corosync.conf"
 PACEMAKER_LOG = "var/log/pacemaker/pacemaker.log"
 COROSYNC_LOG = "var/log/cluster/corosync.log"

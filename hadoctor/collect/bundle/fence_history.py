@@ -7,12 +7,13 @@ import time
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 
-from hadoctor.collect.bundle.collected_node import NOT_COLLECTED, CollectedNode
+from hadoctor.collect.bundle.collected_node import CollectedNode
 from hadoctor.collect.probe.fencing.fencer import newest_first, read_history
 from hadoctor.collect.probe.xml_output import parse_xml_output
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.events import Event
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
+from hadoctor.facts.node.gaps import NOT_COLLECTED
 
 FENCE_EVENT_PATTERN = (
     r"(reboot|turning off|off|unfencing|turning on|on) of (\S+)(?: by (\S+))?(?: for (\S+))?"

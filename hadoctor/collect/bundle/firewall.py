@@ -8,11 +8,12 @@ from __future__ import annotations
 
 import re
 
-from hadoctor.collect.bundle.collected_node import NOT_COLLECTED, CollectedNode
+from hadoctor.collect.bundle.collected_node import CollectedNode
 from hadoctor.collect.bundle.iptables_listing import listing_to_save_lines
 from hadoctor.collect.bundle.nft_text import nft_text_to_json
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.firewall import Firewall
+from hadoctor.facts.node.gaps import NOT_COLLECTED
 
 
 def recorded_firewall(node: CollectedNode) -> Firewall | Unknown:

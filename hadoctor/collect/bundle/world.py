@@ -9,7 +9,6 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import Any, TypeVar
 
 from hadoctor.collect.bundle.collected_node import (
-    NOT_COLLECTED,
     CollectedNode,
     command_name,
     output_names,
@@ -39,6 +38,7 @@ from hadoctor.collect.probe.world import (
 from hadoctor.facts import Unknown
 from hadoctor.facts.hosts_file import Hosts
 from hadoctor.facts.logs.events import Event
+from hadoctor.facts.node.gaps import NOT_COLLECTED
 from hadoctor.source import Source
 
 T = TypeVar("T")

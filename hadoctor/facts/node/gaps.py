@@ -13,6 +13,8 @@ from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.node.processes import Stack
 from hadoctor.model.corosync import CorosyncFile
 
+NOT_COLLECTED = Unknown("not in the bundle")
+
 
 @ignored_when_comparing_snapshots
 class Gaps(NamedTuple):
@@ -97,3 +99,8 @@ def is_remote_node(facts: Facts) -> bool:
     from hadoctor.facts.node.cluster import ClusterState
 
     return isinstance(facts.get(ClusterState), ClusterState) and not may_run_corosync(facts)
+
+
+def has_failed(fact: Unknown) -> bool:
+    """Returns whether a probe has run without a result. No probe runs for what a bundle lacks."""
+    return fact.kind in (Missing.NO_ANSWER, Missing.OTHER) and fact != NOT_COLLECTED
