@@ -106,7 +106,8 @@ def test_no_command_shows_it(cli, seed):
     ]
     for line in lines:
         done = cli(line)
-        assert done.out or done.err
+        # Annotations for GitHub have no summary, so a file without findings gets none.
+        assert done.out or done.err or ("--format github" in line and done.code == 0)
         assert leaks(done.out + done.err) == [], f"{line} ({fixture})"
 
 
