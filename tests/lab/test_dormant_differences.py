@@ -92,6 +92,11 @@ def test_a_stopped_cluster_starts_without_fencing_its_last_node(lab: Lab) -> Non
         assert "waits for n3" in said
         fix(cluster["n3"], ssh=False)
         cluster.wait_sound(LIMIT)
+        # Beside a Pacemaker that knows of its shutdown, nobody has to wait for the last node.
+        for name in ("n3", "n2"):
+            sh(cluster[name], STOP)
+        script(cluster["n2"], "--select", "RUN017,RUN018")
+        assert is_active(cluster["n2"], "pacemaker")
         assert boots(cluster) == before
 
 
@@ -185,6 +190,7 @@ def test_a_reload_for_a_timer_does_not_activate_another_key(pair: Cluster) -> No
     one, two = pair.nodes
     before = boots(pair)
     sh(two, NEW_KEY)
+    assert "RUN462" in two.hadoctor("diagnose").out
     everywhere(pair, edit("s/token: .*/token: 5000/"))
     script(one)
     fix(one, ssh=False)
