@@ -6,6 +6,7 @@ An undo that would cut the node off is refused until the cluster is stopped ther
 from __future__ import annotations
 
 import json
+import re
 from importlib import resources
 from typing import Any
 
@@ -26,6 +27,11 @@ SCHEMA = json.loads(
 VALIDATOR = jsonschema.validators.validator_for(SCHEMA)(SCHEMA)
 _OF_DAEMONS = ("cib", "cmap", "processes", "list-units")
 """The keys of a fingerprint that differ once the cluster is stopped on the node."""
+
+
+def _without_refresh_time(values: dict[str, str]) -> dict[str, str]:
+    """Pacemaker notes in the CIB when a resource was last probed again, as before the end of maintenance."""
+    return values | {"cib": re.sub(r'.* name="last-lrm-refresh".*\n', "", values.get("cib", ""))}
 
 
 class Fixed:
@@ -61,7 +67,8 @@ def mended(cluster: Cluster, mend: Mend) -> None:
 
     def changed(before: dict[str, str]) -> list[str]:
         expected = (*mend.notes, *(_OF_DAEMONS if stopped else ()))
-        return [key for key in changes(before, one.fingerprint()) if key not in expected]
+        old, new = map(_without_refresh_time, (before, one.fingerprint()))
+        return [key for key in changes(old, new) if key not in expected]
 
     code = group(mend.code)
     peers = [node.fingerprint() for node in others]
