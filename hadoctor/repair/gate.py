@@ -1,4 +1,4 @@
-"""The safety check ("gate") for every change: repairs, rollouts, undo, drills and printed procedures.
+"""The safety check ("gate") that repairs, rollouts, undo, drills and printed procedures must pass.
 
 It is closed by default. Each step declares the events that it can cause, and their preconditions must hold.
 It also objects if the predicted state is worse than the present one, or if there is no prediction. It runs

@@ -63,7 +63,7 @@ class LossKind(Enum):
     CONFIGURATION = auto()
     """Resources have vanished from the CIB at a join."""
     SECOND_COPY = auto()
-    """A resource that is no clone runs on several nodes."""
+    """A resource that is not a clone runs on several nodes."""
     UNCHECKED = auto()
     """The CIB or a log could not be read, or a request could not be tried again."""
 

@@ -1,4 +1,4 @@
-"""The preconditions of the events in a cluster: one function for each event, for every way to change it.
+"""Checks the preconditions of each event in a cluster. Every kind of change uses the same functions.
 
 An event activates all that was waiting on any node, and not only hadoctor's own edit. So each function
 reads that, and a precondition that cannot be read is not met. A join is the one exception: see `_join`."""
