@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from enum import Enum, IntEnum
 from typing import Any, NamedTuple
 
@@ -112,6 +113,22 @@ class Fix(NamedTuple):
         """Returns the title for a diagnosis of all nodes, if `title` advises to examine the other nodes."""
         return ""
 
+    @property
+    def evidence(self) -> str:
+        """Returns what speaks for the edits of a guided fix, if they leave no value to fill in."""
+        return ""
+
+
+class _FixWithEvidence(Fix):
+    """A fix that has `evidence`."""
+
+    evidence: str = ""
+
+    def _replace(self, **fields: Any) -> _FixWithEvidence:
+        fix = super()._replace(**fields)
+        fix.evidence = self.evidence
+        return fix
+
 
 class _FixWithTwoTitles(Fix):
     """A fix that has `with_all_nodes`. That is not a field, as callers may unpack a fix into three values."""
@@ -134,6 +151,14 @@ class _FixWithAlternatives(Fix):
         # A new title may hide a secret that the single ways still have.
         fix.alternatives = self.alternatives if fix.title == self.title else (fix.title,)
         return fix
+
+
+def proposed(title: str, edits: Iterable[Edit], evidence: str) -> Fix:
+    """Returns a fix that is probably right. `diagnose --fix` shows the evidence and asks; no option applies
+    it."""
+    fix = _FixWithEvidence(title, tuple(edits), Applicability.GUIDED)
+    fix.evidence = evidence
+    return fix
 
 
 def guided_choice(*alternatives: str) -> Fix:
