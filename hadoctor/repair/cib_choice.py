@@ -17,7 +17,6 @@ from hadoctor.collect.probe.changes.cib import (
     version_number,
     versions_since_split,
 )
-from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.configuration import CIB_PATH, CONF_PATH
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import World
@@ -43,6 +42,7 @@ LAST_UNIT_MESSAGE = (
     "_PID=1",
     "UNIT=pacemaker.service",
 )
+_ABSENT = (Missing.NO_FILE, Missing.NOT_INSTALLED)
 _AUTOMATIC_EPOCHS = 10
 """Pacemaker raises the epoch of a new CIB less often than this, apart from once for each node."""
 
@@ -101,15 +101,19 @@ class PartitionCib:
     @property
     def was_edited_without_quorum(self) -> bool:
         history = self._history
-        if isinstance(history, Unknown) or self._was_written_after_stop():
+        if isinstance(history, Unknown) or self._was_written_after_stop is not False:
             return True
         return _was_edited_without_quorum([*history, self._root])
 
-    def _was_written_after_stop(self) -> bool:
+    @cached_property
+    def _was_written_after_stop(self) -> bool | Unknown:
         """An edit with CIB_file leaves the author and have-quorum as they were, so only its time shows it."""
         if PACEMAKER in self._status.running:
             return False
-        entry, file = run_checked(self._world, *LAST_UNIT_MESSAGE), self._world.stat(CIB_PATH)
+        entry, file = self._world.run(*LAST_UNIT_MESSAGE), self._world.stat(CIB_PATH)
+        for answer in (file, entry):
+            if isinstance(answer, Unknown) and answer.kind not in _ABSENT:
+                return answer
         if isinstance(entry, Unknown) or isinstance(file, Unknown):
             return False
         seconds = re.match(r"\d+\.\d+", entry.out)
@@ -133,6 +137,8 @@ class PartitionCib:
             return "was erased"
         if isinstance(self._history, Unknown):
             return f"may have been edited ({self._history.why})"
+        if isinstance(self._was_written_after_stop, Unknown):
+            return f"may have been edited ({self._was_written_after_stop.why})"
         versions = [*self._history, self._root]
         if self.resources:
             # Only in a pair can both sides have quorum.

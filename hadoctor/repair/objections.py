@@ -33,6 +33,7 @@ from hadoctor.repair.status import SBD, ClusterStatus, NodeAccess
 from hadoctor.scheduler import cib_xml
 from hadoctor.scheduler.daemons import is_dlm
 
+SYSTEMD_FOLDER = "/run/systemd/system"
 PACEMAKER_SILENT = "Pacemaker does not answer on any node"
 
 
@@ -71,7 +72,7 @@ def state_objections(
     actions = (task.action for task in all_tasks(tasks))
     starts = [action for action in actions if isinstance(action, (Start, WhileStopped))]
     for name in sorted({name for action in starts for name in action.nodes}):
-        if isinstance(access.world(name).stat("/run/systemd/system"), Unknown):
+        if isinstance(access.world(name).stat(SYSTEMD_FOLDER), Unknown):
             yield f"{name} does not run systemd"
     for action in starts:
         if isinstance(action, WhileStopped):

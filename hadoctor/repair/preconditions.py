@@ -5,16 +5,15 @@ reads that, and a precondition that cannot be read is not met. A join is the one
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import NamedTuple
 
 from hadoctor.collect.probe.clock.time_services import PROCESSES
-from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.corosync import running_map
 from hadoctor.collect.probe.pacemaker import live_cib
-from hadoctor.collect.probe.world import running_programs
+from hadoctor.collect.probe.world import is_absent, running_programs
 from hadoctor.command import sh
-from hadoctor.facts import Unknown
+from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.host_name import short_name
 from hadoctor.model.distributions import CHRONY_UNITS
@@ -30,6 +29,7 @@ from hadoctor.repair.cib_choice import (
 from hadoctor.repair.health import ResourceHealth, resource_health, second_copies
 from hadoctor.repair.objections import (
     PACEMAKER_SILENT,
+    SYSTEMD_FOLDER,
     proxmox_objections,
     stop_objections,
 )
@@ -101,6 +101,8 @@ class Occasion(NamedTuple):
     def unread_nodes(self) -> list[str]:
         """Returns the nodes of the cluster that cannot be asked."""
         asked, names = self.status.nodes, self.all_nodes()
+        if not names and len(asked) == 1:
+            return [*self.status.lost] or ["the other nodes"]
         # The nodelist may have other names for the hosts, so the numbers decide.
         short = {short_name(name) for name in asked}
         others = [name for name in names if name not in asked and short_name(name) not in short]
@@ -153,8 +155,11 @@ def _join(occasion: Occasion) -> Iterator[Unmet | Unchecked]:
     A node must be able to join without ssh. So a CIB that cannot be compared is only in the way if it shows
     a sign of danger."""
     status, unread = occasion.status, occasion.unread_nodes()
+    conf = occasion.access.world(occasion.nodes[0]).read(CONF)
+    if isinstance(conf, Unknown) and conf.kind is not Missing.NO_FILE:
+        yield Unmet(f"the nodes of the cluster are not known: {conf.why}", _FIND_CAUSE)
     if occasion.starts_pacemaker:
-        yield from _startup_fencing(occasion, unread)
+        yield from _startup_fencing(occasion)
     joining = {*status.running(PACEMAKER), *_waiting_nodes(occasion)}
     joining.update(occasion.nodes if occasion.starts_pacemaker else ())
     if not joining or _share_one_cib(status, joining, len(status.nodes) + len(unread)):
@@ -191,16 +196,17 @@ def _suspect_cib(occasion: Occasion, cib: PartitionCib, unread: list[str]) -> It
 
 
 def _waiting_nodes(occasion: Occasion) -> Iterator[str]:
-    """Yields the nodes that will start Pacemaker by themselves."""
+    """Yields the nodes that may start Pacemaker by themselves."""
     for name, node in occasion.status.nodes.items():
-        query = ("systemctl", "is-active", START_UNIT)
-        if PACEMAKER not in node.running and not isinstance(
-            run_checked(occasion.access.world(name), *query), Unknown
-        ):
+        world = occasion.access.world(name)
+        if PACEMAKER in node.running or is_absent(world, SYSTEMD_FOLDER):
+            continue
+        state = world.run("systemctl", "is-active", START_UNIT)
+        if isinstance(state, Unknown) or state.out.strip() not in ("inactive", "failed", "unknown"):
             yield name
 
 
-def _startup_fencing(occasion: Occasion, unread: list[str]) -> Iterator[Unmet]:
+def _startup_fencing(occasion: Occasion) -> Iterator[Unmet]:
     status, step = occasion.status, occasion.step
     if isinstance(step, Run):
         if step.awaited_members < len(occasion.all_nodes()):
@@ -238,11 +244,8 @@ def _quorum_gain(occasion: Occasion) -> Iterator[Unmet | Unchecked]:
 
 def _fencing_of_unread_nodes(occasion: Occasion) -> Iterator[Unchecked]:
     """One node cannot tell whether the others have quorum without it, or are each cut off too."""
-    answer = occasion.status.pacemaker()
-    if answer is None or not answer[1].cluster.fencing_enabled:
-        return
-    unclean = {node.name for node in answer[1].cluster.nodes if node.unclean}
-    exposed = sorted(unclean.intersection(occasion.unread_nodes()))
+    unread, running = occasion.unread_nodes(), occasion.status.running(PACEMAKER)
+    exposed = sorted({node for name in running for node in _to_be_fenced(occasion, name, unread)})
     if exposed[1:]:
         text = (
             f"if {either(exposed)} is cut off too, the new quorum fences it; if no node has quorum,"
@@ -256,17 +259,10 @@ def _fencing_of_sound_nodes(occasion: Occasion) -> Iterator[Unmet]:
     status = occasion.status
     stopped = status.nodes.keys() - status.running(COROSYNC)
     absent = (stopped | occasion.firewalled).difference(occasion.nodes)
-    if 2 * len(status.nodes.keys() - absent) <= len(status.nodes) + len(status.lost):
-        return
     for name in sorted({*status.running(PACEMAKER)} - absent):
-        polled = status.nodes[name].pacemaker
-        if not isinstance(polled, PacemakerStatus):
-            fenced = absent
-        else:
-            unclean = (other.name for other in polled.cluster.nodes if other.unclean)
-            exposed = absent | _expected_without_pacemaker(occasion, name)
-            fenced = exposed.intersection(unclean if polled.cluster.fencing_enabled else ())
-        if fenced:
+        exposed = absent | _expected_without_pacemaker(occasion, name)
+        fenced = _to_be_fenced(occasion, name, exposed)
+        if fenced and occasion.model.may_have_quorum(name, status.nodes.keys() - absent):
             way_forward = (
                 f"Run this on {listed(status.running(PACEMAKER))}, and then repair again. hadoctor"
                 " starts Pacemaker when all nodes are members:",
@@ -276,13 +272,30 @@ def _fencing_of_sound_nodes(occasion: Occasion) -> Iterator[Unmet]:
             return
 
 
+def _to_be_fenced(occasion: Occasion, node: str, candidates: Collection[str]) -> set[str]:
+    """Returns the candidates that the Pacemaker on `node` may fence as soon as it has quorum."""
+    polled = occasion.status.nodes[node].pacemaker
+    if not isinstance(polled, PacemakerStatus):
+        return {*candidates}
+    states = polled.cluster.nodes
+    if not (polled.cluster.fencing_enabled and any(state.unclean for state in states)):
+        return set()
+    # An unclean node may be any candidate that Pacemaker does not know by its name.
+    clean = {short_name(state.name) for state in states if not state.unclean}
+    return {name for name in candidates if short_name(name) not in clean}
+
+
 def _expected_without_pacemaker(occasion: Occasion, node: str) -> set[str]:
     """Returns the nodes that would join without the Pacemaker that `node` still expects there."""
     status = occasion.status
     idle = {*status.running(COROSYNC)} - {*status.running(PACEMAKER)}
     idle -= {*occasion.nodes} if occasion.starts_pacemaker else set()
     cib = live_cib(occasion.access.world(node)) if idle else None
-    return idle & expected_members(cib) if isinstance(cib, bytes) else idle
+    polled = status.nodes[node].pacemaker
+    if not (isinstance(cib, bytes) and isinstance(polled, PacemakerStatus)):
+        return idle
+    unames = {name: polled.cluster.name_of(status.nodes[name].nodeid) or name for name in idle}
+    return {name for name in idle if unames[name] in expected_members(cib)}
 
 
 def _end_of_maintenance(occasion: Occasion) -> Iterator[Unmet]:

@@ -117,6 +117,18 @@ class QuorumModel:
         everyone = all(other in partition for other, members in self.partitions.items() if members)
         return bool(partition) and (everyone or (len(partition) > 1 and self.nodes[name].quorate))
 
+    def may_have_quorum(self, name: str, members: Collection[str]) -> bool:
+        """Returns False only if `name` certainly counts too few votes with these members."""
+        conf = self._conf(name)
+        entries = map(listed_member, conf.nodes if isinstance(conf, Corosync) else ())
+        known = {member.name: member for member in entries} | self._own_votes
+        if name not in self._votes or not known.keys() >= {*members}:
+            return True
+        voters = (known[member]._replace(has_device_vote=None) for member in members)
+        # wait_for_all does not help if corosync has once seen all nodes.
+        votes = self._votes[name].with_members(voters)._replace(quorate=True)
+        return quorum_without(votes).quorate is not False
+
     def reload(self, first: str) -> Iterator[str]:
         partition, had_quorum = self.partitions[first], self.nodes[first].quorate
         for name in partition:

@@ -19,6 +19,7 @@ from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.planners.conf_change import parse_conf
 from hadoctor.repair.rollout.actions import CONF, COROSYNC, PACEMAKER
+from hadoctor.repair.rollout.fallback import START_UNIT
 from hadoctor.repair.status import ClusterStatus, NodeAccess, poll
 from hadoctor.target import DEFAULT_TARGETS
 
@@ -155,6 +156,8 @@ class Node(DirectWorld):
     def _output(self, command: tuple[str, ...]) -> str | None:
         if command[:2] == ("systemctl", "show") and "InvocationID" in command[3]:
             return "\n".join(f"Id={unit}\n" for unit in command[4:])
+        if command == ("systemctl", "is-active", START_UNIT):
+            return "inactive"
         programs = {"ip -j": _addresses}
         if self.runs(COROSYNC):
             programs |= {"corosync-quorumtool -s": _quorum, "corosync-cmapctl": _cmap}
