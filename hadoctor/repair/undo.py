@@ -144,7 +144,8 @@ class UndoRun:
                 # The user means this repair: undoing an older one instead would be a surprise.
                 raise RefusedError(f"{item.name} {item.title}")
             if not item.lasting_effects:
-                return self._undo_item(item, runs)._replace(skipped_newer=number > 0)
+                outcome = self._undo_item(item, runs, is_named=identity is not None)
+                return outcome._replace(skipped_newer=number > 0)
             operator.tell_irreversible(item)
         return UndoOutcome(candidates[-1], UndoState.IRREVERSIBLE)
 
@@ -168,14 +169,16 @@ class UndoRun:
             raise UsageError(f"several nodes have a repair with this ID: use {names}")
         return candidates
 
-    def _undo_item(self, item: UndoItem, runs: Sequence[RolloutRun]) -> UndoOutcome:
+    def _undo_item(
+        self, item: UndoItem, runs: Sequence[RolloutRun], *, is_named: bool
+    ) -> UndoOutcome:
         # Repairs and rollouts use the same word for this state.
         if item.state == RunState.UNDONE.value:
             return UndoOutcome(item, UndoState.ALREADY_UNDONE)
         run = next((run for run in runs if run.identity == item.identity), None)
-        return self._undo_rollout(item, run) if run else self._undo_repair(item)
+        return self._undo_rollout(item, run) if run else self._undo_repair(item, is_named=is_named)
 
-    def _undo_repair(self, item: UndoItem) -> UndoOutcome:
+    def _undo_repair(self, item: UndoItem, *, is_named: bool) -> UndoOutcome:
         access, node = self._sessions.access, item.node or next(iter(self._sessions))
         try:
             commands = self._sessions[node].undo_commands(item.identity)
@@ -186,6 +189,8 @@ class UndoRun:
             return self._operations.gate(access, access.routes).undo(node, item.cures, commands)
 
         prediction = predict()
+        if prediction.risk and not (self._ask or is_named):
+            raise RefusedError(f"{prediction.risk}; to accept that, name the repair: {item.name}")
         if item.copied_file and not prediction.objections:
             self._operator.tell_delayed_effect(node, item.copied_file)
         if not self._confirm(item.description, prediction):

@@ -292,6 +292,14 @@ def test_an_objection_of_the_gate_cannot_be_overridden(change, answers):
     assert cluster.orders == []
 
 
+def test_a_script_accepts_a_jump_of_the_clock_only_by_naming_the_repair():
+    cluster = FakeCluster(journals={"n2": [KEPT_OLD]}, prediction=Prediction(risk="it may jump"))
+    with pytest.raises(RefusedError, match=f"it may jump.*{OLD}"):
+        undo(cluster)
+    assert cluster.orders == []
+    assert undo(cluster, OLD).succeeded
+
+
 def test_the_gate_judges_a_repair_again_after_the_answer():
     cluster = FakeCluster(journals={"n2": [KEPT_OLD]})
 
