@@ -39,6 +39,15 @@ class Checklist:
             occasion = Occasion(self._access, self._status, model, action, nodes_of(action))
             self._check(events, occasion._replace(in_maintenance=in_maintenance))
 
+    def printed(self, action: Action, model: QuorumModel, events: Events) -> None:
+        """Checks an action that a person types. Its commands check what needs ssh."""
+        earlier = len(self._found)
+        self.action(action, model, only=events)
+        new = self._found[earlier:]
+        self._found[earlier:] = (
+            item for item in new if isinstance(item, Unmet) and not item.needs_ssh
+        )
+
     def steps(self, node: str, steps: tuple[Step, ...], model: QuorumModel) -> None:
         """Checks the steps of a repair."""
         commands = tuple(step.do for step in steps if isinstance(step, Run))

@@ -37,6 +37,7 @@ from hadoctor.repair.rollout.actions import (
     Start,
     WhileStopped,
     flatten,
+    nodes_of,
 )
 from hadoctor.repair.rollout.allowlist import violations
 from hadoctor.repair.rollout.record import RolloutRun, RunState
@@ -118,14 +119,28 @@ class Gate:
         )
 
     def procedure(self, node: str, procedure: Procedure) -> Prediction:
-        """Judges the join that a person on `node` would cause with these instructions, as far as the nodes
+        """Judges the events that a person on `node` would cause with these instructions, as far as the nodes
         that can be asked show it. The instructions name the other conditions."""
-        actions = [*flatten(procedure.actions)]
-        joins = any(ClusterEvent.JOIN in (step_events(action) or ()) for action in actions)
-        if not (joins or opens_firewall_links(procedure.cures)):
+        if not (procedure.actions or opens_firewall_links(procedure.cures)):
             return Prediction()
-        starts = (action.units for action in actions if isinstance(action, (Start, WhileStopped)))
-        return self.preconditions(Start((node,), next(starts, ())), (ClusterEvent.JOIN,))
+        checklist, model = self._checklist(), QuorumModel(self._access, self.status)
+        if opens_firewall_links(procedure.cures):
+            checklist.action(Start((node,), ()), model)
+        predicted = {action for run in procedure.rollouts for action in flatten(run.actions)}
+        for action in flatten(procedure.actions):
+            events = step_events(action) or ()
+            if ClusterEvent.JOIN in events:
+                units = action.units if isinstance(action, (Start, WhileStopped)) else ()
+                checklist.action(Start((node,), units), model, only=(ClusterEvent.JOIN,))
+            if action not in predicted and self.status.nodes.keys() >= {*nodes_of(action)}:
+                here = (
+                    Start((node,), action.units)
+                    if isinstance(action, Start) and not action.nodes
+                    else action
+                )
+                others = tuple(event for event in events if event is not ClusterEvent.JOIN)
+                checklist.printed(here, model, others)
+        return checklist.added_to(Prediction())
 
     def preconditions(self, action: Action, only: Events | None = None) -> Prediction:
         """Checks the events of an action, or `only` some of them, without a simulation."""
@@ -214,15 +229,11 @@ class Gate:
             prediction = prediction._replace(objections=())
         return checklist.added_to(prediction)
 
-    def rollback_note(self, node: str, repair: Repair) -> str:
-        """Returns the harm of the rollback that a node makes alone, if hadoctor is gone after these steps."""
-        if not (
-            repair.may_disconnect
-            and ClusterEvent.JOIN in work_events(repair)
-            and self._has_fencing()
-        ):
-            return ""
-        return f"if hadoctor is killed, {node} undoes this, and may be fenced"
+    def members_before(self, node: str, repair: Repair) -> int:
+        """Returns `Repair.members_before`: closing a firewall again could get a node fenced."""
+        if node not in self.status.running(COROSYNC) or not opens_firewall_links(repair.cures):
+            return 0
+        return len(self.status.nodes[node].members) or 1
 
     def undo(
         self, node: str, cures: Collection[CuredSymptom], commands: Collection[Argv]

@@ -35,7 +35,6 @@ from hadoctor.rule import When
 
 _CLUSTER_WIDE_PROGRAMS = (
     "cibadmin",
-    "corosync-cfgtool",
     "crm_attribute",
     "crm_resource",
     "stonith_admin",
@@ -284,7 +283,8 @@ def _node_job(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Proced
     repair = repair._replace(
         disruption=max(repair.disruption, prediction.disruption),
         preview=repair.preview or prediction.lines,
-        risk="; ".join(filter(None, (repair.risk, *unchecked, gate.rollback_note(node, repair)))),
+        risk="; ".join(filter(None, (repair.risk, *unchecked))),
+        members_before=gate.members_before(node, repair),
     )
     prediction = prediction._replace(affected=prediction.affected.union(repair.affected))
     notes = (plan.intents.get(symptom.key) for symptom in repair.cures)

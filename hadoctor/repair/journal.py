@@ -55,6 +55,7 @@ class JournalEntry(NamedTuple):
     why: str = ""  # why it was undone, or is stuck
     failed: bool = False
     """Whether it did not help, or one of its steps failed."""
+    members_before: int = 0  # see `Repair.members_before`
 
 
 class Unreadable(NamedTuple):
@@ -80,7 +81,13 @@ class Journal:
                 with contextlib.suppress(FileExistsError):
                     os.mkdir(os.path.join(self.folder, identity), 0o700)
                     break
-        entry = JournalEntry(identity, repair.title, repair.cures, EntryState.APPLYING)
+        entry = JournalEntry(
+            identity,
+            repair.title,
+            repair.cures,
+            EntryState.APPLYING,
+            members_before=repair.members_before,
+        )
         self.save_file(identity, _FORMAT_FILE, f"{JOURNAL.mark}\n".encode())
         self.save(entry)
         return entry

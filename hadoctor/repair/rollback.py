@@ -4,14 +4,19 @@ each can be undone. It also runs on the nodes, under Python 3.6."""
 from __future__ import annotations
 
 import contextlib
+import re
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from hadoctor.collect.probe.programs import find_program, run_program
+from hadoctor.facts import Unknown
 from hadoctor.repair.executor import Executor
 from hadoctor.repair.journal import EntryState, Journal, JournalEntry, Unreadable
 from hadoctor.repair.records import Record
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.reversibility import Reversibility, current_reversibility
+
+_QUERY_TIMEOUT = 5.0
 
 
 class EntryInfo(NamedTuple):
@@ -80,13 +85,29 @@ def _try_save(journal: Journal, entry: JournalEntry) -> JournalEntry:
 
 def undo_or_stuck(journal: Journal, entry: JournalEntry, why: str) -> JournalEntry:
     """Undoes a repair when nobody can read an error message: a refusal is saved in the entry."""
+    if entry.state is not EntryState.UNDOING and _has_gained_members(entry):
+        why = f"{why}; not rolled back, as that would cut the node off"
+        return _try_save(journal, entry._replace(state=EntryState.KEPT, why=why))
     try:
         return undo(journal, entry, why)
     except RefusedError as error:
         return _try_save(journal, entry._replace(state=EntryState.STUCK, why=f"{why}; {error}"))
 
 
+def _has_gained_members(entry: JournalEntry) -> bool:
+    """If corosync does not answer in time, it may have gained them."""
+    program = find_program("corosync-quorumtool")
+    if not entry.members_before or isinstance(program, Unknown):
+        return False
+    result = run_program((program, "-s"), _QUERY_TIMEOUT)
+    if isinstance(result, Unknown):
+        return True
+    count = re.search(r"(?m)^Nodes: *(\d+)", result.out)
+    return count is not None and int(count[1]) > entry.members_before
+
+
 def recover(journal: Journal) -> list[JournalEntry]:
     """Undoes what killed runs have left half done, newest first."""
     stale = [entry for entry in journal.entries() if entry.state.is_unfinished]
-    return [undo_or_stuck(journal, entry, "hadoctor was interrupted") for entry in reversed(stale)]
+    ended = [undo_or_stuck(journal, entry, "hadoctor was interrupted") for entry in reversed(stale)]
+    return [entry for entry in ended if entry.state is not EntryState.KEPT]

@@ -166,6 +166,8 @@ class Repair(NamedTuple):
     """The primitives that the actions in `preview` stop, move, demote or reload."""
     needs_terminal: bool = False
     """Whether only a person's answer allows it. `--yes` never does."""
+    members_before: int = 0
+    """Unless it is 0, the node does not roll the repair back once corosync has more members than this."""
 
 
 def check_command(check: Argv, path: str) -> Command:

@@ -11,6 +11,8 @@ from collections.abc import Iterator
 
 import pytest
 
+from tests.stacks.stack import CHECKOUT
+
 from .cluster import Cluster
 from .everyday import KNET
 from .faults import KEY
@@ -114,6 +116,22 @@ def test_a_cib_that_was_edited_behind_a_firewall_is_set_aside(pair: Cluster) -> 
     assert (resources(one), resources(two), boots(pair)) == (wanted, wanted, before)
     assert session.agreed_to("CIB of n2")
     assert "FAILED" not in session.text
+
+
+def test_a_firewall_stays_open_if_hadoctor_is_killed_after_the_join(pair: Cluster) -> None:
+    two, before = pair["n2"], boots(pair)
+    sh(two, f"{STOP}; {CLOSE}; {START}; {AWAIT_DC}")
+    entry = "/var/lib/hadoctor/repairs/*/entry.json"
+    sh(
+        two,
+        f"PYTHONPATH={CHECKOUT} {two.python} -B -m hadoctor {' '.join(AS_SCRIPT)} --select FW001"
+        f" >/dev/null 2>&1 & until grep -qs applied {entry}; do sleep 0.02; done; kill -STOP $!;"
+        " until corosync-quorumtool -s | grep -q 'Nodes: *2'; do sleep 0.1; done; kill -9 $!;"
+        f" until grep -qE 'kept|undone' {entry}; do sleep 0.1; done",
+    )
+    assert "-j ACCEPT" in two.run("iptables", "-S", "INPUT").out
+    pair.wait_sound(LIMIT)
+    assert boots(pair) == before
 
 
 def test_an_erased_cib_does_not_replace_that_of_the_cluster(pair: Cluster) -> None:

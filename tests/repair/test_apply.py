@@ -12,12 +12,16 @@ from pathlib import Path
 
 import pytest
 
+from hadoctor.collect.probe.world import CommandResult
 from hadoctor.collect.remote.agent_source import standalone_script
+from hadoctor.facts import Unknown
+from hadoctor.repair import rollback
 from hadoctor.repair.apply import apply
 from hadoctor.repair.journal import EntryState, Journal
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollback import recover, undo, undo_or_stuck
 from hadoctor.repair.rollback_timer import TIMER_MODULE
+from hadoctor.repair.signals import StoppedError
 from hadoctor.repair.step import (
     NO_EVENT,
     Access,
@@ -27,6 +31,7 @@ from hadoctor.repair.step import (
     WriteFile,
 )
 from tests.generated import rounds
+from tests.repair.tables import table
 
 from .conftest import CONF, GROUP, USER
 from .tree import Seen, seen
@@ -61,6 +66,26 @@ def test_what_does_not_help_is_taken_back(journal: Journal, files: Path, repair:
     assert done.entry.state is EntryState.UNDONE
     assert (done.kept, done.why) == (False, "still found: X")
     assert seen(files) == before
+
+
+@table("members_before, answer, is_kept", {
+    "it has joined": (1, CommandResult(0, "Nodes:   2\n", ""), True),
+    "it is still alone": (1, CommandResult(2, "Nodes:   1\n", ""), False),
+    "corosync hangs": (1, Unknown("timed out"), True),
+    "corosync is down": (1, CommandResult(1, "", "Cannot initialize CMAP service"), False),
+    "the repair cannot cause a join": (0, CommandResult(0, "Nodes:   2\n", ""), False),
+})  # fmt: skip
+def test_a_node_does_not_cut_itself_off_again(
+    members_before, answer, is_kept, journal, files, repair, monkeypatch
+):
+    def interrupted():
+        raise StoppedError("interrupted")
+
+    monkeypatch.setattr(rollback, "find_program", str)
+    monkeypatch.setattr(rollback, "run_program", lambda *_: answer)
+    before = seen(files)
+    entry = apply(journal, repair._replace(members_before=members_before), interrupted).entry
+    assert (seen(files) != before, "not rolled back" in entry.why) == (is_kept, is_kept)
 
 
 @pytest.mark.real

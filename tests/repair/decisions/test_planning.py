@@ -95,7 +95,7 @@ class Scene:
             rollout=predict,
             predict_printed=predict,
             procedure=predict,
-            rollback_note=lambda *_: "",
+            members_before=lambda *_: 0,
         )
 
     def _poll(self, access, names):

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import ast
 from copy import deepcopy
+from functools import partial
 from pathlib import Path
 from typing import get_args
 
@@ -27,6 +28,7 @@ from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.refusal import Unmet
 from hadoctor.repair.rollout.actions import (
     CONF,
+    COROSYNC,
     Action,
     Execute,
     Reload,
@@ -41,6 +43,7 @@ from hadoctor.repair.share_gate import gate_for
 from hadoctor.repair.simulation import Simulation
 from hadoctor.repair.step import (
     FINDS_TIME,
+    JOINS,
     ClusterEvent,
     Disruption,
     NftRule,
@@ -50,15 +53,16 @@ from hadoctor.repair.step import (
 )
 from tests.repair.changes import execute, maintenance, patch, restart, rollout, standby, start
 from tests.repair.decisions import fakes
-from tests.repair.fake_cluster import APP, Cluster, Resource, _crm_mon
+from tests.repair.fake_cluster import APP, POWER, Cluster, Resource, _crm_mon
 from tests.repair.fake_sessions import FakeSessions
 from tests.repair.share.nodes import serving_alone, share
 from tests.repair.tables import assert_objects, table
 
-from .test_joins import START, cib, serving, stopped
+from .test_joins import START, cib, serving, split, stopped
 
 EACH_EVENT = pytest.mark.parametrize("event", ClusterEvent)
 OPEN_NTP = Run(("ufw", "allow", "out", "123"), FINDS_TIME)
+OPEN_PORT = Run(("ufw", "allow", "5405"), JOINS)
 START_PACEMAKER = START.steps[-1]
 
 
@@ -156,9 +160,13 @@ def test_an_action_is_neither_planned_nor_printed_nor_run_against_a_precondition
     "an undo of the CIB": (ClusterEvent.CIB_CHANGE, lambda gate: gate.undo("n1", (), [patch()])),
     "an undo that starts ntpd":
         (ClusterEvent.TIME_SOURCE, lambda gate: gate.undo("n1", (), [("systemctl", "start", "ntpd")])),
-    "a start by hand":
-        (ClusterEvent.JOIN,
-         lambda gate: gate.procedure("n1", Procedure("", (), "", (), actions=(start("1"),)))),
+    **{
+        f"{name} by hand, {event.value}":
+            (event, partial(Gate.procedure, node="n1",
+                            procedure=Procedure("", (), "", (), actions=(action,))))
+        for name, (action, _) in ACTIONS.items()
+        for event in step_events.step_events(action)
+    },
 })  # fmt: skip
 def test_an_undo_and_instructions_have_the_same_preconditions(event, judge, forbid):
     assert_objects(judge(Cluster().gate).objections, "")
@@ -209,7 +217,18 @@ def lost(nodes):
     ]),
     "a join without ssh": (stopped([cib(9)]).on("2", reachable=False), START_PACEMAKER, [
         unreadable("1", CIB_PATH), unreadable("1", PACEMAKER_FOLDER), lost("1"),
+        unreadable("1", CONF), hanging("1", "journalctl"),
     ]),
+    "a join beside a stopped Pacemaker":
+        (split([cib(8)], [cib(11, "")]).on("2", daemons=COROSYNC), OPEN_PORT, [hanging("2", "systemctl")]),
+    "a gain of quorum":
+        (Cluster("1|2", down="3").running(POWER._replace(on="")), OPEN_PORT, [
+            hanging("1", "crm_mon"), hanging("2", "crm_mon"), lost("1"),
+        ]),
+    "too few votes for quorum":
+        (Cluster("1|2", down="345").running(POWER._replace(on="")).on("3", flags="unclean"), OPEN_PORT, [
+            hanging("1", "corosync-quorumtool"),
+        ]),
     "the end of maintenance":
         (in_maintenance(APP._replace(on=""), partitions="12", down="3"), maintenance(), [
             hanging("12", "crm_mon"), hanging("12", "cibadmin"), lost("3"),

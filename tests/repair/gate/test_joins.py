@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.collect.probe.tasks.cib_backups import SCHEDULER_INPUTS
+from hadoctor.finding import Reported, Severity
 from hadoctor.repair.cib_aside import STOP_PACEMAKER, sets_cib_aside
 from hadoctor.repair.cib_choice import LAST_UNIT_MESSAGE
 from hadoctor.repair.gate import Gate
@@ -169,6 +172,9 @@ def test_a_start_of_pacemaker_must_wait_for_all_nodes():
     "it joins without its Pacemaker": (Cluster("1|2|3").on("3", daemons=COROSYNC), "would fence n3"),
     "it is dead": (Cluster("1|2", down="3").on("3", reachable=False), ""),
     "no majority forms": (Cluster("1|2", down="345"), ""),
+    "two nodes have most votes": (Cluster("1|2", down="345", votes="33111"), "would fence n3"),
+    "two of three have too few": (Cluster("1|2", down="3", votes="113"), ""),
+    "Pacemaker has another name": (Cluster("1|2", down="3").on("3", uname="db"), "would fence n3"),
     "fencing is off": (Cluster("1|2", down="3").having(properties={"stonith-enabled": "false"}), ""),
 })  # fmt: skip
 def test_a_gain_of_quorum_fences_no_sound_node(cluster, objection):
@@ -176,7 +182,29 @@ def test_a_gain_of_quorum_fences_no_sound_node(cluster, objection):
     assert_objects(cluster.gate.repair("n2", OPEN_FIREWALL).objections, objection)
 
 
+def test_a_node_behind_its_own_firewall_would_be_fenced():
+    cluster = Cluster("1|2|3").running(POWER._replace(on="")).on("3", flags="unclean")
+    closed = Reported("FW001", "", Severity.ERROR, None, on=("n2", "n3"))
+    diagnosis = SimpleNamespace(report=SimpleNamespace(findings=[closed]))
+    gate = Gate(cluster.access, cluster.nodes, diagnosis=diagnosis)
+    prediction = gate.preconditions_of_steps("n2", OPEN_FIREWALL.steps)
+    assert_objects(prediction.objections, "would fence n3")
+
+
+@table("cluster, work, members", {
+    "a lone node": (Cluster("1|23"), OPEN_FIREWALL, 1),
+    "a second link": (Cluster(), OPEN_FIREWALL, 3),
+    "corosync is down": (Cluster("23", down="1"), OPEN_FIREWALL, 0),
+    "another repair": (Cluster("1|23"), repair(), 0),
+})  # fmt: skip
+def test_the_plan_tells_a_node_when_a_rollback_would_cut_it_off(cluster, work, members):
+    gate = Gate(cluster.access, ["n1"])
+    (job,) = repair_plan((), (), {"n1": Plan((work,), ())}, {}, gate, gate.rollout).jobs
+    assert job.work.members_before == members
+
+
 @table("cluster, is_grave", {
+    "Pacemaker does not answer": (Cluster("1|2|3").on("1", hangs="crm_mon"), True),
     "two peers are unknown": (Cluster("1|2|3").on("23", flags="unclean"), True),
     "one was shut down": (Cluster("1|2", down="3").on("2", flags="unclean"), False),
     "this side has quorum": (Cluster("123|4|5").on("45", flags="unclean"), False),
