@@ -63,6 +63,7 @@ totem {
 """
 
 from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.file_versions import group_by_key
 from hadoctor.facts.node.files import AUTHKEY, Authkey
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, Unchecked, guided
@@ -99,9 +100,10 @@ def authkey_differs(peers: Peers) -> Findings:
     encrypted = any(peer.corosync.crypto.is_enabled for peer in peers.members)
     keys = [(peer, key.file) for peer, key in peers.with_fact(Authkey)]
     comparable = all(file.digest for _, file in keys)
-    groups = group_by_value(
-        (peer, (file.size, file.digest if comparable else "")) for peer, file in keys
+    versions = group_by_key(
+        {peer: file if comparable else file._replace(digest=None) for peer, file in keys}
     )
+    groups = group_by_value((peer, version) for version in versions for peer in version)
     if groups:
         at, notes = group_locations(groups, _key_evidence)
         yield Finding(
