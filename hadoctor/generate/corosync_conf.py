@@ -9,8 +9,10 @@ from hadoctor.model.cloud_platforms import PLATFORMS
 from hadoctor.model.links import DEFAULT_PORT
 
 
-def corosync_conf(cluster: Description) -> str:
-    return "\n".join([*_totem(cluster), *_nodelist(cluster), *_quorum(cluster), *_LOGGING, ""])
+def corosync_conf(cluster: Description, *, syslog_only: bool = False) -> str:
+    """Returns the file. With `syslog_only`, it needs no log folder, which differs between distributions."""
+    logging = _SYSLOG_ONLY if syslog_only else _LOGGING
+    return "\n".join([*_totem(cluster), *_nodelist(cluster), *_quorum(cluster), *logging, ""])
 
 
 def _totem(cluster: Description) -> Iterator[str]:
@@ -97,6 +99,7 @@ def _quorum(cluster: Description) -> Iterator[str]:
     yield ""
 
 
+_SYSLOG_ONLY = ("logging {", "    to_syslog: yes", "}")
 _LOGGING = (
     "logging {",
     "    to_syslog: yes",
