@@ -55,9 +55,10 @@ totem {
 * the daemon 2.4, started
 """
 
+from hadoctor.edit import set_value
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
+from hadoctor.finding import Finding, Fix, Note, Severity, Unchecked, guided, proposed
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.address_uses import is_bindnetaddr_overridden
 from hadoctor.model.corosync import Corosync
@@ -90,7 +91,8 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
                 f"bindnetaddr '{bind}' is not in any network of this host",
                 at=entry.span,
                 why="corosync binds to loopback, and this node forms a cluster of its own",
-                fix=guided("use a network of this host"),
+                fix=_network_fix(corosync, interfaces, number)
+                or guided("use a network of this host"),
             )
         elif (
             isinstance(interfaces, Interfaces)
@@ -111,6 +113,7 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
                     f"bindnetaddr '{bind}' is not in any network of this host"
                     + (f" ({networks})" if networks else ""),
                     at=entry.span,
+                    fix=_network_fix(corosync, interfaces, number),
                 ),
             )
         elif is_bindnetaddr_overridden(corosync, number):
@@ -153,4 +156,26 @@ def _mark_ignored(corosync: Corosync, finding: Finding) -> Finding:
     return finding._replace(
         why=f"corosync uses the nodelist instead{fallback}",
         severity=Severity.WARNING if is_version_2 else Severity.INFO,
+    )
+
+
+def _network_fix(corosync: Corosync, interfaces: Interfaces | Unknown, link: int) -> Fix | None:
+    """Proposes the network of the host's address in the nodelist, or else the host's only network."""
+    if isinstance(interfaces, Unknown):
+        return None
+    entries = (node.addresses[link] for node in corosync.nodes if link in node.addresses)
+    own = [local for entry in entries if (local := interfaces.find_address(parse(entry.text)))]
+    if not own and link == 0:
+        own = [
+            local
+            for local in interfaces.addresses
+            if not (local.literal.loopback or local.literal.link_local)
+        ]
+    if len({local.network for local in own}) != 1:
+        return None
+    subnet = own[0].network
+    return proposed(
+        f"change bindnetaddr to {subnet.first}",
+        [set_value(corosync.interfaces[link]["bindnetaddr"].pair, str(subnet.first))],
+        f"{own[0].interface} is in {subnet}",
     )

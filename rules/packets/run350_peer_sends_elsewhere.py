@@ -44,11 +44,15 @@ Never.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.packet_paths import PacketPaths
+from hadoctor.facts.node.packet_paths import PacketPath, PacketPaths
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.traffic import Flow
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Edit, Finding, Fix, Severity, proposed
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import set_link_key
+from hadoctor.model.links import Link
+from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 
 from ._shared import COMPARE_FIX, group_paths
@@ -66,6 +70,7 @@ from ._shared import COMPARE_FIX, group_paths
 def peer_sends_elsewhere(
     paths: PacketPaths, running: RunningMap, conf: Corosync | Unknown
 ) -> Findings:
+    fix = _match_peers(conf, paths) if isinstance(conf, Corosync) else None
     for group in group_paths(
         paths, lambda path: path.misdirected and (path.misdirected.target, path.misdirected.port)
     ):
@@ -80,7 +85,7 @@ def peer_sends_elsewhere(
                 ),
                 why=why,
                 severity=group.severity,
-                fix=COMPARE_FIX,
+                fix=fix or COMPARE_FIX,
                 about=group.about,
                 data=group.first,
             )
@@ -117,3 +122,52 @@ def _describe_difference(
         if derived
         else "mcastaddr differs between the nodes",
     )
+
+
+def _match_peers(conf: Corosync, paths: PacketPaths) -> Fix | None:
+    """Proposes the edits after which this node listens where the other nodes send to. There are none if
+    these disagree, or if the packets may also come from another transport or another cluster."""
+    if any(path.arrived for path in paths.trails):
+        return None
+    edits: list[Edit] = []
+    lines: list[str] = []
+    for link in conf.links:
+        seen = [
+            _settings_of_sender(conf, link, path, path.misdirected)
+            for path in paths.trails
+            if path.route.link == link.number and path.misdirected
+        ]
+        if not seen:
+            continue
+        if seen[0] is None or any(settings != seen[0] for settings in seen):
+            return None
+        for key, value in seen[0].items():
+            edits += set_link_key(conf, link.number, key, value)
+            lines.append(f"{key}: {value}")
+    if not edits:
+        return None
+    senders = listed(dict.fromkeys(path.name for path in paths.trails if path.misdirected))
+    return proposed(
+        f"set {listed(lines)} here, or else correct corosync.conf on {senders}",
+        edits,
+        f"corosync on {senders} sends with {listed(lines)}",
+    )
+
+
+def _settings_of_sender(
+    conf: Corosync, link: Link, path: PacketPath, flow: Flow
+) -> dict[str, str] | None:
+    """Returns the keys of a link in which the sender differs from the file; None if that is not certain."""
+    settings = {} if flow.port == link.port else {"mcastport": str(flow.port)}
+    if conf.transport == "knet":
+        is_knet = flow.target == path.route.source and flow.source_port == flow.port
+        return settings if is_knet else None
+    group = parse(flow.target)
+    # udpu sends from any port, so nothing tells its packets from those of another program.
+    if conf.transport != "udp" or link.broadcast or flow.source_port != flow.port - 1:
+        return None
+    # A derived address differs if cluster_name does, and the sender may then be in another cluster.
+    if not (isinstance(group, IpLiteral) and group.multicast and link.mcastaddr):
+        return None
+    is_same_group = group == parse(link.mcastaddr.text)
+    return settings if is_same_group else {"mcastaddr": flow.target, **settings}

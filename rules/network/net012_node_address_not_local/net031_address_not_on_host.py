@@ -12,6 +12,9 @@ ip-addr.json next to the configuration.
 On a node, the finding also says why the address is missing: its interface is gone, down or without a carrier, the program
 that sets it up does not run, or DHCP has given the host another address.
 
+If only one fixed address of the host can be meant, `diagnose --fix` proposes it. It does not if the host's
+network configuration or the node's name has the address in the file.
+
 ## When to ignore it
 
 If the interface with that address did not exist yet when you saved the output.
@@ -59,6 +62,7 @@ from hadoctor.facts.node.kernel_settings import Sysctls
 from hadoctor.facts.node.local_node import LocalNodeFinder
 from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.next_boot import NextBoot, UnappliedAddress
+from hadoctor.facts.node.nodelist_corrections import NodelistCorrections
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import HostName, IpLiteral, parse
 from hadoctor.model.cmap import Entry
@@ -92,12 +96,13 @@ def address_not_on_host(
     names: Names | Unknown,
     sysctls: Sysctls | Unknown,
     boot: NextBoot | Unknown,
+    corrections: NodelistCorrections,
 ) -> Findings:
     if isinstance(identity, Identity) and isinstance(names, Names):
         no_ipv6 = not isinstance(sysctls, Unknown) and sysctls.get(DISABLE_IPV6_SYSCTL) == "1"
         host = LocalNodeFinder(interfaces, identity, names)
         unapplied = () if isinstance(boot, Unknown) else boot.unapplied_addresses
-        yield from _check_on_host(corosync, host, no_ipv6, unapplied)
+        yield from _check_on_host(corosync, host, no_ipv6, unapplied, corrections)
         return
     candidates = interfaces.nodes_here(corosync)
     split_addresses = [_split_addresses(node, interfaces) for node in candidates]
@@ -113,7 +118,8 @@ def address_not_on_host(
             *repetition_notes([entry.span for entry in non_local], "here too"),
         ),
         why="the link never comes up",
-        fix=guided("use the address of this node on that link"),
+        fix=corrections.address_fix(non_local[0])
+        or guided("use the address of this node on that link"),
         about=links(
             *(link for link, entry in candidates[0].addresses.items() if entry in non_local)
         ),
@@ -125,6 +131,7 @@ def _check_on_host(
     host: LocalNodeFinder,
     no_ipv6: bool,
     unapplied: tuple[UnappliedAddress, ...],
+    corrections: NodelistCorrections,
 ) -> Findings:
     """Checks the addresses with the facts of the host itself, which show which node it is and what names
     resolve to."""
@@ -178,7 +185,8 @@ def _check_on_host(
                 " own file"
                 if substitutes
                 else "the link never comes up",
-                fix=guided(
+                fix=corrections.address_fix(entry)
+                or guided(
                     f"correct the address of '{entry.text}' in the hosts file"
                     if isinstance(parse(entry.text), HostName)
                     else f"this host has the address of '{owners[0].label}': correct its host name"
