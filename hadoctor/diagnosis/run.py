@@ -15,6 +15,7 @@ from hadoctor.diagnosis.advice import (
     with_likely_cause,
     with_quorum_wait_first,
 )
+from hadoctor.diagnosis.comparison.conf_lines import with_differing_lines
 from hadoctor.diagnosis.comparison.healthy_nodes import with_differences
 from hadoctor.diagnosis.coverage import coverage_of
 from hadoctor.diagnosis.graph import causal_role, compares_nodes
@@ -168,6 +169,7 @@ def explain_report(report: Report, snapshots: Snapshots, history: History | None
     causes = [with_advice(cause, snapshots) for cause in causes]
     causes, account = with_incidents(causes, history or find_history(snapshots), snapshots, roster)
     causes = with_differences(with_changes(causes, snapshots), snapshots)
+    causes = with_differing_lines(causes, snapshots)
     causes = [
         with_fencing_way_out(with_likely_cause(part, snapshots))
         for cause in causes
