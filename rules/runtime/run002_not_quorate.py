@@ -88,7 +88,7 @@ def not_quorate(
         why=why,
         fix=FIX,
         about=links(*cmap.links),
-        data=WaitsForAll(_wait_for_all_advice(_missing_names(quorum, cmap)))
+        data=WaitsForAll(_wait_for_all_advice(_missing_names(quorum, cmap), cmap.multicast_address))
         if _waits_for_all(quorum)
         else None,
     )
@@ -103,10 +103,13 @@ def _missing_names(quorum: QuorumState, running: RunningMap) -> list[str]:
     return [node.name for node in running.nodes if node.nodeid and node.nodeid not in present]
 
 
-def _wait_for_all_advice(missing: list[str]) -> str:
+def _wait_for_all_advice(missing: list[str], group: str) -> str:
     names = listed(missing) if missing else "the missing nodes"
+    multicast = (
+        f"; if it already runs there, the network may drop multicast to {group}" if group else ""
+    )
     return (
-        f"start the cluster on {names} {WITH_FIX}; or, only after making sure that nothing runs there"
+        f"start the cluster on {names} {WITH_FIX}{multicast}; or, only after making sure that nothing runs there"
         " (fencing may follow): corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
     )
 

@@ -77,8 +77,13 @@ def still_forming_reason(running: RunningMap, log: Log | Unknown) -> AbsenceReas
         or not 0 < log.now - log.since <= 2 + sum(map(parse_unsigned, timers)) / 1000
     ):
         return None
+    why = "corosync has only just started here, and its ring may still be forming"
+    if running.multicast_address:
+        why += (
+            f"; if it does not form, the network may drop multicast to {running.multicast_address}"
+        )
     return AbsenceReason(
-        "corosync has only just started here, and its ring may still be forming",
+        why,
         "wait a few seconds, and diagnose again",
     )
 
