@@ -48,9 +48,10 @@ quorum {
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.input_facts import AuthkeyFile
-from hadoctor.facts.node.files import Authkey
-from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided
+from hadoctor.facts.node.files import AUTHKEY, Authkey, ClusterFiles
+from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided, proposed
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import remove_keys
 from hadoctor.rule import Condition, Findings, rule
 
 
@@ -58,7 +59,10 @@ from hadoctor.rule import Condition, Findings, rule
     "SEC005", severity=Severity.ERROR, finds=Condition.BAD_AUTHKEY, causes=Condition.COROSYNC_DOWN
 )
 def authkey_missing(
-    corosync: Corosync, authkey: AuthkeyFile | Unknown, key: Authkey | Unknown
+    corosync: Corosync,
+    authkey: AuthkeyFile | Unknown,
+    key: Authkey | Unknown,
+    files: ClusterFiles | Unknown,
 ) -> Findings:
     # `authkey` is a key file that lies next to the checked corosync.conf; `key` is the key on the node.
     keyfile = corosync.entry("totem.keyfile")
@@ -68,13 +72,22 @@ def authkey_missing(
         return  # TOT005 reports encryption without knet, where no key helps.
     if isinstance(key, Authkey):
         return  # The key exists on the node.
+    fix = guided("copy the key file from another node")
+    if isinstance(files, ClusterFiles) and files.has_unused_authkey:
+        if keyfile is None:
+            return  # A repair checks the corrected text, while `key` still describes the old path.
+        fix = proposed(
+            f"remove keyfile to use {AUTHKEY}, or {fix.title}",
+            remove_keys(corosync, "totem.keyfile"),
+            f"{AUTHKEY} exists",
+        )
     if key.kind is Missing.NOT_A_FILE:
         yield Finding(
             f"encryption is on, but the key cannot be read: {key.why}",
             at=keyfile.span if keyfile is not None else corosync.place("totem"),
             why="corosync does not start",
             blocks=Blocks.LOAD,
-            fix=guided("copy the key file from another node"),
+            fix=fix,
         )
         return
     if key.kind is Missing.NO_FILE and corosync.is_certainly_unset("totem.key"):
@@ -83,7 +96,7 @@ def authkey_missing(
             at=keyfile.span if keyfile is not None else corosync.place("totem"),
             why="corosync does not start",
             blocks=Blocks.LOAD,
-            fix=guided("copy the key file from another node"),
+            fix=fix,
         )
         return
     if keyfile is None:

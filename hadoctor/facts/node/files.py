@@ -66,6 +66,7 @@ class Pmxcfs(NamedTuple):
     files=Field(may_be_incomplete=True),
     missing=NOT_COMPARED,
     absent=NOT_COMPARED,
+    has_unused_authkey=NOT_COMPARED,
     accounts=NOT_COMPARED,
     remote_key="key of Pacemaker Remote",
 )
@@ -86,6 +87,8 @@ class ClusterFiles(NamedTuple):
     """The folder /dev/shm, through whose shared memory the daemons and their clients communicate."""
     pmxcfs: Pmxcfs | None = None
     """The state of /etc/pve; None on hosts without Proxmox VE."""
+    has_unused_authkey: bool = False
+    """Whether /etc/corosync/authkey exists, although totem.keyfile names another file."""
 
     def get(self, path: str) -> FileState | None:
         return next((file for file in self.files if file.path == path), None)

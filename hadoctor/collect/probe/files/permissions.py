@@ -105,7 +105,16 @@ def cluster_files(world: World) -> ClusterFiles:
         key_path,
         None if isinstance(shared_memory, Unknown) else _file_state(SHARED_MEMORY, shared_memory),
         pmxcfs(best_effort(world)),
+        _has_unused_authkey(best_effort(world)),
     )
+
+
+def _has_unused_authkey(world: World) -> bool:
+    conf = read_corosync_conf(world)
+    if isinstance(conf, Unknown) or conf.text("totem.keyfile") in (None, AUTHKEY):
+        return False
+    stat = world.stat(world.real(AUTHKEY))
+    return not isinstance(stat, Unknown) and stat.kind == "file"
 
 
 def _has_custom_state_dir(world: World) -> bool:
