@@ -6,8 +6,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from hadoctor.finding import Fix, proposed
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import set_link_key
 from hadoctor.model.links import DEFAULT_PORT, Link
 from hadoctor.model.nodelist import LINKS_MAX
 from hadoctor.source import Span
@@ -73,6 +75,21 @@ def derived_mcastaddr(name: str, link: int, family: int) -> address.IpLiteral | 
     # The address is 239.192.x.y, where x is the high byte of the id. For y, the daemon takes the id modulo
     # 255, not its low byte.
     return address.IpLiteral(4, 239 << 24 | 192 << 16 | cluster_id >> 8 << 8 | cluster_id % 255)
+
+
+def propose_mcastaddr(file: Corosync, link: int) -> Fix | None:
+    """Proposes a replacement for an invalid mcastaddr. It is derived from the nodelist, so that all nodes
+    get the same one, but a neighbour with the same cluster_name does not."""
+    texts = (node.addresses[link].text for node in file.nodes if link in node.addresses)
+    seed = min(texts, default=file.text("totem.cluster_name") or "corosync")
+    group = derived_mcastaddr(seed, link, _local_family(file))
+    if group is None or file.transport != "udp":
+        return None
+    return proposed(
+        f"use a multicast address such as {group}, the same on all nodes",
+        set_link_key(file, link, "mcastaddr", str(group)),
+        f"{group} is in the range that corosync uses by default",
+    )
 
 
 def _local_family(file: Corosync) -> int:

@@ -61,7 +61,9 @@ from itertools import combinations
 from hadoctor.facts.node.packet_paths import PacketPath, PacketPaths
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.peers import Peers
-from hadoctor.finding import Finding, Severity, guided
+from hadoctor.finding import Finding, Fix, Severity, guided, proposed
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.key_edits import remove_keys, set_key
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
@@ -117,7 +119,7 @@ def multicast_lost(peers: Peers) -> Findings:
             f"multicast{f' to {group}' if group else ''} is probably filtered {failure.between_phrase}",
             failure.ends[0].evidence("ping", "the other nodes answer"),
             why="corosync runs on these nodes and unicast gets through, but they do not form one ring",
-            fix=FIX,
+            fix=_unicast_fix(failure.ends[0].corosync),
             about=(*node_things(failure.suspected_peers), *links(*peers.links)),
             data=failure.paths(exact=False),
             # The cause is only what remains after others were ruled out, so a measured defect ranks higher.
@@ -129,3 +131,26 @@ def _is_outside_multicast(path: PacketPath) -> bool:
     """Returns whether the packets that were observed from one peer are multicast from a node outside the
     ring."""
     return path.multicast and not path.is_member
+
+
+def _unicast_fix(conf: Corosync) -> Fix:
+    """Proposes a unicast transport, if the nodelist has the addresses that it needs."""
+    if not conf.nodes or any(
+        link.number not in node.addresses for link in conf.links for node in conf.nodes
+    ):
+        return FIX
+    has_knet = conf.target.since("3.0") and all(
+        node.name and 0 < (node.nodeid or 0) <= 0xFFFF for node in conf.nodes
+    )
+    transport = "knet" if has_knet else "udpu"
+    unused = (
+        keys[key].path
+        for keys in conf.interfaces.values()
+        for key in ("mcastaddr", "ttl")
+        if key in keys
+    )
+    return proposed(
+        f"change to transport: {transport} on all nodes, or enable an IGMP querier on the switch",
+        (*set_key(conf, "totem.transport", transport), *remove_keys(conf, *unused)),
+        "the nodes answer pings, but do not form one ring with multicast",
+    )

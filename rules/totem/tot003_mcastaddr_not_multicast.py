@@ -60,6 +60,7 @@ nodelist {
 
 from hadoctor.finding import Blocks, Finding, Fix, Severity, guided
 from hadoctor.model import address
+from hadoctor.model.address_claims import propose_mcastaddr
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.key_edits import remove_keys
 from hadoctor.model.links import Link
@@ -78,13 +79,14 @@ def mcastaddr_not_multicast(corosync: Corosync) -> Findings:
         message, blocks = _check_address(corosync, literal, links.get(number))
         if not message:
             continue
+        proposal = propose_mcastaddr(corosync, number) if blocks else None
         yield Finding(
             message,
             at=entry.span,
             why="corosync does not start" if blocks else "corosync ignores it",
             blocks=blocks,
             severity=None if blocks else Severity.WARNING if udp else Severity.INFO,
-            fix=guided("use an address from 239.192.0.0 to 239.195.255.255")
+            fix=proposal or guided("use an address from 239.192.0.0 to 239.195.255.255")
             if udp
             else Fix("remove mcastaddr", remove_keys(corosync, entry.path)),
         )
