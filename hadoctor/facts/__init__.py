@@ -4,11 +4,12 @@ all rules that need it.
 
 * `node` has the kinds that only a node can supply. `input_facts`, `pacemaker_file`, `interfaces`,
   `hosts_file` and `templates` have those that files supply. `understood` says which resources are known in
-  full.
+  full. `nodelist_corrections` has the addresses and names that rules propose.
 * `subject` is one input with its facts, and `subject_streams` filters the subjects of a run. `groups`
   decides which are checked together, with `pairing` for a CIB and its corosync.conf.
 * `conf_fleet` combines all corosync.conf files of a run, and `peers` the nodes of one cluster. `compared`
   declares how their facts are compared, and `unreachable` describes a node that gave none.
+  `file_versions` groups nodes by their corosync.conf or their key.
 * `reasons` has the scheduler's answers on stopped resources. `down_explainer` words them, `waits` finds
   what a resource waits for, and `wanted_state` says where it should run. `simulation` has what the
   scheduler does with a configuration.

@@ -54,6 +54,7 @@ nodelist {
 
 from collections.abc import Iterator
 
+from hadoctor.facts.nodelist_corrections import NodelistCorrections
 from hadoctor.finding import Finding, Occurrence, Reach, Severity, guided
 from hadoctor.model import address
 from hadoctor.model.cmap import Entry
@@ -63,7 +64,7 @@ from hadoctor.rule import Findings, rule
 
 
 @rule("COR010", severity=Severity.ERROR, depends_only_on=Reach.REPORTED_STATEMENTS)
-def duplicate_node(corosync: Corosync) -> Findings:
+def duplicate_node(corosync: Corosync, corrections: NodelistCorrections) -> Findings:
     first_use: dict[tuple[str, str], tuple[NodelistNode, Entry]] = {}
     for node in sorted(corosync.nodes, key=lambda node: node.position):
         duplicates: list[tuple[str, Entry, Entry]] = []
@@ -82,7 +83,9 @@ def duplicate_node(corosync: Corosync) -> Findings:
                 at=entry.span,
                 notes=tuple(notes),
                 why="each host uses the first node that matches, so two hosts may start as the same node",
-                fix=guided("give each node its own name and addresses"),
+                fix=corrections.address_fix(entry, earlier)
+                or corrections.name_fix(entry, earlier)
+                or guided("give each node its own name and addresses"),
             )
 
 

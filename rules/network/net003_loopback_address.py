@@ -51,6 +51,7 @@ nodelist {
 * the daemon, started
 """
 
+from hadoctor.facts.nodelist_corrections import NodelistCorrections
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.address_uses import address_uses
@@ -65,7 +66,7 @@ from hadoctor.rule import Condition, Findings, rule
     causes=Condition.CUT_OFF,
     explains=Condition.LINK_ADDRESS_DEAD,
 )
-def loopback_address(corosync: Corosync) -> Findings:
+def loopback_address(corosync: Corosync, corrections: NodelistCorrections) -> Findings:
     # A cluster of one node may use the loopback address.
     if (len(corosync.nodes) or corosync.votes.expected_votes) == 1:
         return
@@ -81,7 +82,8 @@ def loopback_address(corosync: Corosync) -> Findings:
             at=entry.span,
             notes=repetition_notes([other.span for other, _ in unreachable], "here too"),
             why="other nodes cannot reach it",
-            fix=guided("use the address in the cluster network"),
+            fix=corrections.address_fix(*(other for other, _ in unreachable))
+            or guided("use the address in the cluster network"),
         )
 
 

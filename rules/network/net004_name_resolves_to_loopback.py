@@ -72,6 +72,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.hosts_file import Hosts, HostsMapping
 from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.wording import evidence
+from hadoctor.facts.nodelist_corrections import NodelistCorrections
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, guided
 from hadoctor.model.address import HostName, IpLiteral, parse
 from hadoctor.model.address_uses import address_uses
@@ -89,7 +90,7 @@ from hadoctor.rule import Condition, Findings, rule
     explains=Condition.LINK_ADDRESS_DEAD,
 )
 def name_resolves_to_loopback(
-    corosync: Corosync, hosts: Hosts, resolver: Names | Unknown
+    corosync: Corosync, hosts: Hosts, resolver: Names | Unknown, corrections: NodelistCorrections
 ) -> Findings:
     if len(corosync.nodes) == 1:
         return
@@ -111,7 +112,7 @@ def name_resolves_to_loopback(
             why="other nodes cannot reach it"
             if corosync.target.since("3.0")
             else "corosync does not find itself, and other nodes cannot reach it",
-            fix=_address_fix([other for other, _ in loopback_names], corosync, hosts),
+            fix=_address_fix([other for other, _ in loopback_names], corosync, hosts, corrections),
             data=WrongHosts(tuple(other.text for other, _ in loopback_names)),
         )
         return
@@ -126,7 +127,7 @@ def name_resolves_to_loopback(
                 Note(evidence(sh("getent hosts -- {}", resolved.text)), "not from the hosts file"),
             ),
             why="other nodes cannot reach it",
-            fix=guided("use the IP address of the node"),
+            fix=corrections.address_fix(resolved) or guided("use the IP address of the node"),
             data=WrongHosts((resolved.text,)),
         )
         return
@@ -178,7 +179,9 @@ def _hosts_line_note(line: HostsMapping) -> Note:
     return Note(line.name, f"this line sets {line.address.text}")
 
 
-def _address_fix(entries: list[Entry], corosync: Corosync, hosts: Hosts) -> Fix:
+def _address_fix(
+    entries: list[Entry], corosync: Corosync, hosts: Hosts, corrections: NodelistCorrections
+) -> Fix:
     """Returns a fix that uses the addresses from other lines of the hosts file, if it has one for each
     name."""
     edits = []
@@ -188,5 +191,5 @@ def _address_fix(entries: list[Entry], corosync: Corosync, hosts: Hosts) -> Fix:
                 edits.append(set_value(entry.pair, str(line.literal)))
                 break
     if len(edits) < len(entries):
-        return guided("use the IP address of the node")
+        return corrections.address_fix(*entries) or guided("use the IP address of the node")
     return Fix("use the other addresses from the hosts file", tuple(edits), Applicability.UNSAFE)

@@ -50,6 +50,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.local_node import LocalNodeFinder
 from hadoctor.facts.node.name_resolution import Names
+from hadoctor.facts.nodelist_corrections import NodelistCorrections
 from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
@@ -63,6 +64,7 @@ def local_node_not_in_nodelist(
     interfaces: Interfaces | Unknown,
     identity: Identity | Unknown,
     names: Names | Unknown,
+    corrections: NodelistCorrections,
 ) -> Findings:
     for node in corosync.nodes:
         entry = node.keys.get("ring0_addr")
@@ -75,7 +77,7 @@ def local_node_not_in_nodelist(
                     f"ring0_addr '{entry.text}' is a {kind} address, not a host address",
                     at=entry.span,
                     why="the host does not recognise itself as this node",
-                    fix=guided("use the address of the host"),
+                    fix=corrections.address_fix(entry) or guided("use the address of the host"),
                 )
     if (
         isinstance(interfaces, Interfaces)
@@ -92,7 +94,7 @@ def local_node_not_in_nodelist(
     elif corosync.nodes:
         if _has_local_address(corosync, interfaces):
             return
-        finding = _no_local_address_finding(corosync, interfaces)
+        finding = _no_local_address_finding(corosync, interfaces, corrections)
         if finding:
             yield finding
             return
@@ -144,7 +146,9 @@ def _has_local_address(corosync: Corosync, interfaces: Interfaces) -> bool:
     )
 
 
-def _no_local_address_finding(corosync: Corosync, interfaces: Interfaces) -> Finding | None:
+def _no_local_address_finding(
+    corosync: Corosync, interfaces: Interfaces, corrections: NodelistCorrections
+) -> Finding | None:
     """Returns a finding if the nodelist has only IP addresses, and none of them belongs to this host."""
     entries = [entry for node in corosync.nodes for entry in node.addresses.values()]
     parsed = [parse(entry.text) for entry in entries]
@@ -169,6 +173,6 @@ def _no_local_address_finding(corosync: Corosync, interfaces: Interfaces) -> Fin
         why="corosync does not start here, or finds itself by its host name but gets no link"
         if corosync.target.since("3.0")
         else "corosync does not start here",
-        fix=guided("use the current addresses"),
+        fix=corrections.address_fix(*entries) or guided("use the current addresses"),
         data=NotInNodelist(),
     )

@@ -52,6 +52,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.hosts_file import Hosts
 from hadoctor.facts.node.name_resolution import Answer, Names
 from hadoctor.facts.node.wording import evidence
+from hadoctor.facts.nodelist_corrections import NodelistCorrections
 from hadoctor.finding import Finding, FindingKind, Fix, Note, Severity, Unchecked, guided
 from hadoctor.model.address import HostName, IpLiteral, parse
 from hadoctor.model.address_uses import address_uses
@@ -69,7 +70,10 @@ USE_FILES = guided("put 'files' first in the line 'hosts:' of /etc/nsswitch.conf
     causes=Condition.COROSYNC_DOWN | Condition.COROSYNC_SILENT,
 )
 def unresolvable_address(
-    corosync: Corosync, hosts: Hosts | Unknown, resolver: Names | Unknown
+    corosync: Corosync,
+    hosts: Hosts | Unknown,
+    resolver: Names | Unknown,
+    corrections: NodelistCorrections,
 ) -> Findings:
     seen = set()
     for use in address_uses(corosync):
@@ -92,7 +96,8 @@ def unresolvable_address(
                     why="corosync does not start, or has no such link",
                     blocks=use.blocks,
                     notes=tuple(_resolver_notes(answer, resolver)),
-                    fix=_resolver_advice(answer, resolver, text, in_hosts=in_hosts),
+                    fix=corrections.address_fix(use.entry)
+                    or _resolver_advice(answer, resolver, text, in_hosts=in_hosts),
                     data=None if in_hosts else WrongHosts((text,)),
                 )
             continue

@@ -60,6 +60,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.local_node import LocalNodeFinder
 from hadoctor.facts.node.name_resolution import Names
+from hadoctor.facts.nodelist_corrections import NodelistCorrections
 from hadoctor.finding import Finding, Severity
 from hadoctor.host_name import comparable_name
 from hadoctor.model.corosync import Corosync
@@ -69,7 +70,11 @@ from hadoctor.rule import Condition, Findings, rule
 
 @rule("NET013", severity=Severity.INFO, finds=Condition.NAMES_CONFLICT, always_in_overview=True)
 def node_name_vs_uname(
-    corosync: Corosync, interfaces: Interfaces, identity: Identity, names: Names
+    corosync: Corosync,
+    interfaces: Interfaces,
+    identity: Identity,
+    names: Names,
+    corrections: NodelistCorrections,
 ) -> Findings:
     if corosync.target.before("3.0"):
         return
@@ -82,4 +87,5 @@ def node_name_vs_uname(
             f"node name is '{node.name.text}', but the host name is '{hostname}'",
             at=node.name.span,
             why="agents and fence devices that use the host name get a different name",
+            fix=corrections.name_fix(node.name),
         )

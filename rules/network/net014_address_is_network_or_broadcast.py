@@ -61,6 +61,7 @@ nodelist {
 """
 
 from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.nodelist_corrections import NodelistCorrections
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
@@ -68,7 +69,9 @@ from hadoctor.rule import Condition, Findings, rule
 
 
 @rule("NET014", severity=Severity.ERROR, causes=Condition.CUT_OFF)
-def address_is_network_or_broadcast(corosync: Corosync, interfaces: Interfaces) -> Findings:
+def address_is_network_or_broadcast(
+    corosync: Corosync, interfaces: Interfaces, corrections: NodelistCorrections
+) -> Findings:
     for node in corosync.nodes:
         for entry in node.addresses.values():
             literal = parse(entry.text)
@@ -95,5 +98,5 @@ def address_is_network_or_broadcast(corosync: Corosync, interfaces: Interfaces) 
                     at=entry.span,
                     why="the link to that node cannot come up",
                     severity=None if local else Severity.WARNING,
-                    fix=guided("use the address of the host"),
+                    fix=corrections.address_fix(entry) or guided("use the address of the host"),
                 )

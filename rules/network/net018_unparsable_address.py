@@ -40,8 +40,10 @@ totem {
 """
 
 from hadoctor.edit import set_value
+from hadoctor.facts.nodelist_corrections import NodelistCorrections
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Reach, Severity
 from hadoctor.model.address import IpLiteral, parse
+from hadoctor.model.address_claims import propose_mcastaddr
 from hadoctor.model.address_uses import address_uses
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
@@ -51,7 +53,7 @@ from hadoctor.rule import Findings, rule
 
 
 @rule("NET018", severity=Severity.ERROR, depends_only_on=Reach.REPORTED_STATEMENTS)
-def unparsable_address(corosync: Corosync) -> Findings:
+def unparsable_address(corosync: Corosync, corrections: NodelistCorrections) -> Findings:
     for use in address_uses(corosync):
         entry, text = use.entry, use.entry.span.text
         if parse(entry.text) is not None or comment_start(entry.text) is not None:
@@ -70,7 +72,9 @@ def unparsable_address(corosync: Corosync) -> Findings:
             at=entry.span if text else entry.pair.span,
             why=why,
             blocks=use.blocks,
-            fix=_strip_fix(entry),
+            fix=_strip_fix(entry)
+            or corrections.address_fix(entry)
+            or _multicast_fix(corosync, entry),
         )
 
 
@@ -80,3 +84,8 @@ def _strip_fix(entry: Entry) -> Fix | None:
     if isinstance(parse(bare), IpLiteral) and (not slash or length.isdigit()):
         return Fix(f"change to {bare}", (set_value(entry.pair, bare),), Applicability.UNSAFE)
     return None
+
+
+def _multicast_fix(corosync: Corosync, entry: Entry) -> Fix | None:
+    link = next((link for link in corosync.links if link.mcastaddr == entry), None)
+    return propose_mcastaddr(corosync, link.number) if link else None

@@ -43,6 +43,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.local_node import LocalNodeFinder
 from hadoctor.facts.node.name_resolution import Names
+from hadoctor.facts.nodelist_corrections import NodelistCorrections
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
@@ -60,7 +61,11 @@ from hadoctor.thing import address, links
     explains=Condition.ADDRESS_USED_TWICE,
 )
 def address_of_another_node(
-    corosync: Corosync, interfaces: Interfaces, identity: Identity, names: Names
+    corosync: Corosync,
+    interfaces: Interfaces,
+    identity: Identity,
+    names: Names,
+    corrections: NodelistCorrections,
 ) -> Findings:
     host = LocalNodeFinder(interfaces, identity, names)
     own_node = host.node(corosync)
@@ -89,7 +94,8 @@ def address_of_another_node(
                 at=entry.span,
                 notes=(Note(own_node.span, "this host"),),
                 why="two hosts use this address, or the nodelist has swapped them",
-                fix=guided("remove it from one of the hosts, or correct the nodelist"),
+                fix=corrections.address_fix(entry)
+                or guided("remove it from one of the hosts, or correct the nodelist"),
                 about=links(link),
                 # In `about`, the address would keep this node's own missing address from explaining this.
                 data=address(str(literal)),

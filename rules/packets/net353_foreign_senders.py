@@ -49,6 +49,7 @@ from hadoctor.facts.node.links import Ring
 from hadoctor.facts.node.packet_paths import CAPTURE_ORIGIN, MIN_PACKETS, PacketPaths
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.wording import evidence
+from hadoctor.facts.nodelist_corrections import NodelistCorrections
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
@@ -60,7 +61,10 @@ from hadoctor.rule import Condition, Findings, When, rule
     when=When.NOW,
     explains=Condition.FOREIGN_PACKETS,
 )
-def foreign_senders(running: RunningMap, paths: PacketPaths, ring: Ring | Unknown) -> Findings:
+def foreign_senders(
+    running: RunningMap, paths: PacketPaths, ring: Ring | Unknown, corrections: NodelistCorrections
+) -> Findings:
+    absent = [path.name for path in paths.trails if not (path.is_member or path.arrived)]
     flows = [flow for flow in paths.foreign_flows if flow.target == running.multicast_address]
     ids = {node.nodeid for node in running.nodes}
     # The addresses, on link 0, of members that are not in the nodelist. They can only be recognised if
@@ -90,7 +94,8 @@ def foreign_senders(running: RunningMap, paths: PacketPaths, ring: Ring | Unknow
             why="these hosts are not in the nodelist, but "
             + ("have joined this ring" if joined else "their packets reach this corosync"),
             severity=None if is_disrupted else Severity.WARNING,
-            fix=guided(
+            fix=corrections.sender_fix(senders, absent)
+            or guided(
                 "give one cluster another mcastaddr and restart it; if these hosts belong here,"
                 " correct the nodelist"
             ),
@@ -110,5 +115,6 @@ def foreign_senders(running: RunningMap, paths: PacketPaths, ring: Ring | Unknow
             ),
             why="a removed or new node has this one in its nodelist, or a node sends from another address",
             severity=Severity.WARNING,
-            fix=guided("compare corosync.conf on these hosts with the one here"),
+            fix=corrections.sender_fix([flow.source for flow in other_flows], absent)
+            or guided("compare corosync.conf on these hosts with the one here"),
         )

@@ -62,7 +62,7 @@ from hadoctor.facts.node.kernel_settings import Sysctls
 from hadoctor.facts.node.local_node import LocalNodeFinder
 from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.next_boot import NextBoot, UnappliedAddress
-from hadoctor.facts.node.nodelist_corrections import NodelistCorrections
+from hadoctor.facts.nodelist_corrections import NodelistCorrections
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import HostName, IpLiteral, parse
 from hadoctor.model.cmap import Entry

@@ -15,6 +15,7 @@ from hadoctor.facts.node.local_node import LocalNodeFinder
 from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.next_boot import NextBoot
 from hadoctor.finding import Fix, proposed
+from hadoctor.host_name import short_name
 from hadoctor.model.address import HostName, IpLiteral, parse
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
@@ -108,7 +109,7 @@ class _Host:
         if len(here) != 1 or not here[0].name or self._finder.by_name(self._conf):
             return
         node, entry = here[0], here[0].name
-        name = identity.hostname if "." in entry.text else identity.hostname.partition(".")[0]
+        name = identity.hostname if "." in entry.text else short_name(identity.hostname)
         if identity.stored_hostname != identity.hostname or name.startswith("localhost"):
             return
         addresses = set(map(self._address, node.addresses.values()))
