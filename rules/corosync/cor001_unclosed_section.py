@@ -50,7 +50,17 @@ nodelist {
 * the daemon, `corosync -t`
 """
 
-from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Occurrence, Severity
+from hadoctor.finding import (
+    Applicability,
+    Blocks,
+    Edit,
+    Finding,
+    Fix,
+    Note,
+    Occurrence,
+    Severity,
+    proposed,
+)
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.model.invalid_values import is_secret_key
 from hadoctor.model.outline import outline
@@ -83,6 +93,7 @@ def unclosed_section(corosync: CorosyncFile) -> Findings:
     }
     if find_template_tag(corosync.source.text):
         del problems[1:]  # One finding is enough; COR002 reports the tags of the template.
+    last_start = max(sections, default=0)
     for problem in problems:
         swallowed = _braces_in_values(sections.get(problem.at.start))
         head = problem.at.text.partition("{")[0].strip()
@@ -108,7 +119,9 @@ def unclosed_section(corosync: CorosyncFile) -> Findings:
             notes=tuple(notes),
             why=REJECTED,
             blocks=Blocks.LOAD,
-            fix=None if swallowed else _closing_fix(problem),
+            fix=None
+            if swallowed
+            else _closing_fix(problem, is_last=problem.at.start == last_start),
         )
 
 
@@ -135,7 +148,7 @@ def _braces_in_values(section: Section | None) -> list[Span]:
     ]
 
 
-def _closing_fix(problem: Problem) -> Fix:
+def _closing_fix(problem: Problem, *, is_last: bool) -> Fix:
     """Returns a fix that adds the brace before the line that shows it is missing, or at the end of the
     file."""
     source = problem.at.source
@@ -149,4 +162,9 @@ def _closing_fix(problem: Problem) -> Fix:
     line_break = "" if at < end or source.data.endswith(b"\n") else "\n"
     edit = Edit(source.span(at, at), f"{line_break}{indent}}}\n")
     where = f"before line {problem.cause_at.line}" if problem.cause_at else "at the end of the file"
-    return Fix(f"add '}}' {where}", (edit,), Applicability.GUIDED)
+    title = f"add '}}' {where}"
+    if problem.cause_at:
+        return proposed(title, (edit,), "the indentation shows where the section ends")
+    if is_last:
+        return proposed(title, (edit,), "no other section follows")
+    return Fix(title, (edit,), Applicability.GUIDED)

@@ -42,7 +42,7 @@ totem {
 * the daemon, `corosync -t`
 """
 
-from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Severity
+from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Severity, proposed
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.model.line_faults import repetition_notes
 from hadoctor.phrase import REJECTED
@@ -67,16 +67,19 @@ def unexpected_closing_brace(corosync: CorosyncFile) -> Findings:
     )
     source, line = first.at.source, first.at.line
     starts = [*source.line_starts, len(source.data)]
+    edit = Edit(source.span(starts[line - 1], starts[line]), "")
+    # Only a person can say whether this brace or one further up is wrong.
+    fix = Fix("remove the line", (edit,), Applicability.GUIDED)
+    above = source.data[: edit.span.start].rstrip().rsplit(b"\n", 2)[-2:]
+    if not suspect and above[0].startswith((b" ", b"\t")) and above[-1] == b"}":
+        fix = proposed(
+            fix.title, fix.edits, "the indentation shows that the section is closed twice"
+        )
     yield Finding(
         "unmatched '}'",
         at=first.at,
         notes=notes + repetition_notes([problem.at for problem in problems], "here too"),
         why=REJECTED,
         blocks=Blocks.LOAD,
-        # Only a person can say whether this brace or one further up is wrong.
-        fix=Fix(
-            "remove the line",
-            (Edit(source.span(starts[line - 1], starts[line]), ""),),
-            Applicability.GUIDED,
-        ),
+        fix=fix,
     )

@@ -43,7 +43,7 @@ logging {
 from collections.abc import Iterator
 
 from hadoctor.edit import delete, set_value
-from hadoctor.finding import Applicability, Blocks, Edit, Reach, Severity
+from hadoctor.finding import Applicability, Blocks, Edit, Reach, Severity, proposed
 from hadoctor.model.c_numbers import parse_dscp
 from hadoctor.model.cmap import FaultKind
 from hadoctor.model.corosync import Corosync
@@ -63,7 +63,11 @@ _WEAK_ALGORITHMS = ("md5", "sha1", "des", "3des")
 
 @rule("COR018", severity=Severity.ERROR, depends_only_on=Reach.WORD)
 def invalid_enum(corosync: Corosync) -> Findings:
-    yield from merge_faults(_find_faults(corosync))
+    for finding in merge_faults(_find_faults(corosync)):
+        fix = finding.fix
+        if fix and fix.applicability is Applicability.GUIDED:
+            fix = proposed(fix.title, fix.edits, f"{fix.edits[0].text} is the closest valid value")
+        yield finding._replace(fix=fix)
 
 
 def _find_faults(corosync: Corosync) -> Iterator[LineFault]:

@@ -49,17 +49,17 @@ from bisect import bisect_left
 from collections.abc import Iterator
 from itertools import count
 
-from hadoctor.finding import Blocks, Finding, Note, Reach, Severity, guided
+from hadoctor.edit import set_value
+from hadoctor.finding import Blocks, Finding, Fix, Note, Reach, Severity, guided, proposed
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.line_faults import NOTES_MAX, repetition_notes
 from hadoctor.model.nodelist import NodelistNode
-from hadoctor.phrase import REJECTED
+from hadoctor.phrase import REJECTED, listed
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 
 MAX_KNET_NODEID = 65535
-RENUMBER = guided("number the nodes 1, 2, 3, … identically on all nodes")
 
 
 @rule(
@@ -70,12 +70,14 @@ RENUMBER = guided("number the nodes 1, 2, 3, … identically on all nodes")
     depends_only_on=Reach.REPORTED_STATEMENTS,
 )
 def bad_nodeid(corosync: Corosync) -> Findings:
+    taken = {_effective_nodeid(corosync, node) for node in corosync.nodes}
+    free_ids = (number for number in count(1) if number not in taken)
     if corosync.transport == "knet":
-        yield from _check_range(corosync)
-    yield from _check_duplicates(corosync)
+        yield from _check_range(corosync, free_ids)
+    yield from _check_duplicates(corosync, free_ids)
 
 
-def _check_range(corosync: Corosync) -> Iterator[Finding]:
+def _check_range(corosync: Corosync, free_ids: Iterator[int]) -> Iterator[Finding]:
     # Since 3.1.5, corosync rejects the file for an invalid id of any node that has an address.
     strict = corosync.target.since("3.1.5")
     for invalid, message in (
@@ -99,15 +101,13 @@ def _check_range(corosync: Corosync) -> Iterator[Finding]:
             notes=repetition_notes([_nodeid_span(node) for node in invalid], "here too"),
             why=REJECTED if refused else "the node never gets a link",
             blocks=Blocks.LOAD if refused and corosync.reads_nodelist else None,
-            fix=RENUMBER,
+            fix=_renumber(invalid, free_ids),
         )
 
 
-def _check_duplicates(corosync: Corosync) -> Iterator[Finding]:
+def _check_duplicates(corosync: Corosync, free_ids: Iterator[int]) -> Iterator[Finding]:
     ids = {node.position: _effective_nodeid(corosync, node) for node in corosync.nodes}
     detected = set(_detected_duplicates(corosync, ids))
-    taken = set(ids.values())
-    free_ids = (number for number in count(1) if number not in taken)
     by_nodeid: dict[int, list[NodelistNode]] = {}
     for node in sorted(corosync.nodes, key=lambda node: node.position):
         number = ids[node.position]
@@ -118,6 +118,8 @@ def _check_duplicates(corosync: Corosync) -> Iterator[Finding]:
         if len(nodes) < 2:
             continue
         *others, last = nodes
+        # Most nodelists count from 1, so the node at that position keeps the id.
+        keeper = next((node for node in nodes if node.position + 1 == number), nodes[0])
         labels = " and ".join(f"'{node.label}'" for node in nodes[:2])
         yield Finding(
             f"nodes {labels} have the same nodeid {number}",
@@ -133,11 +135,7 @@ def _check_duplicates(corosync: Corosync) -> Iterator[Finding]:
             if number in detected
             else "corosync does not notice it, but the nodes cannot tell each other apart",
             blocks=Blocks.LOAD if number in detected else None,
-            fix=RENUMBER
-            if others[1:]
-            else RENUMBER._replace(
-                title=f"give '{last.label}' the nodeid {next(free_ids)}, on all nodes"
-            ),
+            fix=_renumber([node for node in nodes if node is not keeper], free_ids),
         )
 
 
@@ -202,3 +200,14 @@ def _is_compared(corosync: Corosync, earlier: NodelistNode) -> bool:
 
 def _nodeid_span(node: NodelistNode) -> Span:
     return node.nodeid_entry.span if node.nodeid_entry else node.span
+
+
+def _renumber(nodes: list[NodelistNode], free_ids: Iterator[int]) -> Fix:
+    """Proposes the lowest free ids. An id that comes from the address has no line to correct."""
+    ids = {node: str(next(free_ids)) for node in nodes}
+    changes = listed(f"'{node.label}' the nodeid {nodeid}" for node, nodeid in ids.items())
+    title = f"give {changes}, on all nodes"
+    edits = [set_value(node.nodeid_entry.pair, ids[node]) for node in nodes if node.nodeid_entry]
+    if len(edits) < len(nodes):
+        return guided(title)
+    return proposed(title, edits, f"the nodelist does not use {listed(ids.values())} yet")
