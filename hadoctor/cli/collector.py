@@ -66,19 +66,24 @@ class Collector:
             diagnosis = self._apply_rules(self._snapshot_all_nodes(self.on, thorough))
         return self._completed(self._with_transition(diagnosis) if self.account else diagnosis)
 
+    @property
+    def _node_options(self) -> tuple[str, ...]:
+        on = self.on
+        return () if on is None else ("--on", ",".join(on)) if on and all(on) else ("--all",)
+
     def _completed(self, diagnosis: Diagnosis) -> Diagnosis:
-        """Adds what --select and --target mean for the report."""
+        """Adds what --select, --target, --all and --on mean for the report."""
         report = diagnosis.report._replace(only_some_rules=bool(self.options.select))
-        return self._with_upgrade(diagnosis._replace(report=report))
+        return self._with_upgrade(
+            diagnosis._replace(report=report, node_options=self._node_options)
+        )
 
     def _with_transition(self, diagnosis: Diagnosis) -> Diagnosis:
         """Adds Pacemaker's running transition to a diagnosis. If the account has a line about a recent
         incident (`recent`), the `hadoctor history` command that shows the incident is appended to that
         line."""
         account = with_transition(diagnosis.report.account, diagnosis.snapshots)
-        on = self.on
-        node_options = [] if on is None else ["--on", ",".join(on)] if on and all(on) else ["--all"]
-        command = sh("hadoctor history {}", node_options).strip()
+        command = sh("hadoctor history {}", self._node_options).strip()
         # If files are diagnosed, the report shows their incidents in full, so the line is dropped.
         recent = f"{account.recent}: {command}" if account.recent and not self.bundles else ""
         return diagnosis._replace(

@@ -12,6 +12,7 @@ from hadoctor.diagnosis.next_command import next_command
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import when_of
+from hadoctor.diagnosis.without_ssh import pcs_command
 from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
 from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.repair.achievements import repaired_causes, undo_offer
@@ -65,8 +66,15 @@ def print_ending(
         dialogue.say(f"only then: {' && '.join(map(confirmation, lost))}")
     elif remainder.referral:
         _print_referral(remainder.referral, dialogue)
-    elif extent is FinalReport.FULL and not outcome.failed and (step := next_command(diagnosis)):
+        _print_pcs_command(outcome, diagnosis, dialogue)
+    elif (
+        extent is FinalReport.FULL
+        and not outcome.failed
+        and (step := next_command(diagnosis, after_fix=True))
+    ):
         dialogue.show(iter([next_line(step)]))
+        if step.node and planner.scope.is_local:
+            _print_pcs_command(outcome, diagnosis, dialogue)
     for node_plan in plan.by_node.values():
         for broken in node_plan.broken:
             dialogue.say(f"bug in hadoctor, please report it: {broken}")
@@ -155,6 +163,24 @@ def _print_referral(referral: Referral, dialogue: TerminalDialogue) -> None:
         dialogue.say(f"next, on {nodes}, unless you have done so already: {FIX_COMMAND}")
     if referral.may_need_ssh:
         dialogue.say(f"if that does not help, with ssh: {_FIX_WITH_SSH}")
+
+
+def _print_pcs_command(
+    outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: TerminalDialogue
+) -> None:
+    plans, results = outcome.last_plan.by_node.values(), outcome.results
+    pcs = pcs_command(
+        diagnosis.facts,
+        diagnosis.report.findings,
+        has_edited_conf=any(result.succeeded and result.job.also_on for result in results),
+        has_refusal=any(procedure.unmet for plan in plans for procedure in plan.procedures),
+        is_waiting=any(result.awaited for result in results),
+    )
+    if pcs and not (outcome.failed or outcome.silent_nodes):
+        dialogue.say(f"or from here with pcs; first check that {pcs.condition}")
+        dialogue.say(f"only then: {pcs.command}")
+        if pcs.afterwards:
+            dialogue.say(pcs.afterwards)
 
 
 def _first_of(texts: Sequence[str]) -> str:

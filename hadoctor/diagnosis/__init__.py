@@ -9,6 +9,7 @@ which has the steps of `hadoctor check`.
 * `cluster_members` says which nodes belong to one cluster.
 * `graph` says which condition leads to which, `urgency` ranks findings, and `harm` puts outages first.
 * `services` gives the first part of a report, and `next_command` the last.
+* `without_ssh` says how the repair of one node continues on the others.
 * `root_causes/` arranges the findings as root causes with their consequences.
 * `rejected_files` joins a message about a rejected file with the finding in that file.
 * `answer_from_findings` answers `hadoctor why` if there is no CIB.

@@ -1,7 +1,7 @@
 """Chooses the one command with which a report ends.
 
-That is a repair if hadoctor has one that can help, else the finding's own command, else a command that shows
-more. A command that is only safe under a condition stays in the advice that states the condition."""
+On live nodes, that is `diagnose --fix`. Where that cannot help, it is a command that shows more. A command
+that is only safe under a condition stays in the advice that states the condition."""
 
 from __future__ import annotations
 
@@ -10,15 +10,18 @@ from typing import NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.condition import Condition
+from hadoctor.diagnosis.advice import nodes_to_confirm
 from hadoctor.diagnosis.graph import causal_role, prevents_fencing
 from hadoctor.diagnosis.hints.origins import is_deliberate
 from hadoctor.diagnosis.recent_incidents import bundle_paths
 from hadoctor.diagnosis.run import Diagnosis, source_arguments
 from hadoctor.diagnosis.services import ServiceState, service_overview
-from hadoctor.diagnosis.urgency import count_urgent
+from hadoctor.diagnosis.urgency import is_current_problem
+from hadoctor.diagnosis.without_ssh import peers_without_pacemaker
 from hadoctor.engine import Cause
 from hadoctor.facts.invariants import Breach
 from hadoctor.finding import Reported
+from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.thing import ThingKind
 
 _UNITS = {Condition.COROSYNC_DOWN: "corosync", Condition.PACEMAKER_DOWN: "pacemaker"}
@@ -33,49 +36,44 @@ class NextCommand(NamedTuple):
     """Whether it looks like a repair, but only prints a procedure."""
 
 
-def next_command(diagnosis: Diagnosis) -> NextCommand | None:
-    """Returns the command to run next, or None if there is no warning or error. While there is a current
-    problem, a repair for something that can wait does not count. For pasted text, the output that would show
-    the cause comes first."""
+def next_command(diagnosis: Diagnosis, *, after_fix: bool = False) -> NextCommand | None:
+    """Returns the command to run next, or None if there is no warning or error. `after_fix` says that `--fix`
+    has just left these findings. For pasted text, the output that would show the cause comes first."""
     causes, snapshots = diagnosis.report.causes, diagnosis.snapshots
-    remedies = diagnosis.remedies
     if not causes:
         return None
+    root = causes[0].finding
+    rule_page = NextCommand(sh("hadoctor rule {}", root.code))
     if snapshots.pasted:
-        wanted = (NextCommand(*output) for output in snapshots.pasted.wanted_outputs)
-        return next(wanted, NextCommand(sh("hadoctor rule {}", causes[0].finding.code)))
-    pressing = causes[: count_urgent([cause.findings for cause in causes])] or causes
-    for cause in pressing:
-        if any(remedy.is_automatic and remedy.cures_any(cause.findings) for remedy in remedies):
-            return NextCommand(
-                sh("hadoctor diagnose --fix {}", _node_options(cause, diagnosis)).strip()
-            )
-    first = causes[0]
-    root = first.finding
+        return next((NextCommand(*output) for output in snapshots.pasted.wanted_outputs), rule_page)
+    if not after_fix and _may_be_repaired(diagnosis):
+        return NextCommand(sh("hadoctor diagnose --fix {}", diagnosis.node_options).strip())
+    if after_fix and snapshots.is_local_only and (idle := peers_without_pacemaker(diagnosis.facts)):
+        return NextCommand(FIX_COMMAND, listed(idle))
     elsewhere = "" if snapshots.local_member_name in root.on else next(iter(_hosts(root)), "")
-    procedure = next((remedy for remedy in remedies if remedy.cures_any([root])), None)
-    if procedure and procedure.command:
-        return NextCommand(procedure.command, elsewhere)
-    if more := _command_that_shows_more(first, diagnosis, elsewhere):
+    if more := _command_that_shows_more(causes[0], diagnosis, elsewhere):
         return more
-    if procedure:
+    if any(remedy.cures_any([root]) for remedy in diagnosis.remedies):
         steps = sh("hadoctor diagnose --fix --select {}", root.code)
         return NextCommand(steps, elsewhere, only_prints_steps=True)
-    return NextCommand(sh("hadoctor rule {}", root.code))
+    return rule_page
+
+
+def _may_be_repaired(diagnosis: Diagnosis) -> bool:
+    """A current problem needs no known repair, as `--fix` sees more than a diagnosis: it asks the other
+    nodes, and plans again after each step."""
+    causes, snapshots = diagnosis.report.causes, diagnosis.snapshots
+    current = [cause for cause in causes if is_current_problem(cause.findings)]
+    if current and not any(map(nodes_to_confirm, current)):
+        return snapshots.is_local_only or bool(snapshots.ssh_results)
+    findings = [reported for cause in current or causes for reported in cause.findings]
+    return any(remedy.is_automatic and remedy.cures_any(findings) for remedy in diagnosis.remedies)
 
 
 def _hosts(root: Reported) -> Sequence[str]:
     """Returns the nodes on which to follow up a finding. A failed fencing names its target, but only the
     other nodes can do something about it."""
     return () if prevents_fencing(root, causal_role(root)) else root.on
-
-
-def _node_options(cause: Cause, diagnosis: Diagnosis) -> Sequence[str]:
-    """Returns the options with which a repair finds the cause. A node that shows it needs none."""
-    snapshots, root = diagnosis.snapshots, cause.finding
-    if snapshots.is_local_only or snapshots.local_member_name in root.on:
-        return ()
-    return ("--all",) if snapshots.local_member_name else source_arguments(snapshots)
 
 
 def _command_that_shows_more(

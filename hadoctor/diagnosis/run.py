@@ -75,6 +75,8 @@ class Diagnosis(NamedTuple):
     """The incidents in bundles or pasted logs, if there are any."""
     remedies: tuple[KnownRemedy, ...] = ()
     """What `diagnose --fix` could do about the findings; empty unless that was looked for."""
+    node_options: tuple[str, ...] = ()
+    """The --all or --on with which the user has named the nodes."""
 
     @property
     def facts(self) -> Facts:

@@ -26,6 +26,7 @@ from hadoctor.finding import Finding, Note
 from hadoctor.target import DEFAULT_TARGETS
 from tests.scheduler.why.clusters import ask, commands, facts
 
+from .recorded import alone
 from .test_network_faults import on_node, saved
 
 RULES = select_rules("RUN004 RUN006 RUN008 FEN002".split())
@@ -83,6 +84,11 @@ def test_the_next_command_is_not_for_the_lost_node(node):
     diagnosis = diagnose(Snapshots((member,), (lost,)), RULES, Settings())
     assert diagnosis.report.causes[0].finding.on == ("n1",)
     assert next_command(diagnosis).node == ""
+
+
+def test_no_repair_replaces_the_confirmation(node):
+    diagnosis = alone(load_facts(json.dumps(node).encode()), RULES)
+    assert "--fix" not in next_command(diagnosis).command
 
 
 def printed(node, folder, capsys):

@@ -6,6 +6,8 @@ import io
 
 import pytest
 
+from hadoctor.cli.collector import Collector
+from hadoctor.cli.options import Options
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.snapshots import local_snapshots
 from hadoctor.diagnosis.next_command import NextCommand, next_command
@@ -23,6 +25,7 @@ from hadoctor.report.next_step import with_next_step
 from hadoctor.target import DEFAULT_TARGETS
 from tests.diagnosis.recorded import diagnosed, recorded, with_causes
 
+from .decisions.fakes import RIGHT_CONF, node_result
 from .test_urgency import procedure, reported
 
 CAUSE, OTHER = reported("RUN029"), reported("SEC001")
@@ -41,22 +44,21 @@ def local(plan: Plan, *findings: Reported) -> Diagnosis:
 
 
 @pytest.mark.parametrize(
-    ("plan", "command"),
+    "plan",
     [
-        (Plan((repair(CAUSE),), ()), FIX_COMMAND),
-        (Plan((), (TOLD._replace(repair=repair(CAUSE)),)), FIX_COMMAND),
-        (Plan((), ()), ALL),
-        (Plan((repair(OTHER),), ()), ALL),
-        (Plan((), (TOLD._replace(lines=("$ ip link set eth0 up",)),)), "ip link set eth0 up"),
-        (Plan((), (TOLD._replace(lines=("If n2 is off:", "$ stonith_admin -C n2")),)), ALL),
-        (Plan((), (TOLD._replace(lines=("  stonith_admin -C n2",)),)), ALL),
-        (Plan((), (TOLD._replace(lines=("$ crm resource param f set password=abc",)),)), ALL),
+        Plan((repair(CAUSE),), ()),
+        Plan((), ()),
+        Plan((), (TOLD._replace(lines=("$ systemctl start corosync",)),)),
     ],
 )
-def test_a_repair_is_offered_only_if_it_helps_with_the_current_problem(
-    plan: Plan, command: str
-) -> None:
-    assert next_command(local(plan, CAUSE, OTHER)) == NextCommand(command)
+def test_a_current_problem_leads_to_the_repair_but_not_twice(plan: Plan) -> None:
+    made = local(plan, CAUSE, OTHER)
+    assert next_command(made) == NextCommand(FIX_COMMAND)
+    assert next_command(made, after_fix=True) == NextCommand(ALL)
+
+
+def test_advice_without_a_repair_leads_to_its_page() -> None:
+    assert next_command(local(Plan((), ()), OTHER)) == NextCommand("hadoctor rule SEC001")
 
 
 def test_a_procedure_is_not_passed_off_as_a_repair() -> None:
@@ -72,12 +74,13 @@ def test_without_a_current_problem_the_last_line_offers_any_repair() -> None:
         assert stream.getvalue().endswith(f"\nnext: {FIX_COMMAND}\n") is not repairing
 
 
-@pytest.mark.parametrize(("here", "options"), [("n2", ""), ("n1", " --all")])
-def test_a_repair_on_another_node_needs_all(here: str, options: str) -> None:
-    made = diagnosed(recorded("firewall-one-peer"), origin=here)
-    plan = Plan((repair(made.report.causes[0].finding),), ())
-    made = made._replace(remedies=known_remedies(plan))
-    assert next_command(made) == NextCommand(FIX_COMMAND + options)
+@pytest.mark.parametrize(("on", "options"), [((), "--all"), (("a@n1", "n2"), "--on a@n1,n2")])
+def test_the_repair_is_for_the_same_nodes_if_they_are_live(on, options: str) -> None:
+    saved = diagnosed(recorded("firewall-one-peer"), origin="n2")
+    assert "--fix" not in next_command(saved).command
+    live = saved.snapshots._replace(ssh_results=[node_result("n2", RIGHT_CONF)])
+    made = Collector(Options(no_config=True), on).diagnose(live)
+    assert next_command(made) == NextCommand(f"{FIX_COMMAND} {options}")
 
 
 def test_a_finding_without_advice_names_the_procedure() -> None:

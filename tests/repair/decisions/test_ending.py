@@ -18,11 +18,13 @@ from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.planners.daemons import JOIN_RISK
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.procedure import Procedure
+from hadoctor.repair.refusal import Unmet
 from hadoctor.repair.remainder import Referral, remainder_of
 from hadoctor.repair.rollout.actions import COROSYNC, PACEMAKER, Execute, WhileStopped
 from hadoctor.report.diagnosis import short_causes
 from hadoctor.report.short_plan import job_lines
 from hadoctor.thing import node
+from tests.diagnosis.test_without_ssh import facts as facts_with_pcsd
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table
 
@@ -181,6 +183,18 @@ def test_nobody_is_sent_to_a_node_that_is_off(diagnose, monkeypatch, typed, is_s
     monkeypatch.setattr(FakePlanner, "plan", lambda *_: RepairPlan(nodes_with_share=ABSENT))
     said = diagnose(FakeCluster(silent=ABSENT), "--fix", typed).stdout
     assert ("next, on n2" in said) == is_sent
+
+
+@table("unmet, is_named", {"no refusal": ((), True), "a refusal": ((Unmet("unsafe", ()),), False)})
+def test_pcs_is_no_way_round_the_gate(diagnose, monkeypatch, unmet, is_named):
+    diagnosis = diagnosed(NODE, "RUN029")
+    plan = RepairPlan((), (), {"n1": Plan((), (START._replace(lines=(), unmet=unmet),))}, ABSENT)
+    monkeypatch.setattr(FakeCluster, "diagnosis", lambda *_: diagnosis)
+    monkeypatch.setattr(FakePlanner, "plan", lambda *_: plan)
+    monkeypatch.setattr(type(diagnosis), "facts", facts_with_pcsd({}))
+    said = diagnose(FakeCluster(), "--fix", "n\n").stdout
+    assert "next, on n2" in said
+    assert ("\nonly then: pcs cluster start --all\n" in said) == is_named
 
 
 def test_the_question_about_ssh_follows_the_finding_that_needs_it(diagnose, monkeypatch):
