@@ -11,9 +11,10 @@ from hadoctor.condition import Condition
 from hadoctor.diagnosis.correlation import LINK_CONDITIONS
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.hints.origins import is_deliberate
-from hadoctor.diagnosis.services import ServiceOverview
+from hadoctor.diagnosis.services import ServiceOverview, ServiceState
 from hadoctor.diagnosis.urgency import is_current_problem, may_be_deliberate
 from hadoctor.engine import Cause
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Severity
 from hadoctor.thing import resources
 
@@ -37,6 +38,21 @@ def outages_first(causes: Sequence[Cause], overview: ServiceOverview) -> list[Ca
         causes[:end], key=lambda cause: not is_outage(cause, overview) and is_harmless(cause)
     )
     return [*ahead, *causes[end:]]
+
+
+def standby_first(
+    causes: Sequence[Cause], overview: ServiceOverview, state: ClusterState
+) -> list[Cause]:
+    """Returns the causes with the standby in front, if a service is down and all remaining nodes are on
+    standby. Its end brings the service back, without the missing nodes."""
+    online = [node for node in state.nodes if node.online]
+    is_down = any(service.state is ServiceState.DOWN for service in overview.services)
+    can_start = state.quorate and not any(node.unclean for node in state.nodes)
+    if not (is_down and can_start and all(node.standby for node in online)):
+        return list(causes)
+    return sorted(
+        causes, key=lambda cause: not causal_role(cause.finding).shows & Condition.STANDBY
+    )
 
 
 def is_outage(cause: Cause, overview: ServiceOverview) -> bool:

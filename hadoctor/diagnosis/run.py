@@ -19,9 +19,10 @@ from hadoctor.diagnosis.comparison.conf_lines import with_differing_lines
 from hadoctor.diagnosis.comparison.healthy_nodes import with_differences
 from hadoctor.diagnosis.coverage import coverage_of
 from hadoctor.diagnosis.graph import causal_role, compares_nodes
-from hadoctor.diagnosis.harm import outages_first
+from hadoctor.diagnosis.harm import outages_first, standby_first
 from hadoctor.diagnosis.hints.changes import with_changes
 from hadoctor.diagnosis.incident_causes import with_incidents
+from hadoctor.diagnosis.member_view import best_member_view
 from hadoctor.diagnosis.planned_states import planned_states
 from hadoctor.diagnosis.recent_incidents import find_history
 from hadoctor.diagnosis.rejected_files import with_rejections_as_evidence
@@ -178,7 +179,10 @@ def explain_report(report: Report, snapshots: Snapshots, history: History | None
         for part in with_quorum_wait_first(cause)
     ]
     if causes[1:]:
-        causes = outages_first(causes, service_overview(snapshots))
+        overview = service_overview(snapshots)
+        causes = outages_first(causes, overview)
+        if overview.outages and (view := best_member_view(snapshots)):
+            causes = standby_first(causes, overview, view.state)
     findings = (*(reported for cause in causes for reported in cause.findings), *infos)
     coverage = coverage_of(snapshots, causes)
     return report._replace(

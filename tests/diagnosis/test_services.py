@@ -4,7 +4,7 @@ import pytest
 
 from hadoctor.collect.inputs.saved_facts import load_facts
 from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
-from hadoctor.diagnosis.harm import outages_first
+from hadoctor.diagnosis.harm import outages_first, standby_first
 from hadoctor.diagnosis.related_incidents import related_incident
 from hadoctor.diagnosis.services import Service, ServiceOverview, ServiceState, service_overview
 from hadoctor.engine import Account, Cause
@@ -19,7 +19,7 @@ from hadoctor.report.services import describe_services, operation_line
 from hadoctor.scheduler import simulate
 from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.thing import node, resources
-from tests.cli.test_one_verdict import NODES, STATE, Case, diagnosed, written
+from tests.cli.test_one_verdict import NODES, STATE, Case, diagnosed, state_of, written
 from tests.report.html.pages import FIXTURES
 
 from .recorded import alone
@@ -142,6 +142,26 @@ def test_only_what_may_be_behind_an_outage_comes_before_it(code, stays_first):
     causes = [Cause(found(code)), OUTAGE]
     assert outages_first(causes, WEB_IS_DOWN) == (causes if stays_first else causes[::-1])
     assert outages_first(causes, ServiceOverview()) == causes
+
+
+@pytest.mark.parametrize("view", ["on n1", "n2 unreachable"])
+@pytest.mark.parametrize(
+    ("n2", "quorate", "is_first"),
+    [("offline", True, True), ("offline", False, False), ("unclean", True, False)],
+)
+def test_the_standby_of_the_last_node_comes_before_the_missing_one(view, n2, quorate, is_first):
+    case = Case("stopped", n2, quorate, view=view)
+    state = state_of(case)
+    state = state._replace(nodes=(N1._replace(standby=True), state.nodes[1]))
+    codes = [cause.finding.code for cause in diagnosed(case, state).report.causes]
+    assert (codes.index("RUN064") == 0, len(codes) > 1) == (is_first, True)
+
+
+@pytest.mark.parametrize(("overview", "standby"), [(WEB_IS_DOWN, False), (ServiceOverview(), True)])
+def test_a_standby_that_keeps_nothing_down_stays_behind(overview, standby):
+    causes = [Cause(found("RUN029")), Cause(found("PCM005"))]
+    state = STATE._replace(nodes=(N1._replace(standby=True), N2._replace(standby=standby)))
+    assert standby_first(causes, overview, state) == causes
 
 
 def stopped_on_purpose(finding):
