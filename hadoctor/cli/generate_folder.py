@@ -17,6 +17,10 @@ from hadoctor.util.formats import GENERATED_FOLDER
 CONF = "corosync.conf"
 AUTHKEY = "authkey"
 GITIGNORE = ".gitignore"
+_BEFORE_RELOAD = (
+    f"{CONF}: changed; on a running cluster, 'hadoctor plan' says whether a reload is enough."
+    " Reload only if all nodes have the same file and key"
+)
 
 
 class FolderError(Exception):
@@ -76,6 +80,8 @@ def write_folder(
                 f"{name}: no longer needed, but changed since: kept"
                 for name in changes.obsolete_but_edited
             ]
+            if old_conf and old_conf != wanted[CONF]:
+                messages.append(_BEFORE_RELOAD)
             if key and AUTHKEY not in existing:
                 _write_file(folder_fd, AUTHKEY, os.urandom(256), 0o400)
             elif key:

@@ -36,6 +36,7 @@ For `remote-tls-port`, if the port is open only for known hosts.
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.edits import fix, remove_attribute
+from hadoctor.phrase import PLAN_FIRST
 from hadoctor.rule import Findings, rule
 
 PORT_RISKS = {
@@ -66,5 +67,7 @@ def remote_cib_open(file: PacemakerFile) -> Findings:
                 cib.place(name),
                 why=why,
                 severity=severity,
-                fix=fix("remove it and restart Pacemaker", remove_attribute(cib, name)),
+                fix=fix(
+                    f"remove it and restart Pacemaker {PLAN_FIRST}", remove_attribute(cib, name)
+                ),
             )

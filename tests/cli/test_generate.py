@@ -120,6 +120,12 @@ def test_what_is_no_longer_a_part_goes(folder: Path, description: Path) -> None:
     assert "notes" in names
 
 
+def test_a_changed_file_names_the_checks_before_a_reload(folder: Path, description: Path) -> None:
+    assert "reload is enough" not in generate(description, "-o", folder).stdout
+    description.write_text(GOOD.replace("10.0.0.2", "10.0.0.7"))
+    assert "reload is enough" in generate(description, "-o", folder).stdout
+
+
 def test_a_changed_file_has_a_higher_version(folder: Path, description: Path) -> None:
     """Corosync stops on a node whose config_version is lower than that of the others."""
 

@@ -439,6 +439,12 @@ def test_a_move_begins_with_a_standby_that_a_staying_node_ends(ask):
     assert "--wait" in plan.return_commands[-1].command
 
 
+def test_the_start_after_the_work_has_its_condition(ask):
+    plan = ask(cluster(3), "n1", crm=WEB, handover=WEB_MOVES)
+    said = "".join(text for line in lines(plan, False) for _, text in line)
+    assert "with 'hadoctor diagnose --fix'):  $ crm cluster start" in said
+
+
 ANSWERED, REFUSED, NOT_TRIED = Outcome
 DATABASE = """\
 primitive db ocf:pacemaker:Stateful

@@ -394,7 +394,8 @@ def test_a_resource_must_be_managed_before_it_can_be_restarted() -> None:
     (fix,) = (entry.finding.fix for entry in reported if entry.code == "RUN050")
     assert fix
     assert fix.title.startswith(
-        "let the cluster manage it again, after 'crm_resource --refresh'; then restart it"
+        "let the cluster manage it again, after 'crm_resource --refresh -r NAME' for each resource"
+        " started or stopped by hand; then restart it"
     )
 
 

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Sequence
 from hadoctor.facts.node.config_drift import RUNNING_SOURCE
 from hadoctor.model.cmap import Entry
 from hadoctor.model.reload import NODE_PATH, CorosyncChange, Requires
-from hadoctor.phrase import listed
+from hadoctor.phrase import PLAN_FIRST, listed
 from hadoctor.report.forecast.markdown import code_span, table
 from hadoctor.report.text import HANG, Piece, plural, printable
 from hadoctor.scheduler.plan.corosync import (
@@ -46,7 +46,8 @@ STEPS = {
     CorosyncAction.COPY: "Copy the new file to {}.",
     CorosyncAction.STOP: "Stop Pacemaker and corosync on {}.",
     CorosyncAction.RELOAD: "If the keys are equal, run corosync-cfgtool -R on one node. It reloads {}.",
-    CorosyncAction.RESTART: "Restart corosync and Pacemaker on {}. Wait for each to rejoin before the next.",
+    CorosyncAction.RESTART: f"Restart corosync and Pacemaker on {{}} {PLAN_FIRST}."
+    " Wait for each to rejoin before the next.",
     CorosyncAction.START: "Start corosync on {}. Start Pacemaker once corosync sees all nodes.",
     CorosyncAction.STOP_DEVICE: "Stop corosync-qdevice on {}.",
     CorosyncAction.START_DEVICE: "Start corosync-qdevice on {}.",

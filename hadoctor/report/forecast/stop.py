@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from hadoctor.diagnosis.reboot import Reboot
 from hadoctor.diagnosis.stop import ResourceChange, StopAnswer, StopCommand, StopPlan
-from hadoctor.phrase import listed, quoted
+from hadoctor.phrase import WITH_FIX, listed, quoted
 from hadoctor.report.forecast.markdown import code_span, table
 from hadoctor.report.text import HANG, Piece, printable
 
@@ -14,6 +14,10 @@ MAX_LISTED = 5
 """How many reasons, or names in a row, are shown without -v."""
 Row = tuple[str, str, str]
 """A label, a style and a text."""
+_RETURN_TITLE = (
+    "after the work (if the network, a firewall, corosync's files or the stopped node's CIB have"
+    f" changed, first start the node {WITH_FIX}):"
+)
 _ACTIONS = {
     "move": ("move", "{} to {}"),
     "promote": ("promote", "{} on {}"),
@@ -248,10 +252,10 @@ def _procedures(plan: StopPlan) -> Iterator[tuple[str, Sequence[StopCommand]]]:
         yield _request_title(plan), plan.request_commands
         yield "if the services work:", plan.shutdown_commands
         yield "if not, bring them back instead:", plan.retreat_commands
-        yield "after the work:", plan.return_commands
+        yield _RETURN_TITLE, plan.return_commands
     elif plan.shutdown_commands:
         yield "before the work:", plan.shutdown_commands
-        yield "after the work:", plan.return_commands
+        yield _RETURN_TITLE, plan.return_commands
     elif plan.next_command:
         yield "next:", [StopCommand(plan.next_command)]
 

@@ -48,7 +48,7 @@ from .._trouble_wording import trouble_finding
     layer="resources",
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,
-    advice="stop the copy that the cluster did not start, and disable its start at boot; then: crm_resource --refresh",
+    advice="stop the copy that the cluster did not start, and disable its start at boot; then: crm_resource --refresh -r NAME",
 )
 def resource_active_twice(cluster: ClusterState) -> Findings:
     for trouble in find_troubles(cluster, TroubleKind.ACTIVE_ON_SEVERAL_NODES):
