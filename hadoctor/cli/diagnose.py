@@ -204,7 +204,7 @@ def diagnose(
     if fix:
         from hadoctor.cli.repair import run_repairs
         from hadoctor.repair.consent import Consent
-        from hadoctor.repair.jobs import Scope
+        from hadoctor.repair.permit.permissions import Scope
 
         scope = Scope.CLUSTER if fix_cluster else Scope.FILES if all_ or on else Scope.NODE
         consent = Consent(

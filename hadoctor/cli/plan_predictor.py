@@ -36,7 +36,7 @@ from hadoctor.facts.subject_streams import with_parts
 from hadoctor.facts.templates import Template
 from hadoctor.finding import Reported
 from hadoctor.model.corosync import Corosync
-from hadoctor.repair.file_versions import why_rejected
+from hadoctor.repair.observe.conf_checks import why_rejected
 from hadoctor.scheduler.plan import CurrentConfiguration, Forecast, ForecastPart
 from hadoctor.scheduler.plan.corosync.pcs_commands import affected_programs
 from hadoctor.scheduler.plan.corosync.predict import predict as predict_corosync

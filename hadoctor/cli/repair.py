@@ -22,9 +22,9 @@ from hadoctor.cli.targets import parse_targets
 from hadoctor.collect.remote.errors import ConnectionLostError, RemoteCallError
 from hadoctor.repair.consent import Consent
 from hadoctor.repair.course import RepairCourse
-from hadoctor.repair.jobs import Scope
 from hadoctor.repair.operations import REAL_OPERATIONS
 from hadoctor.repair.operator import UsageError
+from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.planning import PlanRequest, RepairPlanner
 from hadoctor.repair.refusal import RefusedError
 

@@ -10,9 +10,9 @@ from hadoctor.cli.repair_ending import print_verdict
 from hadoctor.command import sh
 from hadoctor.finding import Severity
 from hadoctor.repair.agent_result import Status
-from hadoctor.repair.cluster_plan import manual_steps
-from hadoctor.repair.jobs import Scope
 from hadoctor.repair.loop import RepairOutcome
+from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.plan.cluster import manual_steps
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.status import NodeAccess
 from hadoctor.repair.step import Repair

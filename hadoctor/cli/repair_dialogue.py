@@ -15,11 +15,12 @@ from hadoctor.command import Command, sh
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.repair import events
 from hadoctor.repair.agent_result import Status
-from hadoctor.repair.distribute import ManualTransfer
+from hadoctor.repair.choose.copies import ManualTransfer
 from hadoctor.repair.job_result import JobResult
-from hadoctor.repair.jobs import Job, RepairPlan, Scope
+from hadoctor.repair.jobs import Job, RepairPlan
 from hadoctor.repair.journal import EntryState, JournalEntry
 from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.rollout.record import RolloutRun
 from hadoctor.repair.step import Repair
 from hadoctor.repair.transfer import Transfer

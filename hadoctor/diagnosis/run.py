@@ -59,8 +59,6 @@ class KnownRemedy(NamedTuple):
     cures: frozenset[tuple[str, tuple[Thing, ...]]]
     """The code of each finding, and what it is about."""
     is_automatic: bool
-    command: str = ""
-    """The command of a procedure that consists of nothing else."""
 
     def cures_any(self, findings: Sequence[Reported]) -> bool:
         return any((reported.code, reported.finding.about) in self.cures for reported in findings)

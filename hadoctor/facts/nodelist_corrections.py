@@ -50,7 +50,7 @@ class NodelistCorrections(NamedTuple):
             Identity("") if isinstance(identity, Unknown) else identity,
             Names(()) if isinstance(names, Unknown) else names,
         )
-        return NodelistCorrections(_Host(conf, finder, facts.get(Hosts)))
+        return NodelistCorrections(_Host(conf, finder, facts.get(Hosts), _floating(facts)))
 
     def address_fix(self, *entries: Entry) -> Fix | None:
         """Returns a fix if the right address is known for one of these entries. It corrects all wrong
@@ -65,6 +65,16 @@ class NodelistCorrections(NamedTuple):
         """Returns a fix if the name of an absent node resolves to a sender that is not in the nodelist."""
         corrections = [*self.host.unlisted_nodes(senders, absent)] if self.host else []
         return _fix(corrections) if corrections else None
+
+
+def _floating(facts: Facts) -> set[object]:
+    # Imported here, as checking a corosync.conf does not need the model of Pacemaker.
+    from hadoctor.model.pacemaker.floating_addresses import floating_addresses
+    from hadoctor.model.pacemaker.pacemaker import Pacemaker
+
+    cib = facts.get(Pacemaker)
+    floating = () if isinstance(cib, Unknown) else floating_addresses(cib)
+    return {parse(item.ip.value) for item in floating if item.ip and item.ip.value}
 
 
 def _fix_for(entries: Sequence[Entry], corrections: Sequence[_Correction]) -> Fix | None:
@@ -85,7 +95,14 @@ def _fix(corrections: Sequence[_Correction]) -> Fix:
 class _Host:
     """Compares the nodelist with what one host knows."""
 
-    def __init__(self, conf: Corosync, finder: LocalNodeFinder, hosts: Hosts | Unknown) -> None:
+    def __init__(
+        self,
+        conf: Corosync,
+        finder: LocalNodeFinder,
+        hosts: Hosts | Unknown,
+        floating: Collection[object],
+    ) -> None:
+        self._floating = floating
         self._conf = conf
         self._finder = finder
         self._interfaces = finder.interfaces
@@ -198,6 +215,7 @@ class _Host:
                 if self._is_usable(local.literal)
                 and (written is None or local.literal.family == written.family)
             ]
+        candidates = [local for local in candidates if local.literal not in self._floating]
         candidates = [local for local in candidates if local.literal in named] or candidates
         return candidates[0] if len(candidates) == 1 and not candidates[0].dynamic else None
 

@@ -27,7 +27,7 @@ from hadoctor.model.versions.descriptions import describe_edit
 from hadoctor.model.versions.edits import changed_parts, split_into_edits
 from hadoctor.model.versions.parts import Objects, config_objects
 from hadoctor.phrase import listed
-from hadoctor.repair.planners.conf_change import parse_conf
+from hadoctor.repair.observe.conf_checks import parse_conf
 from hadoctor.repair.rollout.actions import PACEMAKER
 from hadoctor.repair.status import ClusterStatus, NodeAccess, NodeStatus, PacemakerStatus
 from hadoctor.syntax.element import Element

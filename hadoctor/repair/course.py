@@ -9,7 +9,7 @@ from contextlib import suppress
 from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.repair import events
 from hadoctor.repair.consent import Consent
-from hadoctor.repair.jobs import RepairPlan, Scope
+from hadoctor.repair.jobs import RepairPlan
 from hadoctor.repair.loop import RepairLoop, RepairOutcome
 from hadoctor.repair.needs import (
     Need,
@@ -20,10 +20,11 @@ from hadoctor.repair.needs import (
 )
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.operator import DialogueOperator, RepairOperator
-from hadoctor.repair.own_share import starts_corosync
+from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollout.record import RolloutRun
+from hadoctor.repair.step_events import starts_corosync
 
 
 class RepairCourse:

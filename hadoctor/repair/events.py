@@ -8,8 +8,9 @@ from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts.unreachable import Unreachable
 from hadoctor.repair.cautions import Caution
 from hadoctor.repair.job_result import JobResult
-from hadoctor.repair.jobs import Job, RepairPlan, Scope
+from hadoctor.repair.jobs import Job, RepairPlan
 from hadoctor.repair.journal import JournalEntry
+from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.rollout.record import RolloutRun
 
 

@@ -5,21 +5,21 @@ copy of a file (Transfer), a change of one node (Repair), or a change of several
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from enum import Enum, auto
 from typing import NamedTuple
 
 from hadoctor.diagnosis.urgency import when_of
 from hadoctor.facts import Facts
 from hadoctor.finding import Reported
+from hadoctor.repair.choose.copies import Proposal
 from hadoctor.repair.cib_aside import ASIDE_FOLDER, aside_repair, sets_cib_aside
-from hadoctor.repair.distribute import Proposal
 from hadoctor.repair.gate import Gate, opens_firewall_links
 from hadoctor.repair.intents import intent_of_stop
 from hadoctor.repair.node_plan import Plan
-from hadoctor.repair.planners.restarts import with_standby
+from hadoctor.repair.plan.activation import with_standby
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.procedure import Procedure, Urgency, repair_lines, without_prompt
 from hadoctor.repair.rollout.actions import (
+    CONF,
     COROSYNC,
     PACEMAKER,
     Install,
@@ -46,25 +46,6 @@ _NO_TIME_SOURCE = ("TIM005", "TIM007", "FW100")
 _UNSAFE_WARNING = "Do not follow these steps until the reason above is resolved."
 
 
-class Scope(Enum):
-    """Which jobs of the plan a command line may carry out."""
-
-    NODE = auto()
-    """`--fix`: the repairs of this node."""
-    OWN_SHARE = auto()
-    """`--fix` on a terminal, without ssh: the repairs of this node, and its share of the changes that
-    concern all nodes."""
-    FILES = auto()
-    """`--all --fix`: copies of corosync.conf and the key."""
-    CLUSTER = auto()
-    """`--fix-cluster`: all of them."""
-
-    @property
-    def is_local(self) -> bool:
-        """Returns whether only this node is diagnosed and changed."""
-        return self in (Scope.NODE, Scope.OWN_SHARE)
-
-
 class Job(NamedTuple):
     title: str
     work: Transfer | Repair | Rollout
@@ -76,6 +57,7 @@ class Job(NamedTuple):
     """If the job ends a state that may be deliberate, such as a standby: who set that state, and when."""
     needs_terminal: bool = False
     """Whether only a person's answer allows the job. No option does, so scripts never apply it."""
+    evidence: tuple[str, ...] = ()
 
     @property
     def key(self) -> object:
@@ -108,10 +90,12 @@ class Job(NamedTuple):
     @property
     def also_on(self) -> tuple[str, ...]:
         """Returns the nodes that may need the same edit of corosync.conf. Only a run there can tell."""
-        if not isinstance(self.work, Rollout):
-            return ()
-        edits = any(isinstance(action, Install) for action in flatten(self.work.actions))
-        return self.work.peers if edits else ()
+        return self.work.peers if isinstance(self.work, Rollout) and self.edits_conf else ()
+
+    @property
+    def edits_conf(self) -> bool:
+        actions = flatten(self.work.actions) if isinstance(self.work, Rollout) else ()
+        return any(isinstance(action, Install) and action.path == CONF for action in actions)
 
     @property
     def stops_cluster(self) -> bool:
@@ -167,16 +151,6 @@ class RepairPlan(NamedTuple):
 
         return {name: manual(plan) for name, plan in self.by_node.items()}
 
-    def within(self, scope: Scope) -> RepairPlan:
-        """Returns the plan without the jobs that this scope must not carry out."""
-        jobs = self.jobs
-        if scope.is_local:
-            (node_plan,) = self.by_node.values()
-            jobs = tuple(job for job in jobs if job.work in node_plan.repairs or job.is_share)
-        elif scope is Scope.FILES:
-            jobs = tuple(job for job in jobs if isinstance(job.work, Transfer))
-        return self._replace(jobs=jobs)
-
 
 def stops_cluster(rollout: Rollout) -> bool:
     return not rollout.peers and any(
@@ -215,6 +189,9 @@ def repair_plan(
     has_prerequisites = any(job.is_prerequisite for job in (*copies, *repairs))
     shared: list[Job] = []
     for procedure in cluster_procedures:
+        corrections = (job for job in shared if job.edits_conf and job.needs_terminal)
+        if _is_cured(procedure.cures, {cure.key for job in corrections for cure in job.cures}):
+            continue
         job = _cluster_job(procedure, facts, predict, after_other_jobs=has_prerequisites)
         if isinstance(job, Job):
             shared.append(job)
@@ -313,7 +290,16 @@ def _cluster_job(
             stopped = next(filter(None, _orderly_stops(rollout, facts)), prediction.risk)
             title = procedure.job_title or procedure.title
             cures = procedure.cures
-            return Job(title, rollout, "", cures, prediction, stopped, procedure.needs_terminal)
+            return Job(
+                title,
+                rollout,
+                "",
+                cures,
+                prediction,
+                stopped,
+                procedure.needs_terminal,
+                procedure.evidence,
+            )
         if prediction.applies or not procedure.lines:
             return _mark_unsafe(procedure, prediction)
     return procedure

@@ -14,12 +14,12 @@ from hadoctor.repair.cib_aside import STOP_PACEMAKER
 from hadoctor.repair.consent import Consent, StopConsent
 from hadoctor.repair.job_result import JobResult
 from hadoctor.repair.job_run import JobRun
-from hadoctor.repair.jobs import Job, RepairPlan, Scope
+from hadoctor.repair.jobs import Job, RepairPlan
 from hadoctor.repair.journal import EntryState
-from hadoctor.repair.needs import codes_of_outage, for_scripts, is_advice, repairs_outage
+from hadoctor.repair.needs import codes_of_outage, is_advice, repairs_outage
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.operator import RepairOperator
-from hadoctor.repair.own_share import starts_corosync
+from hadoctor.repair.permit.permissions import Scope, for_scripts
 from hadoctor.repair.plan_consent import PLAN_CHANGED, PlanConsent
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.refusal import RefusedError
@@ -28,6 +28,7 @@ from hadoctor.repair.rollout.record import RolloutRun, RunState
 from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.status import NodeAccess
 from hadoctor.repair.step import ClusterEvent, Repair
+from hadoctor.repair.step_events import starts_corosync
 from hadoctor.repair.transfer import Transfer
 
 _WITH_ROLLOUTS = (Scope.CLUSTER, Scope.OWN_SHARE)

@@ -96,25 +96,6 @@ def other_nodes(facts: Facts) -> tuple[str, ...]:
     return ()
 
 
-def for_scripts(plan: RepairPlan) -> RepairPlan:
-    """Returns the plan without the work that only a person's answer allows."""
-    return plan._replace(
-        proposals=tuple(
-            file._replace(
-                transfers=tuple(copy for copy in file.transfers if not copy.needs_terminal)
-            )
-            for file in plan.proposals
-        ),
-        jobs=tuple(job for job in plan.jobs if not job.needs_terminal),
-        by_node={
-            name: node._replace(
-                repairs=tuple(repair for repair in node.repairs if not repair.needs_terminal)
-            )
-            for name, node in plan.by_node.items()
-        },
-    )
-
-
 def repairs_outage(job: Job, report: Report) -> bool:
     """Returns whether a job brings back something that is down or disconnected."""
     causes = _causes_of(job.cures, report)

@@ -31,7 +31,7 @@ from hadoctor.thing import Thing
 
 MODULES = """
     storage upgrades hostname cluster_files sysctl hosts_file firewall firewall_procedures clock time_sources
-    services mounts fencing sbd sbd_timeouts corosync_conf authkey conf_improvements network start_overrides
+    services mounts fencing sbd sbd_timeouts corosync_files network start_overrides
     stray_services daemons cib floating_addresses failures missing_nodes quorum_device forgotten_nodes
 """.split()
 """The modules that plan repairs and procedures. Later repairs may depend on earlier ones."""

@@ -11,16 +11,13 @@ from hadoctor.diagnosis.urgency import count_urgent
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.finding import Reported, Severity
+from hadoctor.repair.choose.copies import proposals
 from hadoctor.repair.failed_before import defer_failed_here
 from hadoctor.repair.journal import Journal
 from hadoctor.repair.node_plan import Plan, plan_node
 from hadoctor.repair.planners.context import symptoms_of
-from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.step import Repair
 from hadoctor.repair.urgency import sort_by_urgency
-from hadoctor.util.secrets import mask_named_secrets
-
-MAX_COMMAND_LENGTH = 72
 
 
 def offered_repairs(diagnosis: Diagnosis, rules: RuleSelection, settings: Settings) -> Plan:
@@ -62,30 +59,23 @@ def known_remedies(plan: Plan) -> tuple[KnownRemedy, ...]:
         is_automatic = bool(procedure.rollouts or procedure.repair)
         title = (is_automatic and procedure.job_title) or procedure.title
         cures = frozenset(cure.key for cure in procedure.cures)
-        remedies.append(KnownRemedy(title, cures, is_automatic, _only_command(procedure)))
+        remedies.append(KnownRemedy(title, cures, is_automatic))
     return tuple(sorted(remedies, key=lambda remedy: not remedy.is_automatic))
-
-
-def _only_command(procedure: Procedure) -> str:
-    """Returns the command of a procedure that has no other line, if it is short and has no secret."""
-    line = procedure.lines[0] if len(procedure.lines) == 1 else ""
-    if not (line.startswith("$ ") and line.isascii() and len(line) <= MAX_COMMAND_LENGTH):
-        return ""
-    return line[2:] if mask_named_secrets(line.encode()) == line.encode() else ""
 
 
 def _plans_for_cluster(
     diagnosis: Diagnosis, rules: RuleSelection, settings: Settings
 ) -> Iterator[Plan]:
     """Yields the plan for what the nodes share, and that of each node with a current problem."""
-    from hadoctor.repair.cluster_plan import cluster_procedures
-    from hadoctor.repair.distribute import proposals
-    from hadoctor.repair.remote_plan import live_hosts, plan_remote_nodes
+    from hadoctor.repair.choose.copies import Certainty
+    from hadoctor.repair.observe.hosts import live_hosts
+    from hadoctor.repair.plan.cluster import cluster_procedures
+    from hadoctor.repair.remote_plan import plan_remote_nodes
     from hadoctor.repair.sessions import read_only_access
 
     report, snapshots = diagnosis.report, diagnosis.snapshots
     hosts = live_hosts(snapshots)
-    files = [file for file in proposals(hosts, everywhere=True) if file.transfers]
+    files = [file for file in proposals(hosts, Certainty.PROPOSED) if file.transfers]
     copies = tuple(
         Repair(
             f"copy the right {file.file} to the other nodes",

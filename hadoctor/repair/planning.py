@@ -18,22 +18,23 @@ from hadoctor.facts import Facts
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Reported, Severity
-from hadoctor.repair import cluster_plan
+from hadoctor.repair.choose.copies import Proposal, proposals
 from hadoctor.repair.device_start import with_device_start
-from hadoctor.repair.distribute import Proposal, proposals
-from hadoctor.repair.file_versions import LiveHost
 from hadoctor.repair.gate import Gate, local_gate, opens_firewall_links
-from hadoctor.repair.jobs import SELECTED_WITH, Job, RepairPlan, Scope, repair_plan
+from hadoctor.repair.jobs import SELECTED_WITH, Job, RepairPlan, repair_plan
 from hadoctor.repair.lost_peers import has_sample_file, lost_peers
 from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.observe.hosts import LiveHost, live_hosts
 from hadoctor.repair.offer import plan_this_node
 from hadoctor.repair.operator import RepairOperator
-from hadoctor.repair.own_share import absent_nodes, with_own_share
+from hadoctor.repair.permit.permissions import Scope, permission_for
+from hadoctor.repair.plan.cluster import cluster_procedures
+from hadoctor.repair.plan.share import absent_nodes, with_own_share
 from hadoctor.repair.planners.context import Context
 from hadoctor.repair.planners.sound_peers import with_differences
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.remote_plan import live_hosts, plan_remote_nodes
+from hadoctor.repair.remote_plan import plan_remote_nodes
 from hadoctor.repair.rollout.actions import Rollout
 from hadoctor.repair.sessions import local_access, read_only_access
 from hadoctor.repair.share_gate import gate_for
@@ -172,6 +173,7 @@ class RepairPlanner:
     def plan(self, access: NodeAccess, scope: Scope | None = None) -> RepairPlan:
         """Plans for the cluster once it is idle, and returns the jobs of the scope."""
         scope = scope or self.scope
+        permission = permission_for(scope, can_ask=self._request.can_ask)
         if self.scope is not Scope.FILES:
             self._wait_until_idle(access)
         facts = {node.name: node.facts for node in self.diagnosis.snapshots.members}
@@ -198,11 +200,12 @@ class RepairPlanner:
                     return gate_of_node().predict_printed(rollout)
 
                 planned = repair_plan((), (), plans, facts, gate, predict)
-                return planned.within(scope)._replace(nodes_with_share=absent)
-            files = proposals(
-                self.hosts(), everywhere=scope is Scope.CLUSTER, can_ask=self._request.can_ask
+                return permission.jobs(planned)._replace(nodes_with_share=absent)
+            files = tuple(
+                permission.copies(proposal, self.hosts())
+                for proposal in proposals(self.hosts(), permission.lowest)
+                if proposal.code in self._selected
             )
-            files = tuple(proposal for proposal in files if proposal.code in self._selected)
             plans = self._as_offered(self._node_plans(files, access), facts)
             copies = [*self.installed, *(copy for file in files for copy in file.transfers)]
             repairs = tuple(repair for node in plans.values() for repair in node.repairs)
@@ -219,11 +222,11 @@ class RepairPlanner:
                 for reported in self.full_diagnosis.report.findings
                 if (reported.code, reported.finding.about) not in cured_by_opening
             ]
-            procedures = cluster_plan.cluster_procedures(
-                copies, self.hosts(), findings, self._selected
+            procedures = cluster_procedures(
+                copies, self.hosts(), findings, self._selected, permission.lowest
             )
             planned = repair_plan(files, procedures, plans, facts, gate, cache(gate.rollout))
-        return planned.within(scope)
+        return permission.jobs(planned)
 
     def would_do_more(self, access: NodeAccess, shown: Collection[Job]) -> bool:
         """Returns whether --fix-cluster would carry out other jobs than those that were shown."""
@@ -247,7 +250,9 @@ class RepairPlanner:
         findings = self.full_diagnosis.report.findings
         shown = tuple(filter(self._is_shown, findings))
         context = Context(shown, findings, access.world(node.name), node.targets)
-        return with_own_share(plan, node.name, node.facts, context)
+        return with_own_share(
+            plan, LiveHost(node.name, node.facts, node.targets.corosync), context, self._selected
+        )
 
     def _is_shown(self, finding: Reported) -> bool:
         return self._is_selected(finding) and (

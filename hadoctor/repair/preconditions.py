@@ -33,8 +33,8 @@ from hadoctor.repair.objections import (
     proxmox_objections,
     stop_objections,
 )
+from hadoctor.repair.observe.conf_checks import parse_conf
 from hadoctor.repair.planners.clock import NO_STEP
-from hadoctor.repair.planners.conf_change import parse_conf
 from hadoctor.repair.planners.time_sources import steps_at_start
 from hadoctor.repair.prediction import Unchecked
 from hadoctor.repair.quorum_model import QuorumModel

@@ -63,6 +63,8 @@ class Procedure(NamedTuple):
     """What its commands do, for the gate, also if hadoctor must not carry them out."""
     unmet: tuple[Unmet, ...] = ()
     """The preconditions for which the gate has refused it."""
+    evidence: tuple[str, ...] = ()
+    """What speaks for a proposed change."""
 
 
 def without_prompt(lines: Iterable[str]) -> list[str]:

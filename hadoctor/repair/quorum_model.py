@@ -24,9 +24,8 @@ from hadoctor.model.vote_counting import (
     quorum_without,
 )
 from hadoctor.phrase import listed
-from hadoctor.repair.file_versions import why_rejected
 from hadoctor.repair.health import node_health
-from hadoctor.repair.planners.conf_change import parse_conf
+from hadoctor.repair.observe.conf_checks import parse_conf, why_rejected
 from hadoctor.repair.rollout.actions import CONF, COROSYNC, DEVICE
 from hadoctor.repair.rollout.file_source import file_version
 from hadoctor.repair.status import DLM, SBD, ClusterStatus, NodeAccess

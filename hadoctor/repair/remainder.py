@@ -12,8 +12,8 @@ from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.finding import Reported
 from hadoctor.repair.achievements import has_quorum
-from hadoctor.repair.jobs import Scope
 from hadoctor.repair.loop import RepairOutcome
+from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.planners.missing_nodes import MISSING_CODES
 from hadoctor.repair.procedure import Procedure, Urgency
 
@@ -181,7 +181,7 @@ def _referral(outcome: RepairOutcome, diagnosis: Diagnosis) -> Referral | None:
         return Referral(absent, is_certain=True, is_awaited=True)
     if outcome.last_plan.jobs and not results:
         return None  # This node's own plan is still open.
-    if not results and {*absent} <= {*outcome.silent_nodes}:
+    if {*absent} <= {*outcome.silent_nodes}:
         return None  # They may be switched off.
     for cause in diagnosis.report.causes:
         finding = cause.finding.finding

@@ -12,7 +12,7 @@ from hadoctor.collect.remote.connection import connect
 from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.collect.remote.world import RemoteWorld
-from hadoctor.collect.snapshots import Snapshots, local_snapshots
+from hadoctor.collect.snapshots import local_snapshots
 from hadoctor.diagnosis.run import Diagnosis, diagnose
 from hadoctor.engine import Report
 from hadoctor.engine.registry import RuleSelection
@@ -21,7 +21,6 @@ from hadoctor.engine.upgrade import with_upgrade
 from hadoctor.facts import Facts
 from hadoctor.repair import sessions
 from hadoctor.repair.failed_before import defer_failed
-from hadoctor.repair.file_versions import LiveHost
 from hadoctor.repair.journal import Journal
 from hadoctor.repair.node_plan import Plan, plan_node
 from hadoctor.repair.planners.cluster_context import ClusterContext
@@ -31,16 +30,6 @@ from hadoctor.repair.status import NodeAccess
 from hadoctor.repair.unmask import AFFECTS_SECRET, has_stars
 from hadoctor.repair.urgency import sort_by_urgency
 from hadoctor.target import Targets
-
-
-def live_hosts(snapshots: Snapshots) -> list[LiveHost]:
-    """Returns the nodes that were reached over ssh, in the form that the distribution of files needs."""
-    pythons = {result.name: result.python for result in snapshots.ssh_results}
-    return [
-        LiveHost(member.name, member.facts, member.targets.corosync, pythons[member.name])
-        for member in snapshots.members
-        if member.name in pythons
-    ]
 
 
 def plan_remote_nodes(

@@ -15,11 +15,13 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.config_drift import Difference, differences
 from hadoctor.phrase import listed
-from hadoctor.repair.file_versions import why_rejected
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import LiveLoss, LossKind, describe_losses
-from hadoctor.repair.planners.conf_change import parse_conf
-from hadoctor.repair.planners.corosync_conf import HARMLESS_OPTIONS
+from hadoctor.repair.observe.conf_checks import (
+    may_differ,
+    parse_conf,
+    why_rejected,
+)
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.quorum_model import QuorumModel
 from hadoctor.repair.rollout.actions import (
@@ -39,8 +41,6 @@ from hadoctor.repair.rollout.tasks import Task, all_tasks
 from hadoctor.repair.status import SBD, ClusterStatus, NodeAccess
 from hadoctor.repair.strays import own_partition
 
-TWO_NODE = "quorum.two_node"
-
 
 def gate_for(
     access: NodeAccess,
@@ -51,17 +51,6 @@ def gate_for(
     if rollout.peers:
         return ShareGate(access, rollout.nodes[0], rollout.peers, status, diagnosis)
     return Gate(access, rollout.nodes, status, diagnosis)
-
-
-def may_differ(difference: Difference) -> bool:
-    """Returns whether a reload applies a setting, and members with and without it work together."""
-    option = difference.option
-    return difference.reloadable and (not option or option.path in {*HARMLESS_OPTIONS, TWO_NODE})
-
-
-def gives_quorum_alone(drift: Iterable[Difference]) -> bool:
-    """Returns whether a reload turns two_node on. Unlike a start, it may not wait for the other node."""
-    return any(setting.key == TWO_NODE and setting.written == "1" for setting in drift)
 
 
 class ShareGate(Gate):

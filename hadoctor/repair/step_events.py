@@ -7,6 +7,7 @@ from collections.abc import Collection
 
 from hadoctor.collect.probe.clock.time_services import UNITS as TIME_UNITS
 from hadoctor.repair.rollout.actions import (
+    COROSYNC,
     DEVICE,
     UNITS,
     Action,
@@ -94,3 +95,15 @@ def undo_events(command: Argv) -> Events | None:
     is_time_service = any(unit in units for units in TIME_UNITS.values())
     starts_it = is_time_service and verb in ("start", "restart")
     return (ClusterEvent.TIME_SOURCE,) if starts_it else NO_EVENT
+
+
+def starts_corosync(work: object) -> bool:
+    if isinstance(work, Rollout):
+        starts = (action for action in work.actions if isinstance(action, (Start, WhileStopped)))
+        return any(COROSYNC in start.units for start in starts)
+    return isinstance(work, Repair) and COROSYNC in started_units(work)
+
+
+def started_units(repair: Repair) -> tuple[str, ...]:
+    commands = (step.do for step in repair.steps if isinstance(step, Run))
+    return tuple(command[-1] for command in commands if command[:2] == ("systemctl", "start"))

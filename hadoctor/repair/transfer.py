@@ -14,9 +14,9 @@ from hadoctor.facts.peers import Peer
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.nodelist import NodelistNode
 from hadoctor.repair.disk import digest
-from hadoctor.repair.file_versions import LiveHost, why_rejected
 from hadoctor.repair.install import FileOrigin, Fingerprint, InstallOrder
-from hadoctor.repair.planners.conf_change import conf_test, reads_conf
+from hadoctor.repair.observe.conf_checks import conf_test, reads_conf, why_rejected
+from hadoctor.repair.observe.hosts import LiveHost
 from hadoctor.repair.planners.remote_shell import fail_fast, fetch
 from hadoctor.repair.rollout.actions import CONF
 from hadoctor.repair.step import FILE_ARG, Disruption, check_command

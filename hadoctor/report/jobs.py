@@ -7,7 +7,7 @@ from typing import Any
 
 from hadoctor.phrase import PREDICTION_HEADING, listed
 from hadoctor.repair.cautions import Caution, ManagedFile
-from hadoctor.repair.file_versions import ChosenVersion
+from hadoctor.repair.choose.versions import ChosenVersion
 from hadoctor.repair.jobs import Job, RepairPlan
 from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.procedure import Urgency
@@ -65,9 +65,14 @@ def job_lines(job: Job, number: int) -> Lines:
         yield from _rollout_lines(job, job.work)
     else:
         yield from transfer_details(job.work)
+    yield from evidence_lines(job)
     if job.intent:
         yield indented_line("warning", f"note: {job.intent}, so --yes needs --select")
     yield []
+
+
+def evidence_lines(job: Job) -> Lines:
+    return (indented_line("note", f"evidence: {text}") for text in job.evidence)
 
 
 def caution_lines(cautions: Sequence[Caution]) -> Lines:

@@ -7,8 +7,8 @@ from collections.abc import Iterable, Sequence
 from itertools import groupby
 
 from hadoctor.phrase import INTENTIONAL, PREDICTION_HEADING, listed
+from hadoctor.repair.choose.versions import ChosenVersion
 from hadoctor.repair.cib_patch import wait_step
-from hadoctor.repair.file_versions import ChosenVersion
 from hadoctor.repair.gate import NOTHING_MOVES
 from hadoctor.repair.jobs import NOT_PREDICTED_YET, Job, RepairPlan
 from hadoctor.repair.planners.cib import NO_EFFECT
@@ -45,6 +45,7 @@ def job_lines(job: Job, number: int, *, with_node: bool, earlier: Sequence[Job] 
             yield from _changed_lines(transfer_changes(work))
         if work.why_confirm:
             yield indented_line("warning", f"note: {work.why_confirm}")
+    yield from jobs.evidence_lines(job)
     if job.preview in ((NOTHING_MOVES,), (NO_EFFECT,)):
         yield indented_line("note", f"{PREDICTION_HEADING} {job.preview[0]}")
     elif job.preview == (NOT_PREDICTED_YET,):

@@ -12,7 +12,7 @@ from hadoctor.collect.probe.node import probe_configurations
 from hadoctor.collect.remote.survey import NodeResult, survey
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import Approval
-from hadoctor.repair.planners.conf_change import conf_test
+from hadoctor.repair.observe.conf_checks import conf_test
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.refusal import RefusedError, refuse_any
 from hadoctor.repair.rollout import run

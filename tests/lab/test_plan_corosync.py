@@ -11,7 +11,7 @@ from hadoctor.collect.inputs.corosync import corosync_subject
 from hadoctor.model.option import Kind
 from hadoctor.model.options import schema_for
 from hadoctor.model.reload import Requires
-from hadoctor.repair.file_versions import why_rejected
+from hadoctor.repair.observe.conf_checks import why_rejected
 from hadoctor.scheduler.plan import CurrentConfiguration
 from hadoctor.scheduler.plan.corosync import CorosyncAction
 from hadoctor.scheduler.plan.corosync.predict import predict

@@ -10,13 +10,11 @@ import pytest
 
 from hadoctor.facts.node.shell import Shell
 from hadoctor.model.reload import Requires
-from hadoctor.repair.planners.authkey import KEY_MODE
+from hadoctor.repair.plan.activation import KEY_MODE, activate, restart_each
 from hadoctor.repair.planners.cluster_context import ClusterContext
-from hadoctor.repair.planners.conf_change import ConfChange
-from hadoctor.repair.planners.restarts import activate, restart_each
 from hadoctor.repair.planners.script import script
 from hadoctor.repair.rollout.actions import Action, Install, NewKey
-from hadoctor.target import DEFAULT_COROSYNC
+from tests.repair.changes import conf_change
 
 from .cluster import Cluster
 from .faults import CONF, KEY
@@ -70,8 +68,7 @@ def followed(cluster: Cluster, site: ClusterContext, *actions: Action) -> None:
 
 def new_conf(cluster: Cluster, needs: Requires, comment: str) -> tuple[Action, ...]:
     before = cluster["n1"].read(CONF)
-    change = ConfChange(before.encode(), f"{before}# {comment}\n".encode(), needs, DEFAULT_COROSYNC)
-    return activate(SITE, needs, change.as_install(SITE))
+    return conf_change(SITE, needs, before.encode(), f"{before}# {comment}\n".encode())
 
 
 @pytest.mark.parametrize("needs", [Requires.RELOAD, Requires.FULL_STOP])
@@ -103,7 +100,7 @@ def test_a_new_key(cluster: Cluster) -> None:
 
     before = keys()
     key = Install(SITE.nodes, KEY, NewKey("n1"), access=KEY_MODE)
-    followed(cluster, SITE, *activate(SITE, Requires.RELOAD, key))
+    followed(cluster, SITE, *activate(SITE, dict.fromkeys(SITE.nodes, Requires.RELOAD), key))
     assert len(keys()) == 1
     assert keys() != before
 

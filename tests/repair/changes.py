@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 from hadoctor.facts.node.files import AUTHKEY
+from hadoctor.model.reload import Requires
+from hadoctor.repair.observe.conf_checks import conf_test
+from hadoctor.repair.plan.activation import activate
 from hadoctor.repair.rollout.actions import (
     CONF,
     COROSYNC,
@@ -19,7 +22,17 @@ from hadoctor.repair.rollout.actions import (
     WhileStopped,
 )
 from hadoctor.repair.rollout.tasks import tasks_of
-from hadoctor.repair.step import EDITS_CIB, JOINS, NO_EVENT, CuredSymptom, Disruption, Repair, Run
+from hadoctor.repair.step import (
+    EDITS_CIB,
+    FILE_ARG,
+    JOINS,
+    NO_EVENT,
+    CuredSymptom,
+    Disruption,
+    Repair,
+    Run,
+)
+from hadoctor.target import DEFAULT_COROSYNC
 from tests.repair.fake_cluster import conf, names
 
 STACK = (COROSYNC, PACEMAKER)
@@ -93,3 +106,9 @@ def create(section: str, xml: str) -> str:
 
 def delete(path: str) -> str:
     return f'<change operation="delete" path="/cib/configuration/{path}"/>'
+
+
+def conf_change(site, needs, before: bytes, after: bytes, release=DEFAULT_COROSYNC):
+    """Returns the actions for a new corosync.conf, of which all members need the same."""
+    file = Install(site.nodes, CONF, TextEdit(before, after), conf_test(FILE_ARG, release))
+    return activate(site, dict.fromkeys(site.nodes, max(needs, Requires.RELOAD)), file)

@@ -17,7 +17,7 @@ from hadoctor.collect.probe.world import CommandResult, DirectWorld, FileStat, P
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.repair.gate import Gate
-from hadoctor.repair.planners.conf_change import parse_conf
+from hadoctor.repair.observe.conf_checks import parse_conf
 from hadoctor.repair.rollout.actions import CONF, COROSYNC, PACEMAKER
 from hadoctor.repair.rollout.fallback import START_UNIT
 from hadoctor.repair.status import ClusterStatus, NodeAccess, poll
@@ -256,7 +256,12 @@ def _links(node: Node) -> list[int]:
 def _addresses(node: Node) -> str:
     def interface(link: int) -> dict[str, object]:
         address = {"family": "inet", "local": f"10.0.{link}.{node.nodeid}", "prefixlen": 24}
-        return {"ifindex": link + 2, "ifname": f"eth{link}", "flags": [], "addr_info": [address]}
+        return {
+            "ifindex": link + 2,
+            "ifname": f"eth{link}",
+            "flags": ["UP", "LOWER_UP"],
+            "addr_info": [address],
+        }
 
     return json.dumps([interface(link) for link in _links(node)])
 
@@ -278,6 +283,7 @@ def _quorum(node: Node) -> str:
     """Counts as votequorum(5) describes it: more than half of the expected votes, or one with two_node."""
     settings = _settings(node.loaded)
     votes = [int(value) for key, value in settings.items() if key.endswith(".quorum_votes")]
+    votes = votes or [1] * len(node.cluster.nodes)
     device = int(settings.get("quorum.device.votes", 0))
     two_node = settings.get("quorum.two_node") == "1"
     waits = settings.get("quorum.wait_for_all", str(int(two_node))) == "1"

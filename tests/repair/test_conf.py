@@ -211,7 +211,7 @@ def test_a_key_that_nobody_has_is_created_with_the_transport_that_needs_it() -> 
 
 @pytest.mark.real
 def test_without_a_proposal_the_file_is_corrected_here_and_copied() -> None:
-    broken = CONF_TEXT.replace("nodeid: 2", "nodeid: 1")
+    broken = CONF_TEXT.replace("version: 2", "version: 2\n    token: soon")
     found = of_facts(
         world({CONF: broken}),
         Stack((), pacemaker_used=False),
@@ -220,7 +220,7 @@ def test_without_a_proposal_the_file_is_corrected_here_and_copied() -> None:
         addresses=ADDRESSES,
     )
     (procedure,) = procedures(found)
-    assert "  line 13: give 'beta' the nodeid 2, on all nodes" in procedure.lines
+    assert f"If it runs on no node, correct {CONF} here:" in procedure.lines
     assert "scp $f root@$node:$f" in procedure.lines[-1]
 
 

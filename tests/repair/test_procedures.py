@@ -8,27 +8,25 @@ import subprocess
 
 import pytest
 
+from hadoctor.facts import Facts
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.shell import Shell
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
-from hadoctor.repair.planners.authkey import get_key, replace_weak_key
+from hadoctor.repair.observe.conf_checks import parse_conf
+from hadoctor.repair.observe.hosts import LiveHost, Observed
+from hadoctor.repair.plan.activation import converge, drain_restart, restart_all
 from hadoctor.repair.planners.cluster_context import ClusterContext
-from hadoctor.repair.planners.conf_change import (
-    ConfChange,
-    change_offline,
-    change_online,
-    parse_conf,
-)
 from hadoctor.repair.planners.context import Context
-from hadoctor.repair.planners.restarts import drain_restart, restart_all
+from hadoctor.repair.planners.corosync_files import get_key, replace_weak_key
 from hadoctor.repair.planners.script import script
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.rollout.actions import Need, Require
 from hadoctor.target import COROSYNC_TARGETS, DEFAULT_COROSYNC, DEFAULT_TARGETS
 from tests.collect.probe.frozen import Frozen
 from tests.commands.renamed import check_names
+from tests.repair.changes import conf_change
 
 from .planning import planned
 
@@ -54,9 +52,12 @@ QUORUM = QuorumState(True, total=2, quorum=1)
 TEXTS = b"totem {\n}\n", b"totem {\n    token: 5000\n}\n"
 
 
-def printed(site: ClusterContext, needs: Requires, target=DEFAULT_COROSYNC) -> tuple[str, ...]:
-    parts = change_online(site, ConfChange(*TEXTS, needs, target))
-    return Context((), (), Frozen({}), DEFAULT_TARGETS).procedure("", "", *parts).lines
+def printed(
+    site: ClusterContext, needs: Requires, target=DEFAULT_COROSYNC, texts=TEXTS
+) -> tuple[str, ...]:
+    return script(
+        site, Require(Need.MEMBERS, site.nodes), *conf_change(site, needs, *texts, target)
+    ).lines
 
 
 def commands(procedure: Procedure) -> list[str]:
@@ -121,7 +122,11 @@ def test_the_path_of_the_key_is_no_command(maker) -> None:
     def renamed(rename):
         text = f"totem {{\n keyfile: {rename('/srv/key')}\n}}\n".encode()
         corosync = parse_conf(text, DEFAULT_TARGETS)
-        facts = {Corosync: corosync, Stack: Stack(), ClusterContext: SITE}
+        facts = {
+            Corosync: corosync,
+            LiveHost: LiveHost("", Facts({Stack: Stack()}), DEFAULT_COROSYNC),
+            ClusterContext: SITE,
+        }
         given = {name: facts[kind] for name, kind in maker.needs.items()}
         made = maker.make(Context((), (), Frozen({}), DEFAULT_TARGETS), **given) if corosync else ()
         return [line for one in made for line in one.lines]
@@ -130,7 +135,8 @@ def test_the_path_of_the_key_is_no_command(maker) -> None:
 
 
 def test_who_stops_corosync_starts_the_quorum_device_again() -> None:
-    down = change_offline(SITE, ConfChange(*TEXTS, Requires.FULL_STOP, DEFAULT_COROSYNC))
+    stopped = Observed(SITE._replace(all_are_members=False), (), ())
+    down = script(SITE, *converge(stopped, {}, start=SITE.nodes))
     for lines in (printed(SITE, Requires.FULL_STOP), down.lines):
         assert "systemctl start corosync corosync-qdevice pacemaker" in "\n".join(lines)
 
@@ -148,8 +154,7 @@ NAMED = b"nodelist {\n node {\n name: n1\n }\n node {\n name: n2\n }\n}\n"
 
 
 def for_a_pair(site: ClusterContext, needs: Requires, after: bytes = NAMED + b"# new\n") -> str:
-    parts = change_online(site, ConfChange(NAMED, after, needs, DEFAULT_COROSYNC))
-    return "\n".join(Context((), (), Frozen({}), DEFAULT_TARGETS).procedure("", "", *parts).lines)
+    return "\n".join(printed(site, needs, texts=(NAMED, after)))
 
 
 @pytest.mark.parametrize("needs", [Requires.RELOAD, Requires.ROLLING_RESTART, Requires.FULL_STOP])

@@ -14,8 +14,6 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.sbd_config import read_sbd_config
 from hadoctor.model.reload import Requires
 from hadoctor.repair.planners.cluster_context import ClusterContext
-from hadoctor.repair.planners.conf_change import ConfChange
-from hadoctor.repair.planners.restarts import activate
 from hadoctor.repair.planners.sbd import in_stored_cib
 from hadoctor.repair.planners.sbd_timeouts import align_timeouts
 from hadoctor.repair.planners.script import script
@@ -33,8 +31,9 @@ from hadoctor.repair.rollout.allowlist import violations
 from hadoctor.repair.step import Disruption
 from hadoctor.report.rollout import rollout_steps
 from hadoctor.source import Source
-from hadoctor.target import DEFAULT_COROSYNC, DEFAULT_TARGETS
+from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
+from tests.repair.changes import conf_change
 
 from .planned import planned
 from .planning import planned as recorded
@@ -52,10 +51,7 @@ DISK = SbdDisk("/dev/a", "", "7e", 15, 2, 1, 20, (SbdSlot("alpha", "clear"),))
 
 
 def written(site: ClusterContext, needs: Requires, after: bytes = b"b\n"):
-    return script(
-        site,
-        *activate(site, needs, ConfChange(b"a\n", after, needs, DEFAULT_COROSYNC).as_install(site)),
-    )
+    return script(site, *conf_change(site, needs, b"a\n", after))
 
 
 def kinds(rollout) -> str:

@@ -11,7 +11,7 @@ from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.collect.inputs.snapshot import CONF, NodeSnapshot, NodeText
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.services import Services
-from hadoctor.repair.jobs import Scope
+from hadoctor.repair.permit.permissions import Scope
 from tests.diagnosis.recorded import alone
 
 from .test_stack import ALONE, services

@@ -15,7 +15,7 @@ from hadoctor.facts.node.time_sync import Clock, ClockOffset, Synchronization, T
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair.health import resource_health
-from hadoctor.repair.planners.conf_change import parse_conf
+from hadoctor.repair.observe.conf_checks import parse_conf
 from hadoctor.repair.planners.sound_peers import Peer, SoundPeers, peers_of, with_differences
 from hadoctor.repair.planners.systemd import disable, enable, stop
 from hadoctor.repair.refusal import RefusedError

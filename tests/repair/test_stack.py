@@ -7,7 +7,8 @@ import pytest
 from hadoctor.facts import Facts
 from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.services import Retest, Service, Services
-from hadoctor.repair.planners import conf_change, start_overrides
+from hadoctor.repair.observe.conf_checks import quiet_check_command
+from hadoctor.repair.planners import start_overrides
 from hadoctor.repair.planners.sound_peers import Peer, SoundPeers
 from hadoctor.repair.step import Disruption, WriteFile
 from hadoctor.target import DEFAULT_TARGETS
@@ -15,7 +16,7 @@ from tests.collect.probe.worlds import CONF, world
 
 from .planned import commands, only, planned
 
-TEST = "\0".join(conf_change.quiet_check_command(DEFAULT_TARGETS.corosync))
+TEST = "\0".join(quiet_check_command(DEFAULT_TARGETS.corosync))
 FINE = world({}, {TEST: ""})
 QUORATE = CONF + "quorum {\n    provider: corosync_votequorum\n    two_node: 1\n}\n"
 COROSYNC = Process("corosync", 7)

@@ -6,6 +6,7 @@ import re
 import pytest
 
 from hadoctor.collect.inputs.corosync import corosync_subject
+from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.collect.probe.files.permissions import cluster_files
 from hadoctor.edit import apply
 from hadoctor.engine.apply_rule import RuleCrash, apply_rule
@@ -23,6 +24,7 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.traffic import Flow
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Applicability, Finding
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source
 from hadoctor.target import COROSYNC_2, DEFAULT_COROSYNC, DEFAULT_TARGETS
 from tests.collect.probe.worlds import CONF, world
@@ -248,3 +250,10 @@ def test_a_missing_keyfile_gives_way_to_the_usual_key():
 ])  # fmt: skip
 def test_braces_and_misspelt_values(code, text, expected):
     assert proposal(code, text) == expected
+
+
+def test_a_floating_address_is_not_proposed_for_the_ring():
+    text = b"primitive vip ocf:heartbeat:IPaddr2 params ip=10.0.0.100\n"
+    cib = from_bytes("cluster.crm", text, DEFAULT_TARGETS).facts.get(Pacemaker)
+    assert proposal("NET031", CONF, own=("10.0.0.100",), hosts={})
+    assert proposal("NET031", CONF, cib, own=("10.0.0.100",), hosts={}) is None

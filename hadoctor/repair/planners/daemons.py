@@ -17,13 +17,13 @@ from hadoctor.model.corosync import CorosyncFile
 from hadoctor.model.distributions import settings_files
 from hadoctor.phrase import INTENTIONAL, masked_reason
 from hadoctor.repair.cib_choice import listed_nodes
+from hadoctor.repair.observe.conf_checks import check_conf_quietly
+from hadoctor.repair.plan.activation import drain_restart, restart_all, restart_each, unmask_action
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.cluster_files import chmod_exec
-from hadoctor.repair.planners.conf_change import check_conf_quietly
 from hadoctor.repair.planners.context import Context, Repairs, repairs
-from hadoctor.repair.planners.corosync_conf import copy_and_start
+from hadoctor.repair.planners.corosync_files import copy_and_start
 from hadoctor.repair.planners.remote_shell import remote
-from hadoctor.repair.planners.restarts import drain_restart, restart_all, restart_each, unmask
 from hadoctor.repair.planners.script import make_rollout, run_local, script
 from hadoctor.repair.planners.shell_writer import ShellWriter
 from hadoctor.repair.planners.sound_peers import SoundPeers
@@ -108,7 +108,7 @@ def start_daemons(
         yield context.procedure(
             f"copy the newer {CONF} of the cluster",
             "corosync exits as long as its config_version is lower than that of another node",
-            *copy_and_start(context, cluster),
+            *copy_and_start(cluster, context.targets.corosync),
             cures=cures,
         )
         return
@@ -190,7 +190,9 @@ def _start_actions(
     if any(unit.drop_ins or unit.has_bad_setting for unit in units):
         yield Execute((cluster.local,), RELOAD, RELOAD)
     yield from (
-        unmask(cluster, unit.name) for unit in units if unit.unit_file_state.startswith("masked")
+        unmask_action(cluster, unit.name)
+        for unit in units
+        if unit.unit_file_state.startswith("masked")
     )
     yield Start((cluster.local,), tuple(names))
 

@@ -16,9 +16,9 @@ from hadoctor.model.pacemaker.fencing import effective_timeout, fence_devices, f
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.sbd_config import Sbd, read_sbd_config
 from hadoctor.model.pacemaker.watchdog_fencing import watchdog_timeout
+from hadoctor.repair.plan.activation import restart_all, restart_each
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.context import Context, Repairs, repairs
-from hadoctor.repair.planners.restarts import restart_all, restart_each
 from hadoctor.repair.planners.sbd import in_stored_cib, sbd_create, timeout_drop_in
 from hadoctor.repair.planners.script import script
 from hadoctor.repair.planners.systemd import RELOAD

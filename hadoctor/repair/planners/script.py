@@ -11,10 +11,10 @@ from collections.abc import Iterator, Sequence
 from hadoctor.command import Command, is_plain, sh
 from hadoctor.engine.diff import masked_diff
 from hadoctor.finding import Reported
+from hadoctor.repair.plan.activation import drain_restart, with_standby
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.context import symptoms_of
 from hadoctor.repair.planners.remote_shell import fail_fast
-from hadoctor.repair.planners.restarts import drain_restart, with_standby
 from hadoctor.repair.planners.shell_writer import SET_PATH, STOPS_IF, ShellWriter, new_path
 from hadoctor.repair.procedure import Procedure, Script
 from hadoctor.repair.rollout.actions import (

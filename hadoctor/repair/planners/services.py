@@ -18,12 +18,19 @@ from hadoctor.model.pacemaker.agent_info import is_passive
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import competing_units, service_units
 from hadoctor.phrase import EVERY_NODE, IF_WANTED, INTENTIONAL, listed, masked_reason
+from hadoctor.repair.plan.activation import unmask_action
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.context import Context, Repairs, repairs
-from hadoctor.repair.planners.restarts import unmask
 from hadoctor.repair.planners.script import script
 from hadoctor.repair.planners.sound_peers import Peer, SoundPeers
-from hadoctor.repair.planners.systemd import RELOAD, also_units, and_reload, disable, enable, states
+from hadoctor.repair.planners.systemd import (
+    RELOAD,
+    also_units,
+    and_reload,
+    disable,
+    enable,
+    states,
+)
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.rollout.actions import UNITS, Execute
 from hadoctor.repair.step import (
@@ -110,7 +117,9 @@ def _unmask(
         f"start {name} at boot",
         masked_reason(name),
         IF_WANTED,
-        script(cluster, unmask(cluster, name), *([enabled] if start else [])).after_human_check(),
+        script(
+            cluster, unmask_action(cluster, name), *([enabled] if start else [])
+        ).after_human_check(),
         cures=cures,
     )
 

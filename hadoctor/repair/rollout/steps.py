@@ -147,10 +147,8 @@ def _known_units(
 
 def stop(monitor: RunMonitor, action: WhileStopped, dependents: UnitsByNode) -> None:
     """Stops each unit on all of the nodes before the next one."""
-    # The fallback service waits for corosync members before it starts Pacemaker: for all nodes,
-    # or for one other node if Pacemaker keeps running on some.
-    full_stop = set(monitor.latest.running(PACEMAKER)) <= set(action.nodes)
-    members = len(monitor.nodes) + len(monitor.rollout.peers) if full_stop else 2
+    # A Pacemaker that keeps running may be in another partition, so it does not shorten the wait.
+    members = len(monitor.nodes) + len(monitor.rollout.peers)
     for node in action.nodes:
         others = _confirmed_units(monitor, node, dependents.get(node, ()))
         monitor.sessions.ask(node, "arm_start", (*action.units, *others), members)

@@ -145,7 +145,7 @@ CASES = (
         fails=("cmp",),
     ),
     Case(
-        "planners.corosync_conf._fix_online",
+        "planners.corosync_files.correct_errors",
         f"correct {CONF}",
         f"printf 'uidgid {{\\n    user: root\\n}}\\n' >> {CONF}",
     ),
@@ -158,7 +158,7 @@ CASES = (
         " done; systemctl start corosync; ssh n2 systemctl start corosync",
     ),
     Case(
-        "planners.corosync_conf.correct_errors",
+        "planners.corosync_files.correct_errors",
         f"correct {CONF}",
         "printf 'totem {\nversion: 2\ncluster_name: debian\n}\nquorum {\nprovider: corosync_votequorum\n}\n"
         "nodelist {\nnode {\nname: node1\nnodeid: 1\nring0_addr: 127.0.0.1\n}\n}\n'"
@@ -167,14 +167,14 @@ CASES = (
         {"NODE": "n2"},
     ),
     Case(
-        "planners.corosync_conf.correct_errors",
+        "planners.corosync_files.correct_errors",
         f"restore a valid {CONF}",
         f": > {CONF}; {RESTART}",
         ("scp",),
         {"NODE": "n2"},
     ),
     Case(
-        "planners.corosync_conf.reload_conf",
+        "planners.corosync_files.reload_conf",
         "reload corosync.conf on all nodes at once",
         f"sed -i 's/token: 1000/token: 1500/' {CONF}; scp {CONF} root@n2:{CONF}",
         check="ssh root@n2 corosync-cmapctl totem.token | grep 1500",
@@ -182,7 +182,7 @@ CASES = (
         typical=True,
     ),
     Case(
-        "planners.corosync_conf.reload_conf",
+        "planners.corosync_files.reload_conf",
         f"decide which is right: {CONF} or the running configuration",
         f"sed -i 's/cluster_name: lab/cluster_name: new/' {CONF}",
         ("; do scp ",),

@@ -31,13 +31,13 @@ from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.repair.agent_result import Result, Status
 from hadoctor.repair.consent import Consent
-from hadoctor.repair.file_versions import LiveHost
 from hadoctor.repair.health import LiveLoss, LossKind
 from hadoctor.repair.install import FileOrigin, Fingerprint, InstallOrder
 from hadoctor.repair.jobs import Job, RepairPlan
 from hadoctor.repair.journal import EntryState, JournalEntry
 from hadoctor.repair.loop import RepairLoop
 from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.observe.hosts import LiveHost
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.prediction import Prediction

@@ -10,8 +10,8 @@ from hadoctor.repair import consent as consent_module
 from hadoctor.repair.consent import Consent, StopConsent
 from hadoctor.repair.events import JobRefused
 from hadoctor.repair.health import Approval
-from hadoctor.repair.jobs import Scope
 from hadoctor.repair.operator import UsageError
+from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.rollout.actions import (
     COROSYNC,

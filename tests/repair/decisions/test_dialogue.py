@@ -15,9 +15,10 @@ from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.finding import Severity
 from hadoctor.repair.cautions import ManagedFile
 from hadoctor.repair.health import LiveLoss, LossKind
-from hadoctor.repair.jobs import RepairPlan, Scope
+from hadoctor.repair.jobs import RepairPlan
 from hadoctor.repair.needs import Need, is_advice, need_for_other_nodes, other_nodes
 from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan_consent import covers
 from hadoctor.repair.planners.cib import NO_EFFECT
 from hadoctor.repair.prediction import Prediction

@@ -12,9 +12,10 @@ from hadoctor.repair.achievements import repaired_causes, undo_offer
 from hadoctor.repair.agent_result import Status
 from hadoctor.repair.cib_patch import wait_step
 from hadoctor.repair.job_result import JobResult
-from hadoctor.repair.jobs import NOT_PREDICTED_YET, RepairPlan, Scope
+from hadoctor.repair.jobs import NOT_PREDICTED_YET, RepairPlan
 from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.planners.daemons import JOIN_RISK
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.procedure import Procedure

@@ -12,7 +12,7 @@ from hadoctor.repair.client_requests import reports_refusal
 from hadoctor.repair.health import Approval, LiveLoss, LossKind
 from hadoctor.repair.job_result import JobResult
 from hadoctor.repair.job_run import SETTLE_SECONDS, JobRun
-from hadoctor.repair.jobs import Scope
+from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.rollout.record import RunState
 from hadoctor.repair.step import (

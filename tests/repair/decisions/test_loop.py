@@ -9,8 +9,8 @@ import pytest
 from hadoctor.repair import events
 from hadoctor.repair.agent_result import Status
 from hadoctor.repair.consent import Consent
-from hadoctor.repair.jobs import Scope
 from hadoctor.repair.journal import EntryState
+from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollout.record import RunState

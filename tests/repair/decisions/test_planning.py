@@ -19,10 +19,11 @@ from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Severity
 from hadoctor.repair import offer, planning, remote_plan
-from hadoctor.repair.distribute import Proposal
-from hadoctor.repair.file_versions import ChosenVersion, FileVersion, LiveHost
-from hadoctor.repair.jobs import Scope
+from hadoctor.repair.choose.copies import Certainty, Proposal
+from hadoctor.repair.choose.versions import ChosenVersion, FileVersion
 from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.observe.hosts import LiveHost
+from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.refusal import RefusedError
@@ -72,7 +73,7 @@ class Scene:
         monkeypatch.setattr(offer, "plan_node", self._plan_node)
         monkeypatch.setattr(offer, "defer_failed_here", lambda plan, _journal: plan)
         monkeypatch.setattr(offer, "sort_by_urgency", self._sort_by_urgency)
-        monkeypatch.setattr(planning.cluster_plan, "cluster_procedures", self._cluster_procedures)
+        monkeypatch.setattr(planning, "cluster_procedures", self._cluster_procedures)
 
     def planner(self, scope, **fields):
         options = Options(**fields)
@@ -103,13 +104,13 @@ class Scene:
         self.busy_polls -= 1
         return SimpleNamespace(in_transition=self.busy_polls >= 0)
 
-    def _proposals(self, hosts, *, everywhere, can_ask):
-        assert not can_ask
+    def _proposals(self, hosts, lowest):
         assert hosts == live_hosts()
-        self.asked["everywhere"] = everywhere
+        self.asked["lowest"] = lowest
         return self.files
 
-    def _cluster_procedures(self, copies, hosts, findings, selected):
+    def _cluster_procedures(self, copies, hosts, findings, selected, lowest):
+        assert lowest is self.asked["lowest"]
         assert hosts == live_hosts()
         assert set(selected) <= set(CODES)
         self.asked |= {"copies": copies, "findings": [reported.code for reported in findings]}
@@ -333,9 +334,11 @@ def test_this_machine_stays_among_the_nodes_of_another_poll(monkeypatch):
 
 
 @pytest.mark.parametrize("scope", [Scope.FILES, Scope.CLUSTER])
-def test_only_fix_cluster_copies_files_to_old_nodes(scene, scope):
+def test_only_fix_cluster_lets_the_addresses_decide(scene, scope):
     scene.jobs(scope)
-    assert scene.asked["everywhere"] is (scope is Scope.CLUSTER)
+    assert scene.asked["lowest"] is (
+        Certainty.FITS_HOSTS if scope is Scope.CLUSTER else Certainty.PROVEN
+    )
 
 
 def test_the_procedures_of_the_cluster_know_the_files_of_this_run(scene):

@@ -10,7 +10,7 @@ from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.repair.file_versions import LiveHost
+from hadoctor.repair.observe.hosts import LiveHost
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_COROSYNC
 

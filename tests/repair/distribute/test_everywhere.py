@@ -3,7 +3,8 @@
 import pytest
 
 from hadoctor.cli.targets import parse_targets
-from hadoctor.repair.distribute import proposals
+from hadoctor.repair.choose.copies import proposals
+from hadoctor.repair.permit.permissions import Scope, permission_for
 
 from .hosts import GOOD, cluster
 
@@ -15,6 +16,10 @@ HOSTS = cluster(GOOD, GOOD, None)
 )
 def test_plain_fix_only_points_to_it(old):
     hosts = [one._replace(**old) for one in HOSTS]
-    (plain,), (everywhere,) = proposals(hosts), proposals(hosts, everywhere=True)
+    (proposal,) = proposals(hosts)
+    plain, everywhere = (
+        permission_for(scope, can_ask=False).copies(proposal, hosts)
+        for scope in (Scope.FILES, Scope.CLUSTER)
+    )
     assert (plain.transfers, "--fix-cluster" in plain.manual[0].why) == ((), True)
     assert ([one.node for one in everywhere.transfers], everywhere.manual) == (["n3"], ())

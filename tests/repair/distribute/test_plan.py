@@ -8,9 +8,10 @@ from hypothesis import strategies as st
 
 from hadoctor.facts.interfaces import read_interfaces
 from hadoctor.facts.node.files import ClusterFiles, FileState
-from hadoctor.repair.cluster_plan import manual_steps
-from hadoctor.repair.distribute import proposals, why_unverified
-from hadoctor.repair.file_versions import ChosenVersion, FileVersion, NoChoice, choose_version
+from hadoctor.repair.choose.copies import Certainty, proposals, why_unverified
+from hadoctor.repair.choose.versions import ChosenVersion, FileVersion, NoChoice, choose_version
+from hadoctor.repair.permit.permissions import Scope, permission_for
+from hadoctor.repair.plan.cluster import manual_steps
 from hadoctor.repair.step import Disruption
 from hadoctor.source import Source
 
@@ -77,7 +78,7 @@ def with_address(number, text, address):
 def test_the_address_of_a_host_decides_a_tie(address, expected):
     other = PAIR.replace(b"192.0.2.2", b"192.0.2.22")
     hosts = [with_address(1, PAIR, "192.0.2.1"), with_address(2, other, address)]
-    (proposal,) = proposals(hosts, everywhere=True)
+    (proposal,) = proposals(hosts, Certainty.FITS_HOSTS)
     assert [transfer.node for transfer in proposal.transfers] == expected
     assert moves(hosts) == ""
 
@@ -169,8 +170,8 @@ def test_nodes_that_must_not_get_the_file(odd, why):
     ],
 )
 def test_by_hand(hosts, why):
-    assert moves(hosts) == ""
-    assert why in proposals(hosts)[0].manual[0].why
+    proposal = permission_for(Scope.FILES, can_ask=False).copies(proposals(hosts)[0], hosts)
+    assert (proposal.transfers, why in proposal.manual[0].why) == ((), True)
 
 
 def test_verification():

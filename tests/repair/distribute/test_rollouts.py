@@ -7,8 +7,8 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Reported, Severity
-from hadoctor.repair import cluster_plan as planner
-from hadoctor.repair.distribute import proposals
+from hadoctor.repair.choose.copies import proposals
+from hadoctor.repair.plan.cluster import cluster_procedures
 from hadoctor.repair.rollout.actions import Need, Reload, Require, Start, WhileStopped
 from hadoctor.repair.rollout.allowlist import violations
 
@@ -20,11 +20,11 @@ SLOW = conf(token=9000)
 
 
 def follow_ups(transfers, hosts):
-    return planner.cluster_procedures(transfers, hosts, (), ())
+    return cluster_procedures(transfers, hosts, (), ())
 
 
 def procedures(findings, hosts):
-    return planner.cluster_procedures((), hosts, findings, {finding.code for finding in findings})
+    return cluster_procedures((), hosts, findings, {finding.code for finding in findings})
 
 
 def actions(found):

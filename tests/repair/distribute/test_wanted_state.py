@@ -5,6 +5,8 @@ import json
 import pytest
 
 from hadoctor.collect.remote.nodelist import read_nodelist
+from hadoctor.engine.apply_rule import apply_rule
+from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Facts
 from hadoctor.facts.hosts_file import Hosts
 from hadoctor.facts.interfaces import read_interfaces
@@ -18,12 +20,12 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.traffic import Flow
 from hadoctor.facts.node.votequorum import QuorumState
-from hadoctor.finding import Severity
-from hadoctor.repair.cluster_plan import cluster_procedures
-from hadoctor.repair.distribute import proposals
-from hadoctor.repair.file_versions import check_conf, why_rejected
+from hadoctor.finding import Reported, Severity
+from hadoctor.repair.choose.copies import Certainty, proposals
 from hadoctor.repair.lost_peers import lost_peers
-from hadoctor.repair.planners.conf_change import parse_conf
+from hadoctor.repair.observe.conf_checks import check_conf, parse_conf, why_rejected
+from hadoctor.repair.permit.permissions import Scope, permission_for
+from hadoctor.repair.plan.cluster import cluster_procedures
 from hadoctor.repair.rollout.actions import (
     CONF,
     Execute,
@@ -172,7 +174,7 @@ ASKED = {
 
 
 def moves(hosts, *, can_ask):
-    files = proposals(hosts, everywhere=True, can_ask=can_ask)
+    files = proposals(hosts, permission_for(Scope.CLUSTER, can_ask=can_ask).lowest)
     return " ".join(f"{copy.order.origin.node}>{copy.node}" for f in files for copy in f.transfers)
 
 
@@ -191,7 +193,7 @@ def test_nothing_is_proposed_for_a_change_under_way_or_without_all_nodes():
 
 def test_members_reload_if_the_key_that_all_get_is_new_too():
     hosts = [node(1, times=WRITTEN), node(2, key=OTHER_KEY, times=WRITTEN)]
-    (proposal,) = proposals(hosts, everywhere=True, can_ask=True)
+    (proposal,) = proposals(hosts, Certainty.PROPOSED)
     assert actions(cluster_procedures(proposal.transfers, hosts, (), ()))[0][-1] == Reload("n1")
 
 
@@ -240,6 +242,11 @@ def proposed(findings, hosts):
 
 def kinds(steps):
     return [type(step) for step in steps]
+
+
+def on_host(host, code):
+    (found,) = apply_rule(rule_of(code), host.facts)
+    return Reported(code, "", found.severity, found, on=(host.name,))
 
 
 def in_file(text, code):
@@ -293,8 +300,8 @@ def test_two_node_is_set_while_a_node_stays_down():
 def test_an_ignored_bindnetaddr_is_corrected_without_a_restart():
     wrong, good = (with_link(UDP, f"bindnetaddr: {text}") for text in ("192.0.2.64", "192.0.2.0"))
     hosts = [node(1, good, runs=good), node(2, wrong, runs=wrong)]
-    steps, files = proposed([finding("NET006", "n2")], hosts)
-    assert kinds(steps) == [Install]
+    steps, files = proposed([on_host(hosts[1], "NET006")], hosts)
+    assert kinds(steps) == [Require, Install]
     assert {name: file.source.data for name, file in files.items()} == {"n2": good}
 
 
@@ -320,14 +327,14 @@ def test_a_whole_new_file(key, new_keys):
 def test_a_running_cluster_gets_its_own_settings_back():
     hosts = [node(number, None, runs=PORT) for number in (1, 2)]
     steps, files = proposed([finding("RUN027", *BOTH)], hosts)
-    assert kinds(steps) == [Install]
+    assert kinds(steps) == [Require, Install]
     assert hosts[0].drift(files["n1"]) == ()
 
 
 def test_a_new_key_only_if_no_node_has_one():
     missing = [finding("SEC005", "n1")]
     steps, _ = proposed(missing, [node(1, key=None), node(2, key=b"short")])
-    assert (steps[0].content, steps[1]) == (NewKey("n1"), Reload("n1"))
+    assert (steps[1].content, steps[2]) == (NewKey("n1"), Reload("n1"))
     assert procedures(missing, [node(1, key=None), node(2)]) == []
 
 

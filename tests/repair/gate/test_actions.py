@@ -7,7 +7,7 @@ import pytest
 from hadoctor.repair import dependent_units, simulation
 from hadoctor.repair.gate import NOTHING_MOVES, Gate
 from hadoctor.repair.health import LossKind
-from hadoctor.repair.planners.restarts import with_standby
+from hadoctor.repair.plan.activation import with_standby
 from hadoctor.repair.step import Disruption
 from hadoctor.scheduler.cib_xml import with_attribute
 from hadoctor.scheduler.preview import settle

@@ -19,7 +19,7 @@ from hadoctor.repair import step_events
 from hadoctor.repair.agent_result import Status
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import Approval, LossKind, losses, read_health
-from hadoctor.repair.jobs import Scope
+from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.planners.clock import NO_STEP
 from hadoctor.repair.precautions import probe_again
 from hadoctor.repair.preconditions import PRECONDITIONS

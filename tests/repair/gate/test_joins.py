@@ -11,9 +11,10 @@ from hadoctor.repair.cib_aside import STOP_PACEMAKER, sets_cib_aside
 from hadoctor.repair.cib_choice import LAST_UNIT_MESSAGE
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import LossKind
-from hadoctor.repair.jobs import Scope, repair_plan
-from hadoctor.repair.needs import for_scripts, need_for_other_nodes
+from hadoctor.repair.jobs import repair_plan
+from hadoctor.repair.needs import need_for_other_nodes
 from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.permit.permissions import Scope, for_scripts
 from hadoctor.repair.precautions import losses_after_waiting, save_cibs
 from hadoctor.repair.rollout.actions import COROSYNC
 from hadoctor.repair.saved_cibs import LOST_CIB, PACEMAKER_FOLDER

@@ -535,8 +535,8 @@ def test_maintenance_mode_only_ends_if_that_does_no_harm(seconds, state, why, mo
 
 
 @table("action, armed, change, unit", {
-    "one node waits for a second member":
-        (restart("1"), "n1: arm_start corosync pacemaker 2", "n1: systemctl stop pacemaker", START_UNIT),
+    "one node waits for all, or for a running Pacemaker":
+        (restart("1"), "n1: arm_start corosync pacemaker 3", "n1: systemctl stop pacemaker", START_UNIT),
     "after a full stop, it waits for all":
         (restart("123"), "n1: arm_start corosync pacemaker 3", "n1: systemctl stop pacemaker", START_UNIT),
     "a standby":

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hadoctor.repair import job_run as job_module
-from hadoctor.repair.jobs import Scope
+from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.status import ClusterStatus
 from tests.repair.decisions.fakes import OUTAGE, FakeCluster, Fault, rollout
 from tests.repair.decisions.test_job import job_run

@@ -24,7 +24,8 @@ from hadoctor.facts.node.traffic import Flow
 from hadoctor.finding import Severity
 from hadoctor.repair.device_start import with_device_start
 from hadoctor.repair.node_plan import Plan
-from hadoctor.repair.own_share import absent_nodes, awaited_nodes, is_due_to_waiting, with_own_share
+from hadoctor.repair.observe.hosts import LiveHost
+from hadoctor.repair.plan.share import absent_nodes, with_own_share
 from hadoctor.repair.planners.context import Context, symptoms_of
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.rollout.actions import (
@@ -38,6 +39,7 @@ from hadoctor.repair.rollout.actions import (
     flatten,
 )
 from hadoctor.repair.step import WriteFile
+from hadoctor.repair.verify.waiting_nodes import awaited_nodes, is_due_to_waiting
 from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.thing import daemon
 from tests.diagnosis.recorded import alone
@@ -102,7 +104,7 @@ def planned(cluster, *more, plan=NO_PLAN, diagnosis=None):
     diagnosis = diagnosis or diagnosed(cluster)
     findings = (*diagnosis.report.findings, *more)
     context = Context(findings, findings, cluster.nodes["n1"], DEFAULT_TARGETS)
-    return with_own_share(plan, "n1", diagnosis.facts, context)
+    return with_own_share(plan, LiveHost("n1", diagnosis.facts, DEFAULT_TARGETS.corosync), context)
 
 
 def steps_of(plan):

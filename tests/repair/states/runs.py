@@ -36,9 +36,9 @@ from hadoctor.repair import offer, planning, remote_plan
 from hadoctor.repair.agent_result import Result, Status
 from hadoctor.repair.consent import Consent
 from hadoctor.repair.course import RepairCourse
-from hadoctor.repair.jobs import Scope
 from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.operations import REAL_OPERATIONS
+from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.refusal import RefusedError
 from hadoctor.repair.rollout.actions import CONF, COROSYNC, PACEMAKER
 from hadoctor.repair.rollout.store import staged_path

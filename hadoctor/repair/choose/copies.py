@@ -1,28 +1,39 @@
-"""Proposes which nodes get which version of corosync.conf and the authkey, if these differ."""
+"""Chooses which nodes get which version of corosync.conf and the authkey, if these differ."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from enum import IntEnum, auto
+from itertools import filterfalse
 from typing import NamedTuple
 
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF, Proxmox
 from hadoctor.model.corosync import Corosync, CorosyncFile
-from hadoctor.repair.file_versions import (
+from hadoctor.repair.choose.versions import (
     ChosenVersion,
     FileVersion,
-    LiveHost,
     NoChoice,
     check_addresses,
     choose_version,
     conf_versions,
     key_versions,
+    preferred_conf,
+    preferred_key,
 )
-from hadoctor.repair.preferred_version import preferred_conf, preferred_key
+from hadoctor.repair.observe.hosts import LiveHost
 from hadoctor.repair.transfer import Excluded, Transfer, conf_transfer, key_transfer, may_be_masked
 
-MIN_PYTHON = (3, 10)
-"""Without --fix-cluster, nodes with an older Python stay as they are."""
+
+class Certainty(IntEnum):
+    """How sure a choice is."""
+
+    PROPOSED = auto()
+    """The evidence points this way, but a person must agree."""
+    FITS_HOSTS = auto()
+    """Only this version has the addresses of the hosts."""
+    PROVEN = auto()
+    """A majority has it, or the cluster runs with it."""
 
 
 class _SharedFile(NamedTuple):
@@ -68,21 +79,21 @@ class Proposal(NamedTuple):
             *(version.nodes for version in self.versions if version != correct)
         )
 
+    def by_hand(self, why_manual: Callable[[Transfer], str]) -> Proposal:
+        """Leaves the transfers to a person for which there is a reason."""
+        manual = (ManualTransfer(copy, why) for copy in self.transfers if (why := why_manual(copy)))
+        return self._replace(
+            transfers=tuple(filterfalse(why_manual, self.transfers)), manual=(*self.manual, *manual)
+        )
+
 
 def proposals(
-    hosts: Sequence[LiveHost], *, everywhere: bool = False, can_ask: bool = False
+    hosts: Sequence[LiveHost], lowest: Certainty = Certainty.PROVEN
 ) -> tuple[Proposal, ...]:
-    """Returns a proposal for each file that differs; the key first, as corosync needs it for its test.
-
-    With `everywhere` (--fix-cluster), nodes with an old Python or corosync 2 also get files, and the hosts'
-    addresses decide a tie. With `can_ask`, a person will confirm the plan, so a version that is only
-    probably right is proposed too."""
+    """Returns a proposal for each file that differs; the key first, as corosync needs it for its test."""
     inline = any(host.conf and host.conf.entry("totem.key") for host in hosts)
-    plans = (
-        _proposal(file, hosts, everywhere, can_ask=can_ask)
-        for file in ((_CONF_FILE,) if inline else (_KEY_FILE, _CONF_FILE))
-    )
-    return tuple(plan for plan in plans if plan is not None)
+    files = (_CONF_FILE,) if inline else (_KEY_FILE, _CONF_FILE)
+    return tuple(filter(None, (_proposal(file, hosts, lowest) for file in files)))
 
 
 def why_unverified(transfer: Transfer, hosts: Sequence[LiveHost]) -> str:
@@ -96,11 +107,9 @@ def why_unverified(transfer: Transfer, hosts: Sequence[LiveHost]) -> str:
     return "" if same else f"the file still differs between {' and '.join(ends)}"
 
 
-def _proposal(
-    file: _SharedFile, hosts: Sequence[LiveHost], everywhere: bool, *, can_ask: bool
-) -> Proposal | None:
-    versions = file.versions(hosts)
-    if can_ask and file is _KEY_FILE and any(not version.defect for version in versions):
+def _proposal(file: _SharedFile, hosts: Sequence[LiveHost], lowest: Certainty) -> Proposal | None:
+    versions, may_propose = file.versions(hosts), lowest is Certainty.PROPOSED
+    if may_propose and file is _KEY_FILE and any(not version.defect for version in versions):
         versions = key_versions(hosts, with_weak=True)
     missing = tuple(host.name for host in hosts if host.lacks(file.fact))
     if len(versions) + bool(missing) < 2:
@@ -113,13 +122,13 @@ def _proposal(
     unknown_count = max((len(hosts), *listed)) - len(compared)
     # A key is never `proven`: corosync does not reveal it, and its file may have changed since the start.
     choice = choose_version(versions, unknown_count, proven=file is _CONF_FILE)
-    if isinstance(choice, NoChoice) and file is _CONF_FILE and everywhere:
+    if isinstance(choice, NoChoice) and file is _CONF_FILE and lowest <= Certainty.FITS_HOSTS:
         checked = tuple(check_addresses(version, hosts) for version in versions)
         if isinstance(
             by_addresses := choose_version(checked, unknown_count, proven=True), ChosenVersion
         ):
             versions, choice = checked, by_addresses
-    if isinstance(choice, NoChoice) and can_ask and not unknown_count:
+    if isinstance(choice, NoChoice) and may_propose and not unknown_count:
         choice = file.prefer(versions, hosts) or choice
     proposal = Proposal(file.name, file.code, versions, missing, choice)
     known = {host.name: host for host in hosts if host.name in compared}
@@ -129,20 +138,14 @@ def _proposal(
         return proposal._replace(alternatives=tuple(filter(None, fitting)))
     copies = [
         Excluded(copy.node, copy.why_confirm)
-        if isinstance(copy, Transfer) and copy.needs_terminal and not can_ask
+        if isinstance(copy, Transfer) and copy.needs_terminal and not may_propose
         else copy
         for copy in _transfers(file, choice.version, known)
     ]
-    obstacles = {
-        copy: _why_manual(copy, known[copy.node], everywhere)
-        for copy in copies
-        if isinstance(copy, Transfer)
-    }
     return proposal._replace(
-        transfers=tuple(copy for copy, why in obstacles.items() if not why),
-        manual=tuple(ManualTransfer(copy, why) for copy, why in obstacles.items() if why),
+        transfers=tuple(copy for copy in copies if isinstance(copy, Transfer)),
         excluded=tuple(copy for copy in copies if isinstance(copy, Excluded)),
-    )
+    ).by_hand(_why_secret)
 
 
 def _transfers(
@@ -158,14 +161,6 @@ def _source_rank(host: LiveHost) -> tuple[bool, bool, bool]:
     return listed, host.quorate, host.drift(host.conf) == ()
 
 
-def _why_manual(transfer: Transfer, target: LiveHost, everywhere: bool) -> str:
-    if any(may_be_masked(text) for text in (transfer.old, transfer.new) if text):
-        return "the file may contain a secret, which hadoctor does not read"
-    if everywhere:
-        return ""
-    if target.python < MIN_PYTHON:
-        version = ".".join(map(str, target.python))
-        return f"{target.name} has Python {version}, so only --fix-cluster installs it"
-    if not transfer.is_key and target.release.before("3.0"):
-        return "corosync 2 has no option to test a new file, so only --fix-cluster installs it"
-    return ""
+def _why_secret(transfer: Transfer) -> str:
+    is_masked = any(may_be_masked(text) for text in (transfer.old, transfer.new) if text)
+    return "the file may contain a secret, which hadoctor does not read" if is_masked else ""

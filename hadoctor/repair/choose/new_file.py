@@ -1,0 +1,110 @@
+"""Writes a whole corosync.conf. This is the last resort, if no node has a nodelist that can be corrected."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from hadoctor.collect.remote.nodelist import SAMPLE_NODE
+from hadoctor.command import is_plain
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.config_drift import running_configuration
+from hadoctor.facts.node.udp_sockets import Sockets
+from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.generate.corosync_conf import corosync_conf
+from hadoctor.generate.description import Description, NodeSpec, transports
+from hadoctor.model.address import IpLiteral, parse
+from hadoctor.model.corosync import CorosyncFile
+from hadoctor.model.networks import Network
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.phrase import listed
+from hadoctor.repair.choose.correction import readable
+from hadoctor.repair.lost_peers import has_sample_file
+from hadoctor.repair.observe.conf_checks import parse_conf
+from hadoctor.repair.observe.hosts import LiveHost, names_of
+from hadoctor.target import DEFAULT_TARGETS
+
+_DEFAULT_NAME, _SAMPLE_NAME = "hacluster", "debian"
+
+
+def new_file(hosts: Sequence[LiveHost]) -> tuple[bytes, str] | None:
+    """Returns the file, and what to call this repair. It has the settings that the cluster runs with, or
+    else those that `hadoctor generate` would write."""
+    description = _describe(hosts) if hosts[1:] and all(map(_lacks_nodelist, hosts)) else None
+    if description is None:
+        return None
+    text, names = corosync_conf(description, syslog_only=True).encode(), listed(names_of(hosts))
+    template = parse_conf(text, description.targets)
+    member = next((host for host in hosts if host.running.nodes[1:]), None)
+    if not (member and template):
+        return text, f"write a new corosync.conf for {names}"
+    sockets, quorum = member.facts.get(Sockets), member.facts.get(QuorumState)
+    restored = running_configuration(template, member.running, sockets, quorum)
+    return restored.source.data, f"restore corosync.conf from the running settings on {names}"
+
+
+def _lacks_nodelist(host: LiveHost) -> bool:
+    if host.conf is None:
+        return host.lacks(CorosyncFile)
+    # Corosync 2 can do without one.
+    conf, is_needed = (
+        readable(host.conf),
+        host.release.since("3.0") or not host.conf.source.data.strip(),
+    )
+    return conf is not None and (has_sample_file(host.facts) or (is_needed and not conf.nodes))
+
+
+def _describe(hosts: Sequence[LiveHost]) -> Description | None:
+    """Returns the cluster of these hosts, with one link in a network that they share."""
+    addresses = {host.name: _address_by_network(host) for host in hosts}
+    # The bridge for containers has the same address on each host.
+    shared = [
+        network
+        for network in addresses[hosts[0].name]
+        if len({own[network] for own in addresses.values() if network in own}) == len(hosts)
+    ]
+    cibs = [cib for host in hosts if isinstance(cib := host.facts.get(Pacemaker), Pacemaker)]
+    known = {node.name: node.id for cib in cibs for node in cib.members}
+    names = names_of(hosts)
+    is_complete = known.keys() <= {*names, SAMPLE_NODE["name"]}
+    # Pacemaker needs names in the nodelist.
+    if not (shared and is_complete) or any(isinstance(parse(name), IpLiteral) for name in names):
+        return None
+    network = max(shared, key=lambda network: _is_bound(network, hosts))
+    ids = [int(known[name]) for name in names if known.get(name, "").isdecimal()]
+    numbers = ids if len({*ids} - {0}) == len(names) else range(1, len(names) + 1)
+    return Description(
+        next(filter(None, _cluster_names(hosts, cibs)), _DEFAULT_NAME),
+        tuple(
+            NodeSpec(name, number, (addresses[name][network],))
+            for name, number in zip(names, numbers, strict=True)
+        ),
+        next(iter(transports(hosts[0].release))),
+        targets=DEFAULT_TARGETS._replace(corosync=hosts[0].release),
+    )
+
+
+def _cluster_names(hosts: Sequence[LiveHost], cibs: Sequence[Pacemaker]) -> Iterator[str | None]:
+    """GFS2 only mounts in a cluster with its old name."""
+    for host in hosts:
+        if host.conf and not has_sample_file(host.facts):
+            yield (readable(host.conf) or host.conf).text("totem.cluster_name")
+    names = (setting.value for cib in cibs if (setting := cib.property("cluster-name")))
+    yield from sorted((name for name in names if name and is_plain(name)), key=_SAMPLE_NAME.__eq__)
+
+
+def _is_bound(network: Network, hosts: Sequence[LiveHost]) -> bool:
+    """Returns whether the bindnetaddr of any host names this network."""
+    texts = (host.conf.text("totem.interface.0.bindnetaddr") for host in hosts if host.conf)
+    binds = (parse(text) for text in texts if text)
+    return any(isinstance(bind, IpLiteral) and network.holds(bind) for bind in binds)
+
+
+def _address_by_network(host: LiveHost) -> dict[Network, IpLiteral]:
+    """Returns the first address in each network; a floating IP comes later."""
+    interfaces = host.facts.get(Interfaces)
+    addresses = interfaces.addresses if isinstance(interfaces, Interfaces) else ()
+    by_network: dict[Network, IpLiteral] = {}
+    for local in addresses:
+        if not (local.literal.loopback or local.literal.link_local):
+            by_network.setdefault(local.network, local.literal)
+    return by_network

@@ -1,0 +1,81 @@
+"""Reads and tests a text of corosync.conf, with the rules or with corosync itself."""
+
+from __future__ import annotations
+
+from functools import lru_cache
+
+from hadoctor.collect.inputs.corosync import corosync_subject
+from hadoctor.collect.probe.world import CommandResult, World
+from hadoctor.engine.pipeline import run
+from hadoctor.engine.registry import select_rules
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.config_drift import Difference
+from hadoctor.facts.node.processes import Stack
+from hadoctor.finding import Reported
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.options import logging, timers
+from hadoctor.repair.rollout.actions import CONF
+from hadoctor.repair.step import Argv
+from hadoctor.source import Source
+from hadoctor.target import DEFAULT_TARGETS, Target, Targets
+
+HARMLESS_OPTIONS = frozenset(option.path for option in (*timers.OPTIONS, *logging.OPTIONS))
+"""Options that may differ between the nodes for a while. With different keys, nodes, links or
+votes, a reload can split the cluster."""
+TWO_NODE = "quorum.two_node"
+_LOGGING_OFF = "to_logfile: no\nto_syslog: no\n"
+NO_LOGGING = f"\nlogging {{\n{_LOGGING_OFF}logger_subsys {{\nsubsys: MAIN\n{_LOGGING_OFF}}}\n}}\n"
+"""Appended to the tested text, where later values win, to turn logging off: `corosync -t` logs "exiting
+normally", which reads like a stop of the daemon."""
+_APPEND_AND_RUN = 'text=$1; shift; { cat "$0"; printf %s "$text"; } | "$@"'  # $0 is the file
+_SHELL_EXEC_ERRORS = (126, 127)
+
+
+def parse_conf(text: bytes, targets: Targets) -> Corosync | None:
+    model = corosync_subject(Source(CONF, text), targets.corosync).facts.get(Corosync)
+    return model if isinstance(model, Corosync) else None
+
+
+def reads_conf(stack: Stack | Unknown) -> bool:
+    """Returns whether the running corosync uses the default file, as far as is known."""
+    process = None if isinstance(stack, Unknown) else stack.corosync
+    return process is None or process.config_path in ("", CONF)
+
+
+def may_differ(difference: Difference) -> bool:
+    """Returns whether a reload applies a setting, and members with and without it work together."""
+    option = difference.option
+    return difference.reloadable and (not option or option.path in {*HARMLESS_OPTIONS, TWO_NODE})
+
+
+def why_rejected(text: bytes, release: Target) -> str:
+    """Returns why corosync rejects a file on any host, if it does."""
+    return next((str(hit) for hit in check_conf(text, release) if hit.finding.blocks), "")
+
+
+@lru_cache(maxsize=32)
+def check_conf(text: bytes, release: Target) -> tuple[Reported, ...]:
+    """Checks a file, regardless of settings and suppressions."""
+    # This release will read the file, even if the file looks like one for corosync 2.
+    release = release._replace(origin="chosen")
+    file = corosync_subject(Source(CONF, text), release)._replace(suppression_comments=())
+    return run([file], select_rules(), DEFAULT_TARGETS._replace(corosync=release)).findings
+
+
+def conf_test(path: str, corosync: Target) -> Argv:
+    """Returns the command that tests a corosync.conf. Corosync 2 has no option for the path."""
+    if corosync.since("3.0"):
+        return "corosync", "-t", "-c", path
+    return "env", f"COROSYNC_MAIN_CONFIG_FILE={path}", "corosync", "-t"
+
+
+def quiet_check_command(corosync: Target, path: str = CONF) -> tuple[str, ...]:
+    return "sh", "-c", _APPEND_AND_RUN, path, NO_LOGGING, *conf_test("/dev/stdin", corosync)
+
+
+def check_conf_quietly(world: World, corosync: Target) -> CommandResult | Unknown:
+    result = world.run(*quiet_check_command(corosync), limit=15.0)
+    if isinstance(result, CommandResult) and result.code in _SHELL_EXEC_ERRORS:
+        why = world.run("corosync", "-v")  # tells why it cannot be run
+        return why if isinstance(why, Unknown) else result
+    return result

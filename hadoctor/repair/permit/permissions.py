@@ -1,0 +1,108 @@
+"""Says which jobs each command line may apply. `consent` then asks, or compares them with --allow.
+
+A row for scripts must never permit more than in an earlier release."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from enum import Enum, Flag, auto
+from typing import NamedTuple
+
+from hadoctor.repair.choose.copies import Certainty, Proposal
+from hadoctor.repair.jobs import Job, RepairPlan
+from hadoctor.repair.observe.hosts import LiveHost
+from hadoctor.repair.transfer import Transfer
+
+_MIN_PYTHON = (3, 10)
+
+
+class Scope(Enum):
+    """The nodes and the kinds of work that a run is about."""
+
+    NODE = auto()
+    """`--fix`."""
+    OWN_SHARE = auto()
+    """`--fix` on a terminal, without ssh."""
+    FILES = auto()
+    """`--all --fix` in a script."""
+    CLUSTER = auto()
+    """`--fix-cluster`, or `--fix` on a terminal with ssh."""
+
+    @property
+    def is_local(self) -> bool:
+        """Returns whether only this node is diagnosed and changed."""
+        return self in (Scope.NODE, Scope.OWN_SHARE)
+
+
+class WorkKind(Flag):
+    NODE_REPAIR = auto()
+    SHARE = auto()
+    COPY = auto()
+    COPY_TO_OLD_NODE = auto()
+    """The node has corosync 2 or an old Python."""
+    CLUSTER_CHANGE = auto()
+
+
+class Permission(NamedTuple):
+    kinds: WorkKind
+    lowest: Certainty
+
+    def copies(self, proposal: Proposal, hosts: Sequence[LiveHost]) -> Proposal:
+        """Leaves the copies that are not permitted to a person."""
+        if WorkKind.COPY_TO_OLD_NODE in self.kinds:
+            return proposal
+        by_name = {host.name: host for host in hosts}
+        return proposal.by_hand(lambda copy: _why_too_old(copy, by_name[copy.node]))
+
+    def jobs(self, plan: RepairPlan) -> RepairPlan:
+        return plan._replace(jobs=tuple(job for job in plan.jobs if _kind(job, plan) in self.kinds))
+
+
+_PERMISSIONS = {
+    Scope.NODE: Permission(WorkKind.NODE_REPAIR, Certainty.PROVEN),
+    Scope.OWN_SHARE: Permission(WorkKind.NODE_REPAIR | WorkKind.SHARE, Certainty.PROVEN),
+    Scope.FILES: Permission(WorkKind.COPY, Certainty.PROVEN),
+    Scope.CLUSTER: Permission(~WorkKind.SHARE, Certainty.FITS_HOSTS),
+}
+
+
+def permission_for(scope: Scope, *, can_ask: bool) -> Permission:
+    """A person who is asked may also accept what is only proposed."""
+    permission = _PERMISSIONS[scope]
+    return permission._replace(lowest=Certainty.PROPOSED) if can_ask else permission
+
+
+def for_scripts(plan: RepairPlan) -> RepairPlan:
+    """Returns the plan without the work that only a person's answer allows."""
+    return plan._replace(
+        proposals=tuple(
+            file._replace(
+                transfers=tuple(copy for copy in file.transfers if not copy.needs_terminal)
+            )
+            for file in plan.proposals
+        ),
+        jobs=tuple(job for job in plan.jobs if not job.needs_terminal),
+        by_node={
+            name: node._replace(
+                repairs=tuple(repair for repair in node.repairs if not repair.needs_terminal)
+            )
+            for name, node in plan.by_node.items()
+        },
+    )
+
+
+def _kind(job: Job, plan: RepairPlan) -> WorkKind:
+    if isinstance(job.work, Transfer):
+        return WorkKind.COPY
+    if any(job.work in node.repairs for node in plan.by_node.values()):
+        return WorkKind.NODE_REPAIR
+    return WorkKind.SHARE if job.is_share else WorkKind.CLUSTER_CHANGE
+
+
+def _why_too_old(copy: Transfer, host: LiveHost) -> str:
+    if host.python < _MIN_PYTHON:
+        version = ".".join(map(str, host.python))
+        return f"{host.name} has Python {version}, so only --fix-cluster installs it"
+    if not copy.is_key and host.release.before("3.0"):
+        return "corosync 2 has no option to test a new file, so only --fix-cluster installs it"
+    return ""

@@ -1,0 +1,230 @@
+"""Plans the share of one node in a change of the cluster, for when the others cannot be reached.
+
+It is a rollout of this node alone. The same command on the other nodes does their shares."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+
+from hadoctor.diagnosis.graph import causal_role
+from hadoctor.diagnosis.urgency import when_of
+from hadoctor.diagnosis.without_ssh import peers_without_pacemaker
+from hadoctor.facts import Facts
+from hadoctor.finding import Reported
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.reload import Requires
+from hadoctor.phrase import listed
+from hadoctor.repair.choose.correction import is_drift
+from hadoctor.repair.choose.wanted import Wanted, corrected
+from hadoctor.repair.lost_peers import intended_cluster
+from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.observe.conf_checks import TWO_NODE, may_differ, why_rejected
+from hadoctor.repair.observe.hosts import LiveHost, Observed, is_editable, names_of, observe_alone
+from hadoctor.repair.plan.activation import converge, installs, need_for_key
+from hadoctor.repair.plan.cluster import RUNS_SAMPLE, binds_to_loopback, separates
+from hadoctor.repair.planners.cluster_context import ClusterContext
+from hadoctor.repair.planners.context import Context, symptoms_of
+from hadoctor.repair.procedure import Procedure, Urgency
+from hadoctor.repair.refusal import Unmet
+from hadoctor.repair.rollout.actions import (
+    CONF,
+    COROSYNC,
+    PACEMAKER,
+    Action,
+    Execute,
+    Rollout,
+    Start,
+)
+from hadoctor.repair.step import CuredSymptom, Disruption, Repair, Run
+from hadoctor.repair.step_events import started_units, starts_corosync
+from hadoctor.rule import Condition, When
+
+_WAY_FORWARD = (
+    "With ssh, hadoctor can restart the nodes together:",
+    "  hadoctor diagnose --all --fix",
+)
+
+
+def with_own_share(
+    plan: Plan, host: LiveHost, context: Context, selected: Collection[str] = ()
+) -> Plan:
+    """Adds the share of a node to its plan, in place of what is planned for the same findings. The
+    `findings` of the context are those that may be repaired, and `related` are all."""
+    observed = observe_alone(host, intended_cluster(host.facts))
+    if observed.cluster.proxmox or not (observed.cluster.local and observed.unreached):
+        return plan
+    shares = [
+        *_conf_share(observed, context, {*selected, *(item.code for item in context.findings)})
+    ]
+    if any(starts_corosync(rollout) for share in shares for rollout in share.rollouts):
+        # The restart also starts Pacemaker.
+        others = (repair for repair in plan.repairs if PACEMAKER not in started_units(repair))
+        plan = plan._replace(repairs=tuple(others))
+    shares += () if host.uses_sbd else _start_shares(observed, plan)
+    cured = {symptom.key for share in shares if share.rollouts for symptom in share.cures}
+
+    def stays(item: Repair | Procedure) -> bool:
+        return not (item.cures and all(symptom.key in cured for symptom in item.cures))
+
+    return plan._replace(
+        repairs=tuple(filter(stays, plan.repairs)),
+        procedures=(*shares, *filter(stays, plan.procedures)),
+    )
+
+
+def absent_nodes(facts: Facts) -> tuple[str, ...]:
+    """Returns the other nodes that are not known to be in one cluster with this one."""
+    cluster = ClusterContext.derived(facts)
+    return (
+        peers_without_pacemaker(facts)
+        if cluster.all_are_members
+        else cluster.missing or cluster.peers
+    )
+
+
+def _conf_share(
+    observed: Observed, context: Context, selected: Collection[str]
+) -> Iterator[Procedure]:
+    """Yields the share that corrects corosync.conf, makes the running corosync use it, or both."""
+    (host,) = observed.hosts
+    if not (is_editable(host, context.world) and (host.is_down or host.running.keys)):
+        return
+    wanted = corrected([host], context.findings, selected)
+    if (
+        wanted is None
+        and isinstance(host.conf, Corosync)
+        and not why_rejected(host.conf.source.data, host.release)
+    ):
+        wanted = Wanted(host.conf)
+    if wanted is None:
+        return
+    need, cures = _need(observed, wanted, context.findings)
+    actions = converge(observed, {host.name: need}, installs(observed, wanted))
+    is_restart = need > Requires.RELOAD
+    if not actions or (
+        is_restart and any(separates(item) for item in context.related if item not in cures)
+    ):
+        return
+    has_new_key = any(_rejections(cures))
+    verb = (
+        "restart the cluster" if is_restart else f"reload {'the new key' if has_new_key else CONF}"
+    )
+    title = " and ".join([f"correct {CONF}"] * bool(wanted.edits) + [verb] * bool(need))
+    # A node that gains members may start or move resources.
+    moves = is_restart or (need and (has_new_key or not host.quorate))
+    share = _share(
+        observed,
+        title,
+        symptoms_of(cures),
+        Disruption.FAILOVER if moves else Disruption.RELOAD,
+        *actions,
+    )
+    if is_restart and host.running.is_package_sample:
+        share = share._replace(title=share.title + RUNS_SAMPLE)
+    if is_restart and (why := _why_no_restart(observed, context.related)):
+        share = share._replace(
+            why=why,
+            lines=_WAY_FORWARD,
+            rollouts=(),
+            unmet=(Unmet(why, _WAY_FORWARD, needs_ssh=True),),
+        )
+    yield share._replace(evidence=wanted.evidence)
+
+
+def _need(
+    observed: Observed, wanted: Wanted, findings: Sequence[Reported]
+) -> tuple[Requires, tuple[Reported, ...]]:
+    """Returns as much of the activation as one node can do, and the findings that are gone after it."""
+    (host,) = observed.hosts
+    outdated = [item for item in findings if is_drift(item) or item.code == "RUN294"]
+    drift = (host.drift(wanted.conf) or ()) if wanted.edits or outdated else ()
+    cures, can_reload = (*wanted.cures, *outdated), all(map(may_differ, drift))
+    if host.is_down or (observed.members and wanted.edits):
+        # A reload would also activate the files of the other members.
+        return Requires.NOTHING, wanted.cures if drift else cures
+    if observed.members:
+        # The gate refuses this, and says how to compare the files by hand.
+        return Requires.RELOAD if drift and can_reload else Requires.NOTHING, cures
+    rejections = _rejections(findings) if host.has_newer_key else ()
+    two_node = [setting.written for setting in drift if setting.key == TWO_NODE]
+    # Unlike a start, a reload that turns two_node on may not wait for the other node.
+    if (
+        not can_reload
+        or any(map(binds_to_loopback, cures))
+        or ("1" in two_node and not host.quorate)
+    ):
+        return Requires.FULL_STOP, (*cures, *rejections)
+    if rejections:
+        return need_for_key(wanted.conf), (*cures, *rejections)
+    return Requires.RELOAD if two_node or (drift and wanted.edits) else Requires.NOTHING, cures
+
+
+def _why_no_restart(observed: Observed, findings: Sequence[Reported]) -> str:
+    """After a restart, a node waits for the others. So one that serves needs a sign that it is alone because
+    of its own settings."""
+    (host,), others = observed.hosts, listed(observed.unreached)
+    if host.uses_sbd:
+        return f"SBD could reset {host.name} while it waits for {others}"
+    if host.serves and not (any(map(binds_to_loopback, findings)) or _rejections(findings)):
+        return f"its services would be down until {others} is back, and nothing shows that it runs"
+    return ""
+
+
+def _start_shares(observed: Observed, plan: Plan) -> Iterator[Procedure]:
+    """Yields the planned starts as shares, in which Pacemaker waits for the other nodes. With more than two
+    nodes, a repair stays one: it need not wait for a stopped node if Pacemaker already runs on the others."""
+    here, cluster = names_of(observed.hosts), observed.cluster
+    for repair in plan.repairs:
+        units = started_units(repair)
+        # A share would lose the edits without which the start fails.
+        if (
+            COROSYNC in units
+            and all(isinstance(step, Run) for step in repair.steps)
+            and not cluster.peers[1:]
+        ):
+            yield _share(
+                observed,
+                f"start {listed(units)}",
+                repair.cures,
+                repair.disruption,
+                Start(here, units),
+            )
+    for procedure in plan.procedures:
+        for rollout in () if procedure.urgency is Urgency.LATER else procedure.rollouts:
+            steps = rollout.actions[1:]  # The first action requires that the others run.
+            own = [
+                step._replace(nodes=here)
+                for step in steps
+                if isinstance(step, (Execute, Start)) and step.nodes == (cluster.local,)
+            ]
+            if not (own and len(own) == len(steps) and isinstance(last := own[-1], Start)):
+                continue
+            if COROSYNC in last.units or cluster.all_are_members:
+                yield _share(
+                    observed,
+                    f"start {listed(last.units)}",
+                    procedure.cures,
+                    rollout.disruption,
+                    *own,
+                )
+
+
+def _share(
+    observed: Observed,
+    title: str,
+    cures: tuple[CuredSymptom, ...],
+    cost: Disruption,
+    *actions: Action,
+) -> Procedure:
+    rollout = Rollout(names_of(observed.hosts), actions, cost, observed.unreached)
+    return Procedure(f"{title} on {rollout.nodes[0]}", cures, "", (), Urgency.FIRST, (rollout,))
+
+
+def _rejections(findings: Sequence[Reported]) -> tuple[Reported, ...]:
+    """Returns the findings that packets of another node arrive now, but corosync cannot use them."""
+    return tuple(
+        reported
+        for reported in findings
+        if causal_role(reported).shows & Condition.PACKETS_REJECTED
+        and when_of(reported) is When.NOW
+    )
