@@ -161,3 +161,25 @@ def test_an_address_on_an_interface_that_no_node_has(lab: Lab) -> None:
         assert "start vip" in session.text
         assert session.lines[-1].startswith("the cluster works")
         cluster.wait_sound(60)
+
+
+@pytest.mark.exhaustive
+def test_an_address_whose_interface_has_appeared(lab: Lab) -> None:
+    with lab.cluster(**PACEMAKER) as cluster:
+        node = cluster.nodes[0]
+
+        def copies() -> int:
+            return sum("inet " in one.sh("ip -4 addr show eth7").out for one in cluster.nodes)
+
+        for change in (
+            "--meta -p target-role -v Stopped",
+            "-p nic -v eth7",
+            "--meta -d target-role",
+        ):
+            node.sh(f"crm_resource -r vip {change}; crm_resource --wait", timeout=60, check=True)
+        for one in cluster.nodes:
+            one.sh("ip link add eth7 up type veth peer name eth8; ip link set eth8 up", check=True)
+        Fixed(node, "--yes", "--allow", "failover")
+        assert copies() == 0
+        print(on_a_terminal(node, "diagnose", "--fix"))
+        assert copies() == 1

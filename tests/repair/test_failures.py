@@ -40,7 +40,7 @@ CIB = (
 AGENT = "/usr/lib/ocf/resource.d/heartbeat/apache"
 
 
-def after_failure(code: int, mode: int = 0o755) -> Plan:
+def after_failure(code: int, mode: int = 0o755, task: str = "start") -> Plan:
     """`mode`: of the agent."""
     available.require()
     cluster = ClusterState(
@@ -48,7 +48,7 @@ def after_failure(code: int, mode: int = 0o755) -> Plan:
         quorate=True,
         nodes=(NodeState("n1", online=True),),
         resources=(ResourceState("web", "ocf:heartbeat:apache", "Stopped"),),
-        failures=(Failure("web", "start", "n1", code),),
+        failures=(Failure("web", task, "n1", code),),
     )
     answers = {
         "cibadmin --query": settled(CIB),
@@ -67,14 +67,17 @@ def after_failure(code: int, mode: int = 0o755) -> Plan:
 @pytest.mark.parametrize(
     ("code", "automatic"), [(1, True), (2, False), (4, False), (5, False), (6, False)]
 )
-def test_what_is_not_installed_would_only_fail_again(code: int, automatic: bool) -> None:
+def test_only_a_person_clears_a_hard_error(code: int, automatic: bool) -> None:
     found = after_failure(code)
-    titles = [one.title for one in found.repairs], [one.title for one in found.procedures]
-    assert titles == (
-        (["clear the failures of 'web' on n1"], [])
-        if automatic
-        else ([], ["get 'web' running again"])
+    assert only(found).title == "clear the failures of 'web' on n1"
+    assert only(found).needs_terminal != automatic
+    assert [one.title for one in found.procedures] == (
+        [] if automatic else ["get 'web' running again"]
     )
+
+
+def test_a_hard_error_stays_if_a_copy_may_run() -> None:
+    assert after_failure(5, task="monitor").repairs == ()
 
 
 def after_failures_everywhere(resources: str) -> Plan:

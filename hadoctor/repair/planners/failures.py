@@ -30,6 +30,7 @@ from hadoctor.repair.step import (
     EDITS_CIB,
     NO_EVENT,
     Disruption,
+    Repair,
     Run,
 )
 
@@ -46,7 +47,7 @@ _CLEANUP_RISK = "it fails again unless the cause is fixed; the failure history c
 
 @repairs("RUN006", "RUN008", "RUN110", "RES", "OPS", "FEN")
 def clear_failures(context: Context, state: ClusterState, cluster: ClusterContext) -> Repairs:
-    """Clears failures, unless the error still exists. The cluster then probes the resource and may start
+    """Clears failures, unless a rule finds an error. The cluster then probes the resource and may start
     it."""
     cib = live_cib(context.world)
     if isinstance(cib, Unknown) or why_busy(context.world, state):
@@ -64,19 +65,32 @@ def clear_failures(context: Context, state: ClusterState, cluster: ClusterContex
         nodes = [node for node in dict.fromkeys(failed) if node in state.online_names]
         if not cures or not nodes or errors:
             continue
-        lasting = [
+        hard = [
             item
             for item in rsc.failures
             if effective_exit_code(item) in HARD_ERRORS
             and not _can_run(context, rsc, item, cluster)
         ]
-        if lasting:
-            chmod = _chmod_lines(context, rsc, lasting, cluster)
-            yield _cleanup_procedure(
-                context, rsc, nodes, cures, explain_exit_code(lasting[0]), chmod
-            )
+        if hard:
+            if _is_surely_stopped(
+                rsc
+            ):  # The cause may be gone, and only a new start can show that.
+                for repair in _cleanup(context, cib, rsc, nodes, cures):
+                    yield repair._replace(needs_terminal=True)
+            chmod = _chmod_lines(context, rsc, hard, cluster)
+            yield _cleanup_procedure(context, rsc, nodes, cures, explain_exit_code(hard[0]), chmod)
         else:
             yield from _cleanup(context, cib, rsc, nodes, cures)
+
+
+def _is_surely_stopped(resource: Instances) -> bool:
+    """Returns whether a resource runs nowhere. A copy may be left after a failed stop, or if the agent lost
+    its program or its configuration while the service ran."""
+    return not resource.nodes and not any(
+        item.task == "stop"
+        or (item.task != "start" and effective_exit_code(item) in (OCF_ERR_ARGS, OCF_ERR_INSTALLED))
+        for item in resource.failures
+    )
 
 
 def _is_only_stopped(reported: Reported) -> bool:
@@ -94,7 +108,7 @@ def _cleanup_procedure(
 ) -> Procedure:
     return context.procedure(
         f"get '{resource.id}' running again",
-        f"it fails again until this is fixed: {why}",
+        f"the cause may still exist; when it failed, its exit code meant: {why}",
         *first_lines,
         "Only when the cause is fixed:",
         *(
@@ -141,7 +155,7 @@ def _chmod_lines(
 
 def _cleanup(
     context: Context, cib: bytes, rsc: Instances, nodes: list[str], cures: tuple[Reported, ...]
-) -> Repairs:
+) -> Iterator[Repair]:
     prediction = _predict_cleanup(context, cib, rsc, nodes)
     if isinstance(prediction, str) or prediction.disruption is Disruption.FENCE_RISK:
         return
