@@ -98,10 +98,11 @@ def test_a_masked_one_needs_a_terminal() -> None:
     assert "  systemctl unmask chrony" in found.procedures[0].lines
 
 
-@pytest.mark.parametrize(("stack", "repairs"), [(RUNS, 0), (Stack(), 1)])
+@pytest.mark.parametrize("unit", ["ntpsec", "systemd-timesyncd"])
 @pytest.mark.real
-def test_a_masked_one_that_may_step_the_clock(stack: Stack, repairs: int) -> None:
-    assert len(planned(NOTHING, Clock(masked_units=("ntpsec",)), stack).repairs) == repairs
+def test_a_masked_one_that_may_step_the_clock(unit: str) -> None:
+    repair = only(planned(NOTHING, Clock(masked_units=(unit,)), RUNS))
+    assert (repair.steps[-1], repair.needs_terminal) == (start(unit, FINDS_TIME), True)
 
 
 @pytest.mark.parametrize(("mask", "expected"), [("chrony", ("chrony",)), ("ntpsec", ())])

@@ -13,9 +13,24 @@ from hadoctor.facts.compared import (
 )
 from hadoctor.facts.node.services import Service
 from hadoctor.facts.stored_names import stored_as
+from hadoctor.model.time_services import Obstacle
 
 
-@compared("time service {kind}", enabled=AT_BOOT, conflicts=NOT_COMPARED, service=NOT_COMPARED)
+class RejectedLine(NamedTuple):
+    path: str
+    line: int
+    logged: str
+    """The daemon's message."""
+
+
+@compared(
+    "time service {kind}",
+    enabled=AT_BOOT,
+    conflicts=NOT_COMPARED,
+    service=NOT_COMPARED,
+    obstacles=NOT_COMPARED,
+    rejected_lines=NOT_COMPARED,
+)
 @stored_as(config_error="refuses")
 class TimeDaemon(NamedTuple):
     """A program that sets the clock. `kind` is chrony, ntp (ntpd of ntp and ntpsec), timesyncd or
@@ -36,6 +51,10 @@ class TimeDaemon(NamedTuple):
     one."""
     service: Service | None = None
     """What systemd and its log say, if it is down or does not synchronise the clock."""
+    obstacles: tuple[Obstacle, ...] = ()
+    """The settings that keep it from using its sources, if it has selected none."""
+    rejected_lines: tuple[RejectedLine, ...] = ()
+    """The lines that it has rejected at its start, if it runs but has selected no source."""
 
     @property
     def label(self) -> str:
@@ -81,6 +100,8 @@ class Synchronization(NamedTuple):
     """The names of the sources without an address, if there is no other source."""
     offline: bool = False
     """Whether chronyd has been told not to poll its sources."""
+    candidates: tuple[str, ...] = ()
+    """The servers that timesyncd tries in turn."""
 
     @property
     def follows_source(self) -> bool:
@@ -94,6 +115,14 @@ class Synchronization(NamedTuple):
         # 7F7F0101 is chronyd's reference ID for the local clock.
         is_local = self.line.startswith("7F7F0101,") or self.source in ("127.0.0.1", "LOOP")
         return is_local and self.follows_source and self.sources == 0 and not self.unresolved_names
+
+    @property
+    def sources_disagree(self) -> bool:
+        return any(source.mark == "x" for source in self.unselected_sources)
+
+    @property
+    def silent_sources(self) -> list[str]:
+        return [source.address for source in self.unselected_sources if not source.answers]
 
     def with_sources(self, sources: list[TimeSource]) -> Synchronization:
         # `*` marks the selected source, and `o` a selected one with a pulse-per-second signal (ntpd).

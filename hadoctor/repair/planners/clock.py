@@ -3,8 +3,6 @@
 import re
 from collections.abc import Iterable, Iterator
 
-from hadoctor.collect.probe.clock.steps import NTP_FILES
-from hadoctor.collect.probe.clock.time_services import UNITS
 from hadoctor.collect.probe.world import World, running_programs
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
@@ -12,13 +10,13 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.time_sync import Clock, ClockStep, Synchronization, TimeDaemon
 from hadoctor.finding import Reported
-from hadoctor.model.distributions import CHRONY_FILES, EDITOR
+from hadoctor.model.distributions import EDITOR
+from hadoctor.model.time_services import CHRONY, TIME_SERVICES, respelt_source
 from hadoctor.phrase import IF_WANTED, INTENTIONAL, masked_reason
 from hadoctor.repair.planners.cluster_context import ClusterContext, distribution_lines
 from hadoctor.repair.planners.context import Context, Repairs, repairs
 from hadoctor.repair.planners.remote_shell import on_each, remote
 from hadoctor.repair.planners.script import while_stopped
-from hadoctor.repair.planners.sound_peers import SoundPeers
 from hadoctor.repair.planners.systemd import (
     UnitState,
     disable,
@@ -41,17 +39,12 @@ from hadoctor.repair.step import (
 )
 
 _PREFERENCE = ("chrony", "ntp", "openntpd", "timesyncd")
-_KIND_BY_TOOL = {"chronyc": "chrony", "ntpq": "ntp", "timedatectl": "timesyncd"}
-"""The time service, by the program that has reported the state of the clock."""
 _JUMP_RISK = "if the clock is wrong, it may jump when the service starts"
 SLEW_RISK = "if the clock is wrong, it is corrected slowly because the cluster is running"
 NO_STEP = Run(
     ("chronyc", "makestep", "1", "0"), NO_EVENT, ("chronyc", "--version"), undo_is_harmless=True
 )
 """Forbids clock jumps until chronyd restarts. It runs before a time source answers. Its undo is a no-op."""
-_PLACE_OF_ERROR = re.compile(r" at line (\d+) in file (/etc/\S+)$")
-_NEVER_STEPPED = 0.1
-"""No time service steps a clock that is wrong by at most this many seconds."""
 _MAKESTEP = re.compile(r"^(\s*makestep\s+(\S+)\s+)-\d+", re.I)
 
 
@@ -71,7 +64,6 @@ def start_time_service(
     clock: Clock,
     identity: Identity | Unknown,
     stack: Stack | Unknown,
-    peers: SoundPeers,
 ) -> Repairs:
     """Starts a time service. The clock must not jump in a running cluster; only chronyd can ensure that."""
     cluster_runs = isinstance(stack, Unknown) or stack.corosync is not None
@@ -108,7 +100,7 @@ def start_time_service(
             yield _start_repair(context, usable[0], cluster_runs=cluster_runs)
     elif clock.masked_units:
         masked = clock.masked_units[0]
-        yield from _unmask_repair(context, masked, peers, cluster_runs=cluster_runs)
+        yield _unmask_repair(context, masked, cluster_runs=cluster_runs)
         yield context.procedure(
             "start a time service",
             masked_reason(masked),
@@ -141,7 +133,7 @@ def _start_repair(
 ) -> Repair:
     unit_states = states(context.world, daemon.unit)
     unit = _real_unit_name(daemon, unit_states)
-    slowly = cluster_runs and daemon.kind == "chrony"
+    slowly = cluster_runs and TIME_SERVICES[daemon.kind].can_forbid_steps
     return context.repair(
         f"start {unit} to synchronize the clock",
         *preparation,
@@ -155,19 +147,15 @@ def _start_repair(
     )
 
 
-def _unmask_repair(
-    context: Context, unit: str, peers: SoundPeers, *, cluster_runs: bool
-) -> Iterator[Repair]:
-    kind = next((kind for kind, units in UNITS.items() if unit in units), "")
-    if kind != "chrony" and cluster_runs and not peers.clock_is_within(_NEVER_STEPPED):
-        return
+def _unmask_repair(context: Context, unit: str, *, cluster_runs: bool) -> Repair:
+    kind = next(kind for kind, service in TIME_SERVICES.items() if unit in service.units)
     state = states(context.world, unit).get(unit, UnitState())
     # A masked unit does not show whether it is enabled, and an enabled one must not fail this step.
     at_boot = enable(unit)._replace(done_query=())
     started = _start_repair(
         context, TimeDaemon(kind, unit), unmask(unit, state), at_boot, cluster_runs=cluster_runs
     )
-    yield started._replace(
+    return started._replace(
         title=f"unmask and {started.title}",
         risk=f"{INTENTIONAL}; {started.risk}",
         needs_terminal=True,
@@ -175,26 +163,30 @@ def _unmask_repair(
 
 
 def _without_rejected_line(world: World, error: str) -> WriteFile | None:
-    """Returns the step that comments out the line that chronyd names in an error."""
-    place = _PLACE_OF_ERROR.search(error)
-    data = world.read(place[2]) if place else None
+    """Returns the step that corrects or comments out the line that chronyd names in an error."""
+    place = re.search(CHRONY.rejection, error)
+    data = world.read(place["path"]) if place else None
     if place is None or not isinstance(data, bytes):
         return None
-    lines, index = data.split(b"\n"), int(place[1]) - 1
+    lines, index = data.split(b"\n"), int(place["line"]) - 1
     if not 0 <= index < len(lines):
         return None
-    lines[index] = b"# hadoctor: " + lines[index]
-    return WriteFile(place[2], data, b"\n".join(lines))
+    respelt = respelt_source(CHRONY, lines[index].decode("latin-1")).encode("latin-1")
+    lines[index] = respelt or b"# hadoctor: " + lines[index]
+    return WriteFile(place["path"], data, b"\n".join(lines))
 
 
 @repairs("TIM002")
 def disable_other_time_services(context: Context, clock: Clock) -> Repairs:
     competing = clock.running if len(clock.running) > 1 else _enabled_daemons(clock)
-    synced = ""
-    if clock.state is not None and clock.state.synchronized:
-        synced = _KIND_BY_TOOL.get(clock.state.command.split()[0], "")
+    client = clock.state.command.split()[0] if clock.state and clock.state.synchronized else None
     keep, *others = sorted(
-        competing, key=lambda daemon: (daemon.kind != synced, not daemon.running, _rank(daemon))
+        competing,
+        key=lambda daemon: (
+            TIME_SERVICES[daemon.kind].client != client,
+            not daemon.running,
+            _rank(daemon),
+        ),
     )
     known = states(context.world, *(daemon.unit for daemon in others if daemon.unit))
     foreign = [daemon for daemon in others if daemon.running and not _is_active(daemon, known)]
@@ -219,8 +211,7 @@ def _is_active(daemon: TimeDaemon, known: dict[str, UnitState]) -> bool:
 
 
 def _manual_stop(context: Context, keep: TimeDaemon, foreign: Iterable[TimeDaemon]) -> Procedure:
-    processes = {"chrony": "chronyd", "ntp": "ntpd", "timesyncd": "systemd-timesyncd"}
-    names = [processes.get(daemon.kind, daemon.kind) for daemon in foreign]
+    names = [TIME_SERVICES[daemon.kind].process for daemon in foreign]
     patterns = [sh("-e {}", name) for name in names]
     return context.procedure(
         f"let only {keep.unit or keep.kind} set the clock",
@@ -264,6 +255,9 @@ def correct_clock(
             sh("$ {} -- {}    # server ADDRESS iburst", EDITOR, _config_path(context.world, kind))
         ]
         lines += ["$ chronyc -n waitsync 60 0.5    # corrects the clock slowly"]
+    if mistakes := clock.running[0].obstacles:
+        lines = [sh("$ {} -- {}    # line {}", EDITOR, item.path, item.line) for item in mistakes]
+        lines += [sh("$ systemctl restart -- {}", unit)]
     if all(isinstance(reported.finding.data, Synchronization) for reported in context.findings):
         # The source answers, but the clock differs from it.
         lines = [
@@ -293,12 +287,7 @@ def _step_clock_lines(
 
 
 def _config_path(world: World, kind: str) -> str:
-    paths = {
-        "chrony": CHRONY_FILES,
-        "ntp": NTP_FILES,
-        "timesyncd": ("/etc/systemd/timesyncd.conf",),
-    }
-    known = paths.get(kind, ())
+    known = TIME_SERVICES[kind].files
     existing = [path for path in known if not isinstance(world.stat(path), Unknown)]
     return next(iter((*existing, *known)), "its configuration")
 

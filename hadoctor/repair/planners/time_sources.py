@@ -1,54 +1,47 @@
-"""Gives chronyd the time sources with which the other nodes are synchronised. The clock does not jump."""
+"""Gives a running time service sources that it can use: corrects its files, or copies from the peers."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
 from functools import partial
-from typing import NamedTuple
 
-from hadoctor.collect.probe.clock.steps import CHRONY_FOLDERS, files_in
+from hadoctor.collect.probe.clock.configuration import files_in_use, read_files
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.time_sync import Clock, Synchronization
 from hadoctor.model.address import IpLiteral, parse
-from hadoctor.model.distributions import CHRONY_FILES
+from hadoctor.model.time_services import (
+    CHRONY,
+    TIME_SERVICES,
+    ConfiguredSource,
+    TimeService,
+    numbered_lines,
+    respelt_source,
+    sources_in,
+    sources_of,
+    with_lines,
+    with_sources,
+    without_obstacles,
+)
 from hadoctor.phrase import listed
 from hadoctor.repair.planners.clock import NO_STEP, SLEW_RISK
 from hadoctor.repair.planners.cluster_context import ClusterContext
 from hadoctor.repair.planners.context import Context, Repairs, repairs
 from hadoctor.repair.planners.sound_peers import Peer, SoundPeers
 from hadoctor.repair.planners.systemd import and_reload
-from hadoctor.repair.step import (
-    FINDS_TIME,
-    NO_EVENT,
-    NO_OP,
-    Run,
-    WriteFile,
-)
+from hadoctor.repair.step import FINDS_TIME, NO_EVENT, NO_OP, Run, WriteFile
 
-_SOURCE_FOLDER = "/etc/chrony/sources.d"
-_SOURCE_LINE = re.compile(r"(?mi)^[ \t]*(server|pool)[ \t]+(\S+)([^\n]*)")
 _PLAIN_SOURCE = re.compile(r"\w[\w.:%-]*(?: [\w.-]+)*", re.ASCII)
 _STEPS_AT_START = re.compile(r"(?mi)^[ \t]*initstepslew\b")
 _SERVES_OWN_CLOCK = tuple(re.compile(rf"(?mi)^[ \t]*{word}\b") for word in ("local", "allow"))
 _TOLERATED_OFFSET = 0.5
-_TAG = "# hadoctor:"
-_AWAIT_SOURCE = Run(
-    ("chronyc", "waitsync", "40", "0", "0", "1"), NO_EVENT, NO_OP, limit=60.0, undo_is_harmless=True
-)
-"""Fails unless chronyd selects a source within 40 s. The rules do not judge a daemon at its start."""
+Sources = frozenset[ConfiguredSource]
 
 
-class _Source(NamedTuple):
-    directive: str
-    host: str
-    options: tuple[str, ...] = ()
-    """Its options except iburst, which only speeds up the start."""
-
-    def __str__(self) -> str:
-        return " ".join((self.directive, self.host, "iburst", *self.options))
+def _await_source(service: TimeService) -> list[Run]:
+    step = Run(service.wait, NO_EVENT, NO_OP, limit=60.0, undo_is_harmless=True)
+    return [step] if service.wait else []
 
 
 @repairs("TIM007")
@@ -63,14 +56,14 @@ def set_sources_online(context: Context, clock: Clock) -> Repairs:
             NO_STEP,
             online,
             burst,
-            _AWAIT_SOURCE,
+            *_await_source(CHRONY),
             risk=SLEW_RISK,
             needs_terminal=True,
         )
 
 
 @repairs("TIM003")
-def use_sources_of_peers(
+def correct_sources(
     context: Context,
     clock: Clock,
     interfaces: Interfaces | Unknown,
@@ -78,107 +71,105 @@ def use_sources_of_peers(
     peers: SoundPeers,
 ) -> Repairs:
     state = clock.state
-    if [daemon.kind for daemon in clock.running] != ["chrony"] or state is None or state.offline:
+    if len(clock.running) != 1 or state is None or state.offline:
         return
+    daemon, service = clock.running[0], TIME_SERVICES[clock.running[0].kind]
+    before = files_in_use(context.world, service)
+    if not daemon.unit or not before.keys() & {*service.files}:
+        return
+    rejected = {(item.path, item.line) for item in daemon.rejected_lines}
+    respelt = {
+        (path, number): respelt_source(service, line)
+        for path, number, line in numbered_lines(before)
+        if (path, number) in rejected
+    }
+    files, title = with_lines(before, respelt), f"correct the configuration of {daemon.unit}"
     own_names = {cluster.local}
     if isinstance(interfaces, Interfaces):
         own_names.update(str(address.literal) for address in interfaces.addresses)
-    agreed, unit = peers.agreed(partial(_working_sources, own_names)), clock.running[0].unit
-    files = _chrony_files(context.world) if agreed else {}
-    if not agreed or not unit or not files.keys() & {*CHRONY_FILES}:
+    agreed = peers.agreed(partial(_working_sources, service, own_names))
+    is_blocked = daemon.obstacles and not state.sources_disagree
+    if files != before:
+        files = without_obstacles(service, files)
+    elif is_blocked and state.reachable:
+        files = without_obstacles(service, files, state.reachable, state.silent_sources)
+    elif agreed and _can_help(agreed[0], sources_in(service, files), state):
+        # New sources do not correct a wrong clock at once, and initstepslew would make it jump.
+        may_step = service.can_forbid_steps and steps_at_start(context.world)
+        if (context.with_code("TIM008") or may_step) and not peers.clock_is_within(
+            _TOLERATED_OFFSET
+        ):
+            return
+        wanted, names = agreed
+        files = without_obstacles(service, with_sources(service, files, wanted))
+        title = f"use the time sources of {listed(names)}: {listed(sorted(item.host for item in wanted))}"
+    elif is_blocked:
+        files = without_obstacles(service, files)
+    else:
         return
-    # New sources do not correct a wrong clock at once, and initstepslew would make it jump.
-    needs_right_clock = context.with_code("TIM008") or steps_at_start(context.world)
-    if needs_right_clock and not peers.clock_is_within(_TOLERATED_OFFSET):
-        return
-    wanted, names = agreed
-    if not _can_help(wanted, _sources_in(files), state):
-        return
+    edits = (
+        WriteFile(path, before[path].encode("latin-1"), text.encode("latin-1"))
+        for path, text in files.items()
+        if text != before[path]
+    )
+    steps = and_reload(("systemctl", "restart", daemon.unit), *edits, events=FINDS_TIME)
     yield context.repair(
-        f"use the time sources of {listed(names)}: {listed(sorted(item.host for item in wanted))}",
-        *and_reload(
-            NO_STEP.do,
-            *and_reload(("systemctl", "restart", unit), *_edits(files, wanted), events=FINDS_TIME),
-            events=NO_EVENT,
-        ),
-        _AWAIT_SOURCE,
-        risk=SLEW_RISK,
-        settle_seconds=20.0,
+        title,
+        *(and_reload(NO_STEP.do, *steps, events=NO_EVENT) if service.can_forbid_steps else steps),
+        *_await_source(service),
+        risk=SLEW_RISK if service.can_forbid_steps else "",  # The gate names the risk of a jump.
+        settle_seconds=20.0 if service.wait else 45.0,
         needs_terminal=True,
     )
 
 
 def steps_at_start(world: World) -> bool:
     """Returns whether chronyd may step the clock at its start, before anybody can forbid that."""
-    return any(map(_STEPS_AT_START.search, _chrony_files(world).values()))
+    files = read_files(world, CHRONY)
+    return isinstance(files, Unknown) or any(map(_STEPS_AT_START.search, files.values()))
 
 
-def _can_help(wanted: frozenset[_Source], own: frozenset[_Source], state: Synchronization) -> bool:
-    """Returns whether chronyd lacks a wanted source, or gets answers from one that is not wanted."""
+def _can_help(wanted: Sources, own: Sources, state: Synchronization) -> bool:
+    """Returns whether the daemon lacks a wanted source, or gets answers from one that is not wanted."""
     addresses = {source.host for source in wanted if isinstance(parse(source.host), IpLiteral)}
     has_none = state.sources == 0 and not state.unresolved_names
-    is_outdated = has_none or not addresses <= {*state.servers}
+    is_outdated = has_none or not addresses <= {*state.servers, *state.candidates}
     return not wanted <= own or is_outdated or (own != wanted and bool(state.reachable))
 
 
-def _working_sources(own_names: set[str], peer: Peer) -> frozenset[_Source] | None:
-    """Returns the sources of a peer whose clock is right. A source that is the faulty node is left out, and
-    so is one with a key, which the faulty node may lack."""
+def _working_sources(service: TimeService, own_names: set[str], peer: Peer) -> Sources | None:
+    """Returns the sources of a peer whose clock is right, as `service` can use them. A source that is the
+    faulty node is left out, and so is one with a key, which the faulty node may lack."""
     clock = peer.facts.get(Clock)
     if isinstance(clock, Unknown) or (state := clock.state) is None or not state.follows_source:
         return None
-    if abs(state.offset or 0.0) > _TOLERATED_OFFSET or state.source in own_names:
+    if (
+        abs(state.offset or 0.0) > _TOLERATED_OFFSET
+        or state.source in own_names
+        or len(clock.running) != 1
+    ):
         return None
-    files = _chrony_files(peer.world()) if state.command.startswith("chronyc") else {}
+    theirs = TIME_SERVICES[clock.running[0].kind]
+    files = files_in_use(peer.world(), theirs)
     if state.sources == 0:
         serves = all(any(map(line.search, files.values())) for line in _SERVES_OWN_CLOCK)
-        sources = frozenset([_Source("server", peer.name)] if serves else [])
+        sources = {ConfiguredSource("server", peer.name)} if serves else set()
     elif state.reachable == 0:
         return None
-    else:  # The sources of other daemons, or those from DHCP, are only known by their addresses.
-        sources = _sources_in(files) or frozenset(_Source("server", host) for host in state.servers)
-    usable = frozenset(
-        source
+    else:  # Built-in sources, and those from DHCP, are not in the files.
+        hosts = state.candidates or [
+            host for host in state.servers if isinstance(parse(host), IpLiteral)
+        ]
+        sources = {*sources_in(theirs, files)} or {
+            ConfiguredSource("server", host) for host in hosts
+        }
+    # Each daemon has its own options, and a source must not lose these.
+    essential = {"key"} if theirs is service else {"key", "nts", "noselect", "port"}
+    lines = (
+        (source if theirs is service else source._replace(options=())).line_for(service)
         for source in sources
         if source.host not in own_names
-        and "key" not in source.options
+        and essential.isdisjoint(source.options)
         and _PLAIN_SOURCE.fullmatch(" ".join((source.host, *source.options)))
     )
-    return usable or None
-
-
-def _chrony_files(world: World) -> dict[str, str]:
-    paths = (
-        *CHRONY_FILES,
-        *files_in(world, CHRONY_FOLDERS, ".conf"),
-        *files_in(world, [_SOURCE_FOLDER], ".sources"),
-    )
-    contents = {path: world.read(path) for path in paths}
-    return {
-        path: data.decode("latin-1") for path, data in contents.items() if isinstance(data, bytes)
-    }
-
-
-def _source(line: re.Match[str]) -> _Source:
-    options = (word for word in line[3].split() if word != "iburst")
-    return _Source(line[1].lower(), line[2], tuple(options))
-
-
-def _sources_in(files: dict[str, str]) -> frozenset[_Source]:
-    return frozenset(
-        _source(line) for text in files.values() for line in _SOURCE_LINE.finditer(text)
-    )
-
-
-def _edits(files: dict[str, str], wanted: frozenset[_Source]) -> Iterator[WriteFile]:
-    """Comments out the other sources, and adds the missing ones to the first file, which is the main one."""
-    added = "".join(f"{source}\n" for source in sorted(wanted - _sources_in(files)))
-    for number, (path, text) in enumerate(files.items()):
-        after = _SOURCE_LINE.sub(
-            lambda line: line[0] if _source(line) in wanted else f"{_TAG} {line[0]}", text
-        )
-        if added and number == 0:
-            separator = "" if not after or after.endswith("\n") else "\n"
-            after += f"{separator}{_TAG} the sources of the other nodes\n{added}"
-        if after != text:
-            yield WriteFile(path, text.encode("latin-1"), after.encode("latin-1"))
+    return frozenset(source for line in lines for source in sources_of(service, line)) or None

@@ -88,7 +88,7 @@ def _stopped_finding(daemons: tuple[TimeDaemon, ...]) -> Finding:
         state = "have failed" if len(names) > 1 else "has failed"
     else:
         state = "are stopped" if len(names) > 1 else "is stopped"
-    unit, reason = None if config_error else first.service, ""
+    unit, reason = (None, f" ({config_error})") if config_error else (first.service, "")
     if unit and unit.blocker_phrase:
         reason = f"; {unit.name} {unit.blocker_phrase}"
         start = sh("systemctl status -- {}", unit.blockers[-1].unit)

@@ -8,7 +8,9 @@ Without a source that answers, the clock drifts away from those of the other nod
 different nodes, such as when a failure happened or when a node was fenced.
 
 The finding gives the daemon's reason: sources that do not answer or resolve, are offline, disagree, or are not
-synchronised themselves.
+synchronised themselves. It quotes what the daemon logs about its files, and names a setting that keeps the sources from
+being used: `minsane`, `minsources`, `noselect` or `restrict ... ignore`. Debian's ntp.conf has `tos minclock 4 minsane 3`,
+so ntpd never synchronises with one or two servers.
 
 Some servers follow their own clock if they have no source, and report it as synchronised. That is not reported if the
 node has no source on purpose (`local stratum 10`) and serves its time to others, as in a closed network.
@@ -43,14 +45,15 @@ In the first minutes after a reboot.
 
 from collections.abc import Callable
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.logs.quoting import error_lines
-from hadoctor.facts.node.time_sync import Clock, Synchronization, TimeSource
+from hadoctor.facts.node.time_sync import Clock, Synchronization, TimeDaemon, TimeSource
 from hadoctor.facts.node.udp_sockets import Sockets
 from hadoctor.facts.node.unit_notes import with_last_lines
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Severity, Unchecked, guided
+from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
@@ -64,6 +67,18 @@ MAX_DISTANCE_SECONDS = 3.0
 """The default of chrony's maxdistance."""
 NTP_PORT = 123
 REACH_ADVICE = "configure time sources that this node can reach (UDP port 123)"
+OBSTACLES = {
+    "minimum": (
+        "requires more time sources than it can use",
+        "add sources, or lower the minimum to 1",
+    ),
+    "noselect": ("may not select any time source that answers", "remove noselect"),
+    "ignore": (
+        "drops the answers of its time sources",
+        "admit each with 'restrict ADDRESS nomodify noquery'",
+    ),
+}
+"""The effect and the fix for each kind of setting that keeps sources from being used."""
 
 
 @rule(
@@ -92,7 +107,7 @@ def clock_unsynchronised(
     no_source_answers = bool(state.sources) and state.reachable == 0
     # chronyd keeps reporting its last source after it has rejected all of them. The mark "x" means that a
     # source disagrees with the others, and "~" that its time varies too much.
-    disagree = any(source.mark == "x" for source in state.unselected_sources)
+    disagree = state.sources_disagree
     if state.follows_source and not (no_source_answers or disagree) and state.sources != 0:
         return
     grace_period = ANSWER_SECONDS if no_source_answers else SETTLE_SECONDS
@@ -102,12 +117,12 @@ def clock_unsynchronised(
         and clock.daemon_age is not None
         and clock.daemon_age < grace_period
     ):
-        yield Unchecked(
-            f"whether {name} synchronises the clock: it was started {clock.daemon_age:.0f} s ago",
-            at,
+        # Unknown skips the whole rule, so that a repair that restarts the daemon is not verified too early.
+        yield Unknown(  # type: ignore[misc]
+            f"whether {name} synchronises the clock: it was started {clock.daemon_age:.0f} s ago"
         )
         return
-    message, advice = _reason(name, state)
+    message, advice = (None if disagree else _mistake(daemon, state)) or _reason(name, state)
     if state.unresolved_names:
         at = evidence("chronyc activity", "sources with unknown address")
     elif not all(source.synchronized for source in state.unselected_sources):
@@ -118,14 +133,36 @@ def clock_unsynchronised(
     finding = Finding(
         message,
         at=at,
+        notes=tuple(
+            Note(evidence(sh("journalctl -u {}", name), line.logged), "at its start")
+            for line in daemon.rejected_lines[:3]
+        ),
         why="the clock drifts away from those of the other nodes",
         fix=guided(advice),
         about=() if isinstance(interfaces, Unknown) else _interfaces_to(state.servers, interfaces),
     )
     # Besides errors, a time daemon logs little more than its start.
-    unit = daemon.service
+    unit = None if daemon.obstacles or daemon.rejected_lines else daemon.service
     errors = unit._replace(last_lines=tuple(error_lines(unit.last_lines))) if unit else None
     yield with_last_lines(finding, errors)
+
+
+def _mistake(daemon: TimeDaemon, state: Synchronization) -> tuple[str, str] | None:
+    """Returns the reason and the advice, if they are in the daemon's own files."""
+    for obstacle in daemon.obstacles:
+        if obstacle.kind in OBSTACLES:
+            effect, advice = OBSTACLES[obstacle.kind]
+            return (
+                f"{daemon.label} {effect}: '{obstacle.text.strip()}'",
+                f"in {obstacle.path}, line {obstacle.line}: {advice}; then restart {daemon.label}",
+            )
+    if daemon.rejected_lines and not state.sources:
+        path, line, logged = daemon.rejected_lines[0]
+        return (
+            f"{daemon.label} has no working time source, and has logged '{logged}'",
+            f"correct line {line} of {path}, then restart {daemon.label}",
+        )
+    return None
 
 
 def _reason(name: str, state: Synchronization) -> tuple[str, str]:
@@ -173,6 +210,8 @@ def _reason(name: str, state: Synchronization) -> tuple[str, str]:
             "see why it selects none of them: "
             + ("chronyc selectdata -v" if state.command.startswith("chronyc") else "ntpq -c as"),
         )
+    if state.candidates:
+        return f"{name} gets no usable answer from {listed(state.candidates, 4)}", REACH_ADVICE
     return f"{name} has not synchronised the clock", REACH_ADVICE
 
 

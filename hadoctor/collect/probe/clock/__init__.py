@@ -2,19 +2,19 @@
 
 * `time_services` finds the daemons, and puts the fact together.
 * `chrony`, `ntpd` and `timesyncd` read the status of each daemon.
+* `configuration` finds the mistakes in their files.
 * `steps` finds the settings and jobs that can make the clock jump."""
 
 from __future__ import annotations
 
 from hadoctor.collect.probe.clock.chrony import ACTIVITY, ALL_SOURCES, NTP_DATA, TRACKING
 from hadoctor.collect.probe.clock.ntpd import NTPQ_VARIABLES
-from hadoctor.collect.probe.clock.steps import CHRONY_FOLDERS, NTP_FILES
 from hadoctor.collect.probe.clock.time_services import clock
 from hadoctor.collect.probe.clock.timesyncd import SHOW_TIMESYNC
 from hadoctor.collect.probe.declarations import BundledCommand, Probe
 from hadoctor.collect.probe.systemd.show import show_units
 from hadoctor.facts.node.time_sync import Clock
-from hadoctor.model.distributions import CHRONY_FILES
+from hadoctor.model.time_services import TIME_SERVICES
 
 PROBES = (
     Probe(
@@ -43,8 +43,7 @@ READS = (
     " ".join(NTPQ_VARIABLES),
     "ntpq -n -p",
     " ".join(SHOW_TIMESYNC),
-    *CHRONY_FILES,
-    *NTP_FILES,
-    *(f"{folder}/.*" for folder in CHRONY_FOLDERS),
+    *(path for service in TIME_SERVICES.values() for path in service.files),
+    *(f"{folder}/.*" for service in TIME_SERVICES.values() for folder, _ in service.drop_ins),
 )
 """The commands and files that these probes may read: see `declarations`."""

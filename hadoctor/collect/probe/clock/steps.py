@@ -11,9 +11,9 @@ from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.time_sync import ClockStep
 from hadoctor.model.distributions import CHRONY_FILES, from_all_distributions
+from hadoctor.model.time_services import TIME_SERVICES
 
 CHRONY_FOLDERS = from_all_distributions(lambda row: row.chrony.folders)
-NTP_FILES = ("/etc/ntp.conf", "/etc/ntpsec/ntp.conf", "/etc/ntp/ntp.conf")
 CRONTABS = ("/etc/crontab", "/etc/anacrontab")
 CRON_FOLDERS = (
     *(f"/etc/cron.{name}" for name in ("d", "hourly", "daily", "weekly")),
@@ -51,7 +51,7 @@ def find_clock_steps(world: World, kinds: Iterable[str]) -> tuple[ClockStep, ...
                 path, decode_lines(world.read(path, _FILE_SIZE_MAX)), _MAKESTEP, "makestep"
             )
     if "ntp" in kinds:
-        for path in NTP_FILES:
+        for path in TIME_SERVICES["ntp"].files:
             clock_steps += matching_steps(
                 path, decode_lines(world.read(path, _FILE_SIZE_MAX)), _PANIC, "panic"
             )

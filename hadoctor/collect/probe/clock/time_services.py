@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 
 from hadoctor.collect.probe.clock.chrony import chrony_config_error, chrony_state
+from hadoctor.collect.probe.clock.configuration import with_mistakes
 from hadoctor.collect.probe.clock.ntpd import ntp_state
 from hadoctor.collect.probe.clock.steps import find_clock_steps
 from hadoctor.collect.probe.clock.timesyncd import timesyncd_state
@@ -18,16 +19,10 @@ from hadoctor.collect.probe.systemd.unit_failures import explain_unit
 from hadoctor.collect.probe.world import World, running_programs
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.time_sync import Clock, Synchronization, TimeDaemon
-from hadoctor.model.distributions import CHRONY_UNITS
+from hadoctor.model.time_services import TIME_SERVICES
 
-UNITS = {
-    "chrony": CHRONY_UNITS,
-    "ntp": ("ntp", "ntpd", "ntpsec"),
-    "timesyncd": ("systemd-timesyncd",),
-    "openntpd": ("openntpd",),
-}
-"""The units of each time service, under the names that the distributions use."""
-PROCESSES = {"chronyd": "chrony", "ntpd": "ntp", "systemd-timesyncd": "timesyncd"}
+UNITS = {kind: service.units for kind, service in TIME_SERVICES.items()}
+PROCESSES = {service.process: kind for kind, service in TIME_SERVICES.items() if service.client}
 OTHER_CLOCK_SETTERS = ("ptp4l", "phc2sys", "vmtoolsd", "VBoxService", "qemu-ga")
 """Programs that can set the clock; whether they do is unknown."""
 _PROPERTIES = ("UnitFileState", "ActiveState", "Conflicts")
@@ -54,6 +49,10 @@ def clock(world: World) -> Clock | Unknown:
         isinstance(state, Synchronization) and state.follows_source and not state.unselected_sources
     ):
         daemons = tuple(_with_service(world, daemon, daemons) for daemon in daemons)
+        if isinstance(state, Synchronization):
+            daemons = tuple(
+                with_mistakes(ignoring_failures(world), item, state) for item in daemons
+            )
     platform = virtualization(world)
     if platform in CONTAINERS and not kinds and _may_not_set_clock(world):
         daemons = tuple(_with_skipped_start(ignoring_failures(world), item) for item in daemons)

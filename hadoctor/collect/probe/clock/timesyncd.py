@@ -26,6 +26,7 @@ def timesyncd_state(world: World) -> Synchronization | Unknown:
         return Synchronization(f"stat {SYNCHRONIZED_FILE}", line, synchronized)
     values = next(iter(read_show(result.out)), {})
     stratum = _TIMESYNCD_STRATUM.search(values.get("NTPMessage", ""))
+    names = " ".join(values.get(f"{kind}NTPServers", "") for kind in ("Runtime", "System", "Link"))
     return Synchronization(
         " ".join(SHOW_TIMESYNC),
         f"ServerName={values.get('ServerName', '')}",
@@ -33,4 +34,5 @@ def timesyncd_state(world: World) -> Synchronization | Unknown:
         values.get("ServerName", ""),
         int(stratum[1]) if stratum else None,
         servers=tuple(values.get("ServerAddress", "").split()),
+        candidates=tuple(names.split() or values.get("FallbackNTPServers", "").split()),
     )
