@@ -28,9 +28,9 @@ COMMANDS := corosync crm crm_verify crm_simulate pcs sbd fence_apc \
 ALL := $(filter all,$(LAB))
 LAB_PACKAGES := corosync-qdevice corosync-qnetd $(if $(ALL),qemu-system-x86)
 LAB_COMMANDS := corosync-qdevice corosync-qnetd $(if $(ALL),qemu-system-x86_64)
-# Packages that conflict with ufw or Pacemaker, so they are only unpacked on nodes of the lab.
+# Packages that conflict with ufw, Pacemaker or chrony, so they are only unpacked on nodes of the lab.
 DEBIAN := $(VENV)/debian
-ASIDE := iptables-persistent netfilter-persistent pacemaker-remote
+ASIDE := iptables-persistent netfilter-persistent pacemaker-remote ntpsec python3-ntp systemd-timesyncd
 
 .PHONY: demo quick test test-real test-python lint lab packages portable bench programs lab-programs old-python stack services bytecode clean
 
