@@ -21,9 +21,7 @@ def aside_repair(node: str, *, is_running: bool) -> Repair:
         Run((*_INSTALL, "750", "-d", PACEMAKER_FOLDER), NO_EVENT),
         Run((*_INSTALL, "600", EMPTY_CIB, f"{PACEMAKER_FOLDER}/cib.xml"), NO_EVENT),
     )
-    return Repair(
-        f"set the CIB aside on {node}", (), steps, Disruption.RESTART, needs_terminal=True
-    )
+    return Repair(f"set the CIB aside on {node}", (), steps, Disruption.RESTART, is_proposed=True)
 
 
 def sets_cib_aside(work: object) -> bool:

@@ -55,8 +55,8 @@ class Job(NamedTuple):
     prediction: Prediction = Prediction()
     intent: str = ""
     """If the job ends a state that may be deliberate, such as a standby: who set that state, and when."""
-    needs_terminal: bool = False
-    """Whether only a person's answer allows the job. No option does, so scripts never apply it."""
+    is_proposed: bool = False
+    """Whether it rests on a choice to which a person must agree."""
     evidence: tuple[str, ...] = ()
 
     @property
@@ -173,7 +173,7 @@ def repair_plan(
     and `plans` those of single nodes. `predict` is the gate's check for a rollout, which needs access to
     all nodes."""
     copies = [
-        Job(copy.order.title, copy, copy.node, needs_terminal=copy.needs_terminal)
+        Job(copy.order.title, copy, copy.node, is_proposed=copy.is_proposed)
         for file in proposals
         for copy in file.transfers
     ]
@@ -189,7 +189,7 @@ def repair_plan(
     has_prerequisites = any(job.is_prerequisite for job in (*copies, *repairs))
     shared: list[Job] = []
     for procedure in cluster_procedures:
-        corrections = (job for job in shared if job.edits_conf and job.needs_terminal)
+        corrections = (job for job in shared if job.edits_conf and job.is_proposed)
         if _is_cured(procedure.cures, {cure.key for job in corrections for cure in job.cures}):
             continue
         job = _cluster_job(procedure, facts, predict, after_other_jobs=has_prerequisites)
@@ -259,14 +259,15 @@ def _node_job(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Proced
     unchecked = (item.text for item in prediction.unchecked)
     repair = repair._replace(
         disruption=max(repair.disruption, prediction.disruption),
-        preview=repair.preview or prediction.lines,
-        risk="; ".join(filter(None, (repair.risk, *unchecked))),
+        preview=repair.preview
+        or tuple(line for line in prediction.lines if line != prediction.risk),
+        risk="; ".join(filter(None, (repair.risk or prediction.risk, *unchecked))),
         members_before=gate.members_before(node, repair),
     )
     prediction = prediction._replace(affected=prediction.affected.union(repair.affected))
     notes = (plan.intents.get(symptom.key) for symptom in repair.cures)
     intent = next(filter(None, notes), prediction.risk)
-    return Job(repair.title, repair, node, repair.cures, prediction, intent, repair.needs_terminal)
+    return Job(repair.title, repair, node, repair.cures, prediction, intent, repair.is_proposed)
 
 
 def _cluster_job(
@@ -297,7 +298,7 @@ def _cluster_job(
                 cures,
                 prediction,
                 stopped,
-                procedure.needs_terminal,
+                procedure.is_proposed,
                 procedure.evidence,
             )
         if prediction.applies or not procedure.lines:

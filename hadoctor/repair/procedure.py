@@ -57,8 +57,8 @@ class Procedure(NamedTuple):
     """The same change as an ordinary repair, for changes that `--fix` leaves to a human."""
     lines_with_standby: tuple[str, ...] = ()
     """The steps to print instead, if the gate only allows the restarts with a standby of each node."""
-    needs_terminal: bool = False
-    """Whether only a person's answer allows its rollouts. `--yes` never does."""
+    is_proposed: bool = False
+    """Whether it rests on a choice to which a person must agree."""
     actions: tuple[Action, ...] = ()
     """What its commands do, for the gate, also if hadoctor must not carry them out."""
     unmet: tuple[Unmet, ...] = ()

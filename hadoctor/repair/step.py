@@ -164,8 +164,8 @@ class Repair(NamedTuple):
     """Seconds within which the findings must be gone."""
     affected: tuple[str, ...] = ()
     """The primitives that the actions in `preview` stop, move, demote or reload."""
-    needs_terminal: bool = False
-    """Whether only a person's answer allows it. `--yes` never does."""
+    is_proposed: bool = False
+    """Whether it rests on a choice to which a person must agree."""
     members_before: int = 0
     """Unless it is 0, the node does not roll the repair back once corosync has more members than this."""
 

@@ -39,8 +39,8 @@ class Transfer(NamedTuple):
     """Why a human should confirm the transfer; empty if it is certainly right."""
     old: bytes | None = None
     new: bytes | None = None
-    needs_terminal: bool = False
-    """Whether only a person's answer allows it. `--yes` never does."""
+    is_proposed: bool = False
+    """Whether it rests on a choice to which a person must agree."""
 
     @property
     def is_key(self) -> bool:
@@ -80,7 +80,7 @@ def conf_transfer(source: LiveHost, target: LiveHost) -> Transfer | Excluded:
     # Only a bindnetaddr that the node cannot use is left at this point.
     if lost := _lost_settings(correct, target):
         concern = f"it would lose its own setting {lost[0]}"
-    return Transfer(target.name, order, concern, old, new, needs_terminal=bool(lost))
+    return Transfer(target.name, order, concern, old, new, is_proposed=bool(lost))
 
 
 def key_transfer(source: LiveHost, target: LiveHost) -> Transfer | Excluded:

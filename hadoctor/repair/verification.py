@@ -36,6 +36,7 @@ from hadoctor.scheduler.stopped import find_stopped
 RECOVERY_TIMEOUT = 20.0
 """Seconds for an idle cluster to be as good as before, e.g. for links to connect again."""
 _LOSSES_THAT_STAY = (LossKind.MOVE, LossKind.UNCHECKED)  # waiting does not end these losses
+_NO_TIME = ("TIM007", "TIM005")
 _REACTING = "the cluster is still reacting"
 
 
@@ -213,6 +214,12 @@ def _remaining_problem(cures: Collection[CuredSymptom], before: Report, after: R
         key = finding.code, finding.finding.about
         if key in cured and new[key] > max(old[key] - cured[key], 0):
             return f"still found: {finding}"
+    if any(symptom.code == _NO_TIME[0] for symptom in cures):
+        # A time service that is down, silent or just restarted has not shown that it finds a source.
+        for finding in (item for item in after.findings if item.code in _NO_TIME):
+            return f"still found: {finding}"
+        for gap in (item for item in after.skipped if item.code == _NO_TIME[0]):
+            return f"{gap.code} could not be checked afterwards: {gap.why}"
     # A rule that could not run proves nothing.
     unchecked = {skipped.code: skipped.why for skipped in after.skipped if skipped.at is None}
     crashed = {broken.code: broken.error for broken in after.broken}

@@ -37,6 +37,10 @@ class Clock:
 @pytest.fixture(name="clock", autouse=True)
 def fake_clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
     """A module that imports this never sleeps. It also polls without threads, which take most of the time."""
+    return stop_time(monkeypatch)
+
+
+def stop_time(monkeypatch: pytest.MonkeyPatch) -> Clock:
     fake = Clock()
     for module in (waiting, verification, client_requests, drill, drill_wait, meter, pollers):
         monkeypatch.setattr(module, "time", fake)

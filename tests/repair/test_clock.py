@@ -88,7 +88,7 @@ def test_one_that_refuses_its_file_is_not_started() -> None:
 @pytest.mark.real
 def test_a_masked_one_needs_a_terminal() -> None:
     found = planned(NOTHING, Clock(masked_units=("chrony",), container=True), RUNS)
-    assert only(found).needs_terminal
+    assert only(found).is_proposed
     assert [command[1] for command in commands(only(found))] == [
         "unmask",
         "enable",
@@ -102,7 +102,7 @@ def test_a_masked_one_needs_a_terminal() -> None:
 @pytest.mark.real
 def test_a_masked_one_that_may_step_the_clock(unit: str) -> None:
     repair = only(planned(NOTHING, Clock(masked_units=(unit,)), RUNS))
-    assert (repair.steps[-1], repair.needs_terminal) == (start(unit, FINDS_TIME), True)
+    assert (repair.steps[-1], repair.is_proposed) == (start(unit, FINDS_TIME), True)
 
 
 @pytest.mark.parametrize(("mask", "expected"), [("chrony", ("chrony",)), ("ntpsec", ())])
@@ -121,7 +121,7 @@ def test_the_line_that_chronyd_rejects_is_commented_out() -> None:
     refusing = TimeDaemon("chrony", "chrony", False, True, failed=True, config_error=why)
     repair = only(planned(world({path: "pool a\nnonsense\n"}), Clock((refusing,)), Stack()))
     edit = WriteFile(path, b"pool a\nnonsense\n", b"pool a\n# hadoctor: nonsense\n")
-    assert (repair.steps, repair.needs_terminal) == ((edit, start("chrony", FINDS_TIME)), True)
+    assert (repair.steps, repair.is_proposed) == ((edit, start("chrony", FINDS_TIME)), True)
 
 
 @pytest.mark.parametrize(

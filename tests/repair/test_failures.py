@@ -70,7 +70,7 @@ def after_failure(code: int, mode: int = 0o755, task: str = "start") -> Plan:
 def test_only_a_person_clears_a_hard_error(code: int, automatic: bool) -> None:
     found = after_failure(code)
     assert only(found).title == "clear the failures of 'web' on n1"
-    assert only(found).needs_terminal != automatic
+    assert only(found).is_proposed != automatic
     assert [one.title for one in found.procedures] == (
         [] if automatic else ["get 'web' running again"]
     )

@@ -308,20 +308,20 @@ def test_panic_mode_ends_only_on_a_terminal(code: int, repairs: int) -> None:
     ]
     asked = world({}, {"firewall-cmd --query-panic": (code, "", "")})
     found = plan(Firewall(nft=json.dumps({"nftables": items})), asked)
-    assert [commands(repair) for repair in found.repairs if repair.needs_terminal] == [
+    assert [commands(repair) for repair in found.repairs if repair.is_proposed] == [
         [("firewall-cmd", "--panic-off")]
     ] * repairs
 
 
 @pytest.mark.parametrize(
-    ("rule", "needs_terminal"),
+    ("rule", "is_proposed"),
     [("INPUT -p udp -m udp --sport", True), ("OUTPUT -p udp -m udp --dport", False)],
 )
-def test_the_packets_of_a_time_source(rule: str, needs_terminal: bool) -> None:
+def test_the_packets_of_a_time_source(rule: str, is_proposed: bool) -> None:
     state = Synchronization("chronyc -n -c tracking", servers=("10.0.0.7",))
     clock = Clock((TimeDaemon("chrony", "chrony", True, True),), state=state)
     found = plan(Firewall(iptables=table(f"-A {rule} 123 -j DROP\n")), NOTHING, clock)
-    assert only(found).needs_terminal is needs_terminal
+    assert only(found).is_proposed is is_proposed
     assert " 10.0.0.7 " in opened(found)
 
 
@@ -340,5 +340,5 @@ def test_an_uncertain_rule_is_bypassed_only_if_it_was_seen_to_drop(
     made = exempt_from_uncertain_rules.make(
         Context(seen, seen, NOTHING, Targets()), rules, network, Unknown("")
     )
-    added = [command for repair in made if repair.needs_terminal for command in commands(repair)]
+    added = [command for repair in made if repair.is_proposed for command in commands(repair)]
     assert [command[4:8] for command in added] == [("-I", "INPUT", "-s", "10.0.0.2")] * repairs

@@ -52,5 +52,5 @@ def test_the_interface_is_removed(monkeypatch, addresses, disruption, is_repaire
     offered = [repair for repair in plan.repairs if repair.cures[0].code == "RES014"]
     assert len(offered) == is_repaired
     for repair in offered:
-        assert repair.needs_terminal
+        assert repair.is_proposed
         assert "nvpair[@id='p-nic']" in repair.steps[0].do[-1]

@@ -108,7 +108,7 @@ def test_a_dead_source_is_replaced_without_a_jump():
     assert written(repair) == [
         f"{tag} pool old.example\nmakestep 1 3\n{tag} the sources of the other nodes\n{GOOD}"
     ]
-    assert repair.needs_terminal
+    assert repair.is_proposed
     assert [command[1] for command in commands(repair)[-3:]] == ["restart", "makestep", "waitsync"]
     undone = [step.undo[1] for step in repair.steps[:2]]
     assert undone[::-1] == ["restart", "makestep"]
@@ -179,7 +179,7 @@ def test_the_address_of_a_name(own, theirs, held, expected):
     lines = [line for repair in found.repairs for line in written(repair)[0].splitlines()]
     addresses = [line.split()[0] for line in lines if "beta" in line and line[0] != "#"]
     assert addresses == ([expected] if expected else [])
-    assert all(repair.needs_terminal for repair in found.repairs)
+    assert all(repair.is_proposed for repair in found.repairs)
 
 
 @table("current, stored, theirs, expected", {
@@ -198,7 +198,7 @@ def test_the_hostname(current, stored, theirs, expected):
         addresses=ADDRESSES,
         peers=SoundPeers((peer(Identity(theirs)),)),
     )
-    assert all(repair.needs_terminal for repair in found.repairs)
+    assert all(repair.is_proposed for repair in found.repairs)
     assert [
         text for repair in found.repairs for text in (commands(repair)[0][-1], *written(repair))
     ] == expected

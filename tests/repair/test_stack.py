@@ -155,7 +155,7 @@ def nothing_has_changed(monkeypatch: pytest.MonkeyPatch) -> None:
 class TestDropIn:
     def test_it_is_removed_for_the_start(self) -> None:
         repair = only(planned(LIMITED, Stack(), failed(drop_ins=(DROP_IN,)), conf=QUORATE))
-        assert repair.needs_terminal
+        assert repair.is_proposed
         assert WriteFile(DROP_IN, LIMIT, None) in repair.steps
         assert commands(repair)[-1] == ("systemctl", "start", "pacemaker")
 
@@ -193,7 +193,7 @@ def test_a_drop_in_that_runs_a_missing_program(files: dict, is_removed: bool) ->
     repairs = planned(world(files, {TEST: ""}), Stack(), known, conf=QUORATE).repairs
     assert len(repairs) == is_removed
     for repair in repairs:
-        assert repair.needs_terminal
+        assert repair.is_proposed
         assert WriteFile(DROP_IN, RUNS_SCRIPT, None) in repair.steps
 
 
@@ -205,7 +205,7 @@ def test_options_that_name_a_missing_file(files: dict[str, str], is_removed: boo
     line = b'COROSYNC_OPTIONS="-c /etc/a.conf"\n'
     where = world({DEFAULTS: line, **files}, {TEST: ""})
     repair = only(planned(where, Stack(), failed(), conf=QUORATE))
-    assert repair.needs_terminal is is_removed
+    assert repair.is_proposed is is_removed
     assert (WriteFile(DEFAULTS, line, b"# hadoctor: " + line) in repair.steps) is is_removed
 
 
@@ -213,7 +213,7 @@ def test_options_that_name_a_missing_file(files: dict[str, str], is_removed: boo
 def test_an_unknown_option(options: str, repairs: int) -> None:
     line = f'COROSYNC_OPTIONS="{options}"\n'.encode()
     found = planned(world({DEFAULTS: line}), conf=QUORATE, defaults=line)
-    assert [repair.needs_terminal for repair in found.repairs] == [True] * repairs
+    assert [repair.is_proposed for repair in found.repairs] == [True] * repairs
 
 
 def test_a_program_that_is_not_executable() -> None:

@@ -52,7 +52,7 @@ def repaired(kind, text, state, *peers, rejected=False) -> str | None:
     )
     if not plan.repairs:
         return None
-    assert (only(plan).needs_terminal, work_events(only(plan))) == (True, {*FINDS_TIME})
+    assert (only(plan).is_proposed, work_events(only(plan))) == (True, {*FINDS_TIME})
     return ";".join(line for line in written(only(plan))[0].splitlines() if line[:1] != "#")
 
 

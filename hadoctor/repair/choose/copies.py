@@ -138,7 +138,7 @@ def _proposal(file: _SharedFile, hosts: Sequence[LiveHost], lowest: Certainty) -
         return proposal._replace(alternatives=tuple(filter(None, fitting)))
     copies = [
         Excluded(copy.node, copy.why_confirm)
-        if isinstance(copy, Transfer) and copy.needs_terminal and not may_propose
+        if isinstance(copy, Transfer) and copy.is_proposed and not may_propose
         else copy
         for copy in _transfers(file, choice.version, known)
     ]

@@ -70,7 +70,12 @@ def choose(
     """Returns the most urgent change for the `selected` codes; the next one depends on its result."""
     findings = [item for item in findings if item.code in selected]
     wanted = _whole_file(hosts, findings)
-    if not wanted and lowest is Certainty.PROPOSED:
+    # Where no file shows its nodes, this proposal replaces what each node would plan for itself.
+    is_nameless = all(
+        isinstance(host.conf, Corosync) and not host.conf.nodes and host.release.since("3.0")
+        for host in hosts
+    )
+    if not wanted and (lowest is Certainty.PROPOSED or is_nameless):
         wanted = corrected(hosts, findings, selected)
     if wanted is None:
         conf = hosts[0].conf

@@ -76,15 +76,13 @@ def for_scripts(plan: RepairPlan) -> RepairPlan:
     """Returns the plan without the work that only a person's answer allows."""
     return plan._replace(
         proposals=tuple(
-            file._replace(
-                transfers=tuple(copy for copy in file.transfers if not copy.needs_terminal)
-            )
+            file._replace(transfers=tuple(copy for copy in file.transfers if not copy.is_proposed))
             for file in plan.proposals
         ),
-        jobs=tuple(job for job in plan.jobs if not job.needs_terminal),
+        jobs=tuple(job for job in plan.jobs if not job.is_proposed),
         by_node={
             name: node._replace(
-                repairs=tuple(repair for repair in node.repairs if not repair.needs_terminal)
+                repairs=tuple(repair for repair in node.repairs if not repair.is_proposed)
             )
             for name, node in plan.by_node.items()
         },

@@ -130,7 +130,7 @@ def _reach(observed: Observed, wanted: Wanted, problems: Sequence[Reported]) -> 
         ]
     rollouts = (make_rollout(observed.cluster, *variant) for variant in variants)
     yield rollout_procedure(wanted.title, cures, observed.cluster, *actions)._replace(
-        rollouts=tuple(filter(None, rollouts)), evidence=wanted.evidence, needs_terminal=True
+        rollouts=tuple(filter(None, rollouts)), evidence=wanted.evidence, is_proposed=True
     )
 
 
@@ -254,7 +254,7 @@ class _Activation(NamedTuple):
     ) -> Procedure:
         actions = converge(self.observed, needs, start=start)
         return rollout_procedure(title, cures, self.observed.cluster, *actions)._replace(
-            needs_terminal=is_proposed
+            is_proposed=is_proposed
         )
 
     def _needs(self, hosts: Iterable[LiveHost]) -> Needs:

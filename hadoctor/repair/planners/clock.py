@@ -86,7 +86,7 @@ def start_time_service(
         if edit := _without_rejected_line(context.world, usable[0].config_error):
             started = _start_repair(context, usable[0], edit, cluster_runs=cluster_runs)
             title = f"{started.title}, without the line that it rejects"
-            yield started._replace(title=title, needs_terminal=True)
+            yield started._replace(title=title, is_proposed=True)
         yield context.procedure(
             f"start {unit} to synchronize the clock",
             f"it rejects its configuration: {usable[0].config_error}",
@@ -158,7 +158,7 @@ def _unmask_repair(context: Context, unit: str, *, cluster_runs: bool) -> Repair
     return started._replace(
         title=f"unmask and {started.title}",
         risk=f"{INTENTIONAL}; {started.risk}",
-        needs_terminal=True,
+        is_proposed=True,
     )
 
 

@@ -43,7 +43,7 @@ class Context(NamedTuple):
         affected: Iterable[
             str
         ] = (),  # the primitives that the preview stops, moves, demotes or reloads
-        needs_terminal: bool = False,
+        is_proposed: bool = False,
     ) -> Repair:
         symptoms = symptoms_of(self.findings if cures is None else cures)
         return Repair(
@@ -56,7 +56,7 @@ class Context(NamedTuple):
             may_disconnect,
             settle_seconds,
             tuple(sorted(affected)),
-            needs_terminal,
+            is_proposed,
         )
 
     def procedure(

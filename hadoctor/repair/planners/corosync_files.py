@@ -25,6 +25,7 @@ from hadoctor.repair.choose.correction import (
     Correction,
     correct,
     has_automatic_fix,
+    is_drift,
     place_of,
     with_next_version,
 )
@@ -319,6 +320,11 @@ def _change(
         ),
         cures=cures,
     )
+    # If only the host's facts speak against the file, the host may be wrong instead.
+    is_proven = not first or any(
+        is_drift(cure) or cure in _in_text(context, host, Severity.INFO) for cure in cures
+    )
+    procedure = procedure._replace(is_proposed=not is_proven)
     # Another host must sign the certificates.
     yield procedure._replace(rollouts=()) if needs_certificates else procedure
 

@@ -164,7 +164,7 @@ def _start_without(overrides: list[StartOverride], start: Repair) -> Repair:
         title=f"{start.title} without the settings in {paths}",
         steps=(*and_reload(RELOAD, *removals, events=NO_EVENT), *start.steps),
         risk=f"{INTENTIONAL}; {start.risk}",
-        needs_terminal=True,
+        is_proposed=True,
     )
 
 

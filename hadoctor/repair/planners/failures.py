@@ -72,11 +72,10 @@ def clear_failures(context: Context, state: ClusterState, cluster: ClusterContex
             and not _can_run(context, rsc, item, cluster)
         ]
         if hard:
-            if _is_surely_stopped(
-                rsc
-            ):  # The cause may be gone, and only a new start can show that.
+            # The cause may be gone, and only a new start can show that.
+            if _is_surely_stopped(rsc):
                 for repair in _cleanup(context, cib, rsc, nodes, cures):
-                    yield repair._replace(needs_terminal=True)
+                    yield repair._replace(is_proposed=True)
             chmod = _chmod_lines(context, rsc, hard, cluster)
             yield _cleanup_procedure(context, rsc, nodes, cures, explain_exit_code(hard[0]), chmod)
         else:

@@ -102,7 +102,7 @@ def exempt_from_uncertain_rules(
         may_disconnect=True,
         risk=_risk(openings, steps),
         settle_seconds=15.0,
-        needs_terminal=True,
+        is_proposed=True,
     )
 
 
@@ -122,7 +122,7 @@ def end_panic_mode(context: Context, network: FirewallContext) -> Repairs:
             ),
             risk="somebody may have cut this host off because of an attack",
             settle_seconds=15.0,
-            needs_terminal=True,
+            is_proposed=True,
         )
 
 
@@ -193,7 +193,7 @@ def _unblock(
             risk=_risk(openings, steps),
             settle_seconds=15.0,
             # A rule for replies opens all the ports from which a request may have come.
-            needs_terminal=_are_replies(passable),
+            is_proposed=_are_replies(passable),
         )
     for rule, dropped in final.values():
         yield rule_procedure(

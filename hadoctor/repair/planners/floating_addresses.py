@@ -62,7 +62,7 @@ def remove_missing_interface(
             affected=prediction.affected,
             risk="no node has that interface; the agent takes the one in the address's network",
             settle_seconds=20.0,
-            needs_terminal=True,
+            is_proposed=True,
         )
 
 

@@ -100,7 +100,7 @@ def restore_hostname(
             *steps,
             cures=cures,
             risk=f"programs that have started as {current} may keep that name",
-            needs_terminal=True,
+            is_proposed=True,
         )
 
 

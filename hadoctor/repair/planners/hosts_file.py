@@ -138,7 +138,7 @@ def use_addresses_of_peers(
             cures=cures,
             may_disconnect=True,
             risk="a running corosync keeps the old addresses until it restarts",
-            needs_terminal=True,
+            is_proposed=True,
         )
 
 

@@ -92,7 +92,7 @@ def start_at_boot_like_peers(context: Context, services: Services, peers: SoundP
                 *map(enable, agreed[0]),
                 cures=(reported,),
                 risk="the node then rejoins the cluster after every reboot",
-                needs_terminal=True,
+                is_proposed=True,
             )
 
 

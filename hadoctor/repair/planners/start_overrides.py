@@ -111,6 +111,4 @@ def remove_unknown_options(context: Context) -> Repairs:
     if not lines or "/" in lines[-1][0] or context.world.read(source.name) != source.data:
         return
     if step := _comment_out(context.world, source.name, lines[-1]):
-        yield context.repair(
-            f"disable corosync's options in {source.name}", step, needs_terminal=True
-        )
+        yield context.repair(f"disable corosync's options in {source.name}", step, is_proposed=True)

@@ -33,7 +33,7 @@ def stop_strays(context: Context, stack: Stack, peers: SoundPeers) -> Repairs:
             stop(unit),
             cures=(),
             risk=f"clients that use this node's {unit} lose it; {listed(names)} must serve them",
-            needs_terminal=True,
+            is_proposed=True,
         )
 
 

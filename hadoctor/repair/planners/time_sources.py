@@ -58,7 +58,7 @@ def set_sources_online(context: Context, clock: Clock) -> Repairs:
             burst,
             *_await_source(CHRONY),
             risk=SLEW_RISK,
-            needs_terminal=True,
+            is_proposed=True,
         )
 
 
@@ -119,7 +119,7 @@ def correct_sources(
         *_await_source(service),
         risk=SLEW_RISK if service.can_forbid_steps else "",  # The gate names the risk of a jump.
         settle_seconds=20.0 if service.wait else 45.0,
-        needs_terminal=True,
+        is_proposed=True,
     )
 
 

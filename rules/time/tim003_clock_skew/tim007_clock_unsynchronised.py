@@ -117,9 +117,9 @@ def clock_unsynchronised(
         and clock.daemon_age is not None
         and clock.daemon_age < grace_period
     ):
-        # Unknown skips the whole rule, so that a repair that restarts the daemon is not verified too early.
-        yield Unknown(  # type: ignore[misc]
-            f"whether {name} synchronises the clock: it was started {clock.daemon_age:.0f} s ago"
+        yield Unchecked(
+            f"whether {name} synchronises the clock: it was started {clock.daemon_age:.0f} s ago",
+            at,
         )
         return
     message, advice = (None if disagree else _mistake(daemon, state)) or _reason(name, state)

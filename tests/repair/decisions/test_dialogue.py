@@ -168,7 +168,7 @@ def test_a_dry_run_asks_only_about_ssh(diagnose, typed, scope):
     },
 )
 def test_with_yes_the_options_decide(diagnose, options, scope, expected, format_, terminal):
-    cluster = FakeCluster([transfer(), A, repair("b", needs_terminal=True), RESTART])
+    cluster = FakeCluster([transfer(), A, repair("b", is_proposed=True), RESTART])
     done = diagnose(cluster, f"{options} --format {format_}", terminal)
     assert (cluster.scopes, applied(cluster)) == ([scope], expected)
     assert "[y/N]" not in done.stdout + done.stderr
@@ -184,7 +184,7 @@ def test_with_yes_the_options_decide(diagnose, options, scope, expected, format_
     },
 )
 def test_without_a_terminal_or_with_json_there_is_no_dialogue(diagnose, options, scope, in_json):
-    jobs = [transfer(), A, repair("b", needs_terminal=True), RESTART]
+    jobs = [transfer(), A, repair("b", is_proposed=True), RESTART]
     cluster = FakeCluster(jobs)
     diagnose(cluster, options)
     assert (cluster.scopes, cluster.locks) == ([scope], [])
@@ -195,7 +195,7 @@ def test_without_a_terminal_or_with_json_there_is_no_dialogue(diagnose, options,
 
 
 def test_a_person_may_allow_what_no_option_does(diagnose):
-    cluster = FakeCluster([repair(needs_terminal=True)])
+    cluster = FakeCluster([repair(is_proposed=True)])
     diagnose(cluster, "--fix", "y\n")
     assert applied(cluster) == ["a"]
 

@@ -108,4 +108,4 @@ def test_only_a_person_may_restart_a_node_that_has_quorum_of_its_own(quorate):
     others = cluster(GOOD, GOOD, runs=GOOD, members=(1, 2))
     alone = host(3, runs=GOOD, members=(3,), also=(running_as(3), QuorumState(quorate)))
     (restart,) = procedures([finding("CLU029", "n3")], [*others, alone])
-    assert restart.needs_terminal is quorate
+    assert restart.is_proposed is quorate

@@ -119,7 +119,7 @@ REJECTED = [finding("CLU029", *BOTH)]
 def test_the_daemon_with_the_old_key_reloads_and_the_other_one_stays():
     planned = procedures(REJECTED, [alone(1, quorate=True, times=WRITTEN), alone(2)])
     assert actions(planned) == [(Require(Need.MEMBERS, ("n1",)), Reload("n1"))]
-    assert planned[0].needs_terminal
+    assert planned[0].is_proposed
 
 
 def test_it_restarts_if_a_reload_would_apply_another_edit():
@@ -133,7 +133,7 @@ def test_it_restarts_if_a_reload_would_apply_another_edit():
 def test_an_outsider_with_the_old_key_restarts(has_quorum):
     planned = procedures(REJECTED, [alone(1, quorate=has_quorum), alone(2, times=WRITTEN)])
     ((_, restart),) = actions(planned)
-    assert (restart.nodes, planned[0].needs_terminal) == (("n2",), False)
+    assert (restart.nodes, planned[0].is_proposed) == (("n2",), False)
 
 
 def test_a_touched_key_of_a_working_cluster_changes_nothing():
@@ -144,7 +144,7 @@ def test_a_touched_key_of_a_working_cluster_changes_nothing():
 def test_members_read_a_newer_key_before_another_node_restarts(times, asks):
     hosts = [alone(1, runs=SAMPLE, quorate=True), alone(2, quorate=True, times=times)]
     planned = procedures([finding("RUN061", "n1")], hosts)
-    assert [procedure.needs_terminal for procedure in planned] == asks
+    assert [procedure.is_proposed for procedure in planned] == asks
     assert actions(planned)[-1][-1].nodes == ("n1",)
 
 
@@ -229,7 +229,7 @@ def test_no_peers_without_a_host_name():
 def proposed(findings, hosts):
     """Returns the steps of the only procedure, and the new file of each node that gets one."""
     (procedure,) = procedures(findings, hosts)
-    assert procedure.needs_terminal
+    assert procedure.is_proposed
     steps = list(flatten(actions([procedure])[0]))
     installs = [step for step in steps if isinstance(step, Install) and step.path == CONF]
     assert not any(why_rejected(step.content.after, DEFAULT_COROSYNC) for step in installs)

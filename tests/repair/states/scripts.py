@@ -31,7 +31,8 @@ def permitted_changes(model) -> dict[str, dict[str, int]]:
 def _changes(job):
     if order := getattr(job.work, "order", None):
         yield f"{job.node}: copy {order.path} from {order.origin.node}"
-    yield from (f"{job.node}: {' '.join(step.do)}" for step in getattr(job.work, "steps", ()))
+    for step in getattr(job.work, "steps", ()):
+        yield "reload" if "-R" in step.do else f"{job.node}: {' '.join(step.do[1:])}"
     for action in flatten(getattr(job.work, "actions", ())):
         if isinstance(action, Install) and not action.keeps_text:
             text = getattr(action.content, "after", None)
@@ -41,4 +42,4 @@ def _changes(job):
             yield "reload"
         elif isinstance(action, (Start, WhileStopped)):
             verb = "start" if isinstance(action, Start) else "restart"
-            yield f"{' '.join(action.nodes)}: {verb} {' '.join(action.units)}"
+            yield from (f"{node}: {verb} {unit}" for node in action.nodes for unit in action.units)

@@ -1,0 +1,41 @@
+"""In each state, `diagnose --fix` makes one cluster or shows a way forward. It does no harm, even if it is cut
+off after any step, and a second run has nothing to do."""
+
+import pytest
+
+from hadoctor.repair.rollout.actions import CONF
+from tests.repair.fake_clock import fake_clock
+
+from .model import Model
+from .runs import Diagnoser, connect_to, fix
+from .state import STATES
+
+__all__ = ["fake_clock"]
+pytestmark = pytest.mark.parametrize("state", STATES, ids=str)
+
+
+def test_with_ssh(state, monkeypatch):
+    connect_to(model := Model(state), monkeypatch)
+    outcome = fix(model, "n1", ssh=True)
+    assert (outcome.failed, model.harms, model.is_one_cluster) == (False, set(), True)
+    assert not any(node.is_empty for node in model.nodes.values())
+    assert fix(model, "n2", ssh=True).shown == ()
+    for node in model.nodes.values():
+        assert (b"two_node: 1" in node.loaded) is (state.size == 2)
+        assert b"tokn" not in node.files[CONF]
+
+
+def test_without_ssh(state, monkeypatch):
+    connect_to(model := Model(state), monkeypatch)
+    outcomes = [fix(model, name, ssh=False) for name in state.names]
+    assert ([outcome.failed for outcome in outcomes], model.harms) == ([False] * state.size, set())
+    again = [fix(model, name, ssh=False) for name in state.names]
+    assert [job.title for outcome in again for job in outcome.shown] == []
+    if not model.is_one_cluster:
+        plans = (plan for outcome in again for plan in outcome.last_plan.by_hand.values())
+        procedures = [procedure for plan in plans for procedure in plan.procedures]
+        assert all(procedure.lines for procedure in procedures)
+        assert (
+            procedures
+            or Diagnoser(model, "n2", is_local=True).poll().report.causes[0].finding.finding.fix
+        )

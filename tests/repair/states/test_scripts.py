@@ -1,0 +1,28 @@
+"""No command line of a script applies more than it did in 0.4."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from tests.repair.fake_clock import fake_clock
+
+from .model import Model
+from .runs import connect_to
+from .scripts import permitted_changes
+from .state import STATES
+
+__all__ = ["fake_clock"]
+RELEASED = json.loads(
+    (Path(__file__).parents[3] / "fixtures/released/permitted-changes.json").read_bytes()
+)
+
+
+@pytest.mark.parametrize("state", STATES, ids=str)
+def test_each_change_was_permitted_before(state, monkeypatch):
+    connect_to(model := Model(state), monkeypatch)
+    released, present = RELEASED[str(state)], permitted_changes(model)
+    for options, changes in present.items():
+        for change, level in changes.items():
+            assert level >= released[options][change]
+    assert present.get("--all --fix") == released.get("--all --fix")
