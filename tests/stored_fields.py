@@ -9,15 +9,15 @@ import typing
 from enum import Enum
 
 from hadoctor.facts import Unknown
-from hadoctor.repair.journal import JournalEntry
+from hadoctor.repair.on_node.journal import JournalEntry
 
 try:
     from hadoctor.collect.inputs.saved_facts import saved_kinds
     from hadoctor.facts.stored_names import stored_name
-    from hadoctor.repair.rollout.record import RolloutRun
+    from hadoctor.repair.observe.run_record import RolloutRun
 except ImportError:
     from hadoctor.collect.inputs.snapshot import saved_kinds
-    from hadoctor.repair.rollout.actions import RolloutRun
+    from hadoctor.repair.work.actions import RolloutRun
 
     def stored_name(_kind, field):
         return field

@@ -125,6 +125,18 @@ def test_packages_of_the_model_import_one_way() -> None:
     assert wrong == []
 
 
+def test_the_stages_of_a_repair_import_one_way() -> None:
+    stages = "work on_node observe choose plan gate apply verify permit drill".split()
+    wrong = []
+    for path in sorted((PACKAGE / "repair").glob("*/**/*.py")):
+        allowed = stages[: stages.index(path.relative_to(PACKAGE).parts[1]) + 1]
+        used = re.findall(
+            r"from hadoctor\.repair(?:\.| import )(\w+)", path.read_text(encoding="utf-8")
+        )
+        wrong += [f"{path}: {name}" for name in used if name not in allowed]
+    assert wrong == []
+
+
 def test_a_rule_sees_facts_only() -> None:
     wrong = [f"{path}: {name}" for path in RULE_FILES for name in set(imported(path)) - FOR_RULES]
     assert wrong == []

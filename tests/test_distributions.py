@@ -16,7 +16,7 @@ from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF as SHARED
 from hadoctor.model import distributions
 from hadoctor.model.firewall import iptables
 from hadoctor.model.firewall.accept_rules import blocking_chains
-from hadoctor.repair.planners.cluster_context import distribution_lines
+from hadoctor.repair.observe.cluster_context import distribution_lines
 
 from .distributions import Constructed
 from .model.firewall.recorded import KNET

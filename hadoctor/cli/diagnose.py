@@ -30,7 +30,7 @@ from hadoctor.cli.options import (
     Target,
     Verbose,
 )
-from hadoctor.repair.step import Disruption
+from hadoctor.repair.work.step import Disruption
 
 ALLOW_CHOICES = {
     disruption.word: disruption
@@ -203,7 +203,7 @@ def diagnose(
         fail("--all and --on ask live nodes, and cannot be combined with bundles", Exit.USAGE)
     if fix:
         from hadoctor.cli.repair import run_repairs
-        from hadoctor.repair.consent import Consent
+        from hadoctor.repair.permit.consent import Consent
         from hadoctor.repair.permit.permissions import Scope
 
         scope = Scope.CLUSTER if fix_cluster else Scope.FILES if all_ or on else Scope.NODE

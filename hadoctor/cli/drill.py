@@ -26,9 +26,9 @@ from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
-    from hadoctor.repair.drill import DrillOutcome, DrillPlan
-    from hadoctor.repair.drill_permission import Objections
-    from hadoctor.repair.drill_start import DrillRequest
+    from hadoctor.repair.drill.drill import DrillOutcome, DrillPlan
+    from hadoctor.repair.drill.drill_permission import Objections
+    from hadoctor.repair.drill.drill_start import DrillRequest
 
 DEFAULT_SETTLE_SECONDS = 120.0
 MAX_SETTLE_SECONDS = 3600.0
@@ -78,16 +78,16 @@ def drill(
         config=config,
         is_for_this_node=True,
     )
-    from hadoctor.repair.drill_start import DrillRequest
+    from hadoctor.repair.drill.drill_start import DrillRequest
 
     _run(options, DrillRequest(node, limit, dry_run, yes, allow_down, options.ignore))
 
 
 def _run(options: Options, request: DrillRequest) -> NoReturn:
     from hadoctor.collect.probe.machine import Machine
-    from hadoctor.repair.drill_permission import Objections
-    from hadoctor.repair.drill_start import NotReadyError, prepare_drill, start_drill
-    from hadoctor.repair.operator import UsageError
+    from hadoctor.repair.drill.drill_permission import Objections
+    from hadoctor.repair.drill.drill_start import NotReadyError, prepare_drill, start_drill
+    from hadoctor.repair.permit.operator import UsageError
 
     dialogue, world = _DrillDialogue(options), Machine()
     diagnose = _diagnoser(options)

@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from hadoctor.cli.exit import Exit
 from hadoctor.generate.installed import raise_config_version
 from hadoctor.generate.manifest import MANIFEST_NAME, manifest, plan_changes
-from hadoctor.repair.disk import FileAttributes, TempFile
+from hadoctor.repair.on_node.disk import FileAttributes, TempFile
 from hadoctor.util.formats import GENERATED_FOLDER
 
 CONF = "corosync.conf"

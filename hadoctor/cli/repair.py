@@ -20,13 +20,13 @@ from hadoctor.cli.repair_terminal import TerminalDialogue
 from hadoctor.cli.report_options import parse_outputs
 from hadoctor.cli.targets import parse_targets
 from hadoctor.collect.remote.errors import ConnectionLostError, RemoteCallError
-from hadoctor.repair.consent import Consent
 from hadoctor.repair.course import RepairCourse
 from hadoctor.repair.operations import REAL_OPERATIONS
-from hadoctor.repair.operator import UsageError
+from hadoctor.repair.permit.consent import Consent
+from hadoctor.repair.permit.operator import UsageError
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.planning import PlanRequest, RepairPlanner
-from hadoctor.repair.refusal import RefusedError
+from hadoctor.repair.work.refusal import RefusedError
 
 
 def run_repairs(options: Options, scope: Scope, on: Sequence[str], consent: Consent) -> NoReturn:

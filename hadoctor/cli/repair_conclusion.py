@@ -9,14 +9,14 @@ from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.cli.repair_ending import print_verdict
 from hadoctor.command import sh
 from hadoctor.finding import Severity
-from hadoctor.repair.agent_result import Status
+from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.loop import RepairOutcome
+from hadoctor.repair.observe.status import NodeAccess
+from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.cluster import manual_steps
 from hadoctor.repair.planning import RepairPlanner
-from hadoctor.repair.status import NodeAccess
-from hadoctor.repair.step import Repair
-from hadoctor.repair.transfer import Transfer
+from hadoctor.repair.work.step import Repair
 from hadoctor.report import jobs
 from hadoctor.report.distribution import distribution_object, remaining_steps
 from hadoctor.report.job_result import result_object

@@ -13,17 +13,17 @@ from hadoctor.cli.progress import progress_paused, showing_progress
 from hadoctor.cli.prompts import ask_cluster_name, ask_to_keep_repair, ask_yes_or_no
 from hadoctor.command import Command, sh
 from hadoctor.diagnosis.run import Diagnosis
-from hadoctor.repair import events
-from hadoctor.repair.agent_result import Status
 from hadoctor.repair.choose.copies import ManualTransfer
-from hadoctor.repair.job_result import JobResult
-from hadoctor.repair.jobs import Job, RepairPlan
-from hadoctor.repair.journal import EntryState, JournalEntry
-from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.choose.transfer import Transfer
+from hadoctor.repair.gate.jobs import Job, RepairPlan
+from hadoctor.repair.observe.run_record import RolloutRun
+from hadoctor.repair.on_node.agent_result import Status
+from hadoctor.repair.on_node.journal import EntryState, JournalEntry
+from hadoctor.repair.permit import events
 from hadoctor.repair.permit.permissions import Scope
-from hadoctor.repair.rollout.record import RolloutRun
-from hadoctor.repair.step import Repair
-from hadoctor.repair.transfer import Transfer
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.verify.job_result import JobResult
+from hadoctor.repair.work.step import Repair
 from hadoctor.report import jobs
 from hadoctor.report.diagnosis import short_report_lines
 from hadoctor.report.distribution import distribution_document, manual_lines

@@ -13,11 +13,11 @@ from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.phrase import listed
-from hadoctor.repair import events
-from hadoctor.repair.job_result import JobResult
-from hadoctor.repair.jobs import Job
-from hadoctor.repair.needs import Need
+from hadoctor.repair.gate.jobs import Job
+from hadoctor.repair.permit import events
+from hadoctor.repair.permit.needs import Need
 from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.report import jobs, short_plan
 from hadoctor.report.diagnosis import short_causes
 from hadoctor.report.job_result import result_lines

@@ -22,18 +22,18 @@ from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.command import sh
 from hadoctor.facts import Facts
 from hadoctor.phrase import PREDICTION_HEADING
-from hadoctor.repair.consent import StopConsent
-from hadoctor.repair.journal import Journal, JournalEntry
+from hadoctor.repair.apply.sessions import local_access, read_history
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.observe.run_record import RolloutRun
+from hadoctor.repair.on_node.journal import Journal, JournalEntry
+from hadoctor.repair.on_node.records import FileRecord
+from hadoctor.repair.on_node.rollback import list_entries
 from hadoctor.repair.operations import REAL_OPERATIONS
-from hadoctor.repair.operator import UsageError
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.records import FileRecord
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.rollback import list_entries
-from hadoctor.repair.rollout.record import RolloutRun
-from hadoctor.repair.sessions import local_access, read_history
+from hadoctor.repair.permit.consent import StopConsent
+from hadoctor.repair.permit.operator import UsageError
 from hadoctor.repair.undo import UndoOutcome, UndoRun, UndoState, must_ask
 from hadoctor.repair.undo_items import UndoItem, undo_items
+from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 from hadoctor.target import DEFAULT_TARGETS

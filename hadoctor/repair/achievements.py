@@ -10,12 +10,12 @@ from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.engine import Report
 from hadoctor.facts.node.votequorum import QuorumState
-from hadoctor.repair.gate import opens_firewall_links
-from hadoctor.repair.job_result import JobResult
+from hadoctor.repair.choose.transfer import Transfer
+from hadoctor.repair.gate.gate import opens_firewall_links
 from hadoctor.repair.loop import RepairOutcome
-from hadoctor.repair.rollout.actions import Rollout
-from hadoctor.repair.transfer import Transfer
 from hadoctor.repair.undo_items import is_reversible
+from hadoctor.repair.verify.job_result import JobResult
+from hadoctor.repair.work.actions import Rollout
 
 
 class RepairedCause(NamedTuple):

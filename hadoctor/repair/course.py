@@ -7,24 +7,24 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 
 from hadoctor.facts.unreachable import ConnectionFailure
-from hadoctor.repair import events
-from hadoctor.repair.consent import Consent
-from hadoctor.repair.jobs import RepairPlan
+from hadoctor.repair.gate.jobs import RepairPlan
 from hadoctor.repair.loop import RepairLoop, RepairOutcome
-from hadoctor.repair.needs import (
+from hadoctor.repair.observe.run_record import RolloutRun
+from hadoctor.repair.operations import Operations
+from hadoctor.repair.permit import events
+from hadoctor.repair.permit.consent import Consent
+from hadoctor.repair.permit.needs import (
     Need,
     codes_of_outage,
     codes_repaired_with_others,
     need_for_other_nodes,
     other_nodes,
 )
-from hadoctor.repair.operations import Operations
-from hadoctor.repair.operator import DialogueOperator, RepairOperator
+from hadoctor.repair.permit.operator import DialogueOperator, RepairOperator
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.planning import RepairPlanner
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.rollout.record import RolloutRun
-from hadoctor.repair.step_events import starts_corosync
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step_events import starts_corosync
 
 
 class RepairCourse:

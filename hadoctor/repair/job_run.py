@@ -7,26 +7,26 @@ from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
 from hadoctor.facts.node.requests import Requests, combined_requests
 from hadoctor.facts.node.votequorum import QuorumState
-from hadoctor.repair.agent_result import Status
+from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.choose.copies import why_unverified
-from hadoctor.repair.cib_aside import sets_cib_aside
-from hadoctor.repair.client_requests import reports_refusal
-from hadoctor.repair.health import Approval, LiveLoss, LossKind, describe_losses
-from hadoctor.repair.job_result import JobResult
-from hadoctor.repair.jobs import Job
+from hadoctor.repair.choose.transfer import Transfer
+from hadoctor.repair.gate.jobs import Job
+from hadoctor.repair.observe.health import Approval, LiveLoss, LossKind, describe_losses
+from hadoctor.repair.observe.run_record import RolloutRun, RunState
+from hadoctor.repair.on_node.agent_result import Status
+from hadoctor.repair.on_node.signals import DeferSignals, StoppedError
 from hadoctor.repair.operations import Operations
-from hadoctor.repair.operator import RepairOperator
+from hadoctor.repair.permit.operator import RepairOperator
 from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.plan.cib_aside import sets_cib_aside
 from hadoctor.repair.planning import RepairPlanner
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.rollout.actions import Rollout
-from hadoctor.repair.rollout.record import RolloutRun, RunState
-from hadoctor.repair.sessions import Sessions
-from hadoctor.repair.signals import DeferSignals, StoppedError
-from hadoctor.repair.step import ClusterEvent, Repair, Run
-from hadoctor.repair.transfer import Transfer
-from hadoctor.repair.verification import added_errors, unit_losses, why_unresolved
+from hadoctor.repair.verify.client_requests import reports_refusal
+from hadoctor.repair.verify.job_result import JobResult
+from hadoctor.repair.verify.verification import added_errors, unit_losses, why_unresolved
 from hadoctor.repair.verify.waiting_nodes import awaited_nodes, is_due_to_waiting
+from hadoctor.repair.work.actions import Rollout
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step import ClusterEvent, Repair, Run
 
 SETTLE_SECONDS = 45.0
 """Seconds after a rollout within which its findings must be gone."""

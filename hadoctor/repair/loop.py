@@ -8,28 +8,28 @@ from typing import NamedTuple
 
 from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.diagnosis.run import Diagnosis
-from hadoctor.repair import events
-from hadoctor.repair.cautions import Caution
-from hadoctor.repair.cib_aside import STOP_PACEMAKER
-from hadoctor.repair.consent import Consent, StopConsent
-from hadoctor.repair.job_result import JobResult
+from hadoctor.repair.apply.sessions import Sessions
+from hadoctor.repair.choose.transfer import Transfer
+from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.job_run import JobRun
-from hadoctor.repair.jobs import Job, RepairPlan
-from hadoctor.repair.journal import EntryState
-from hadoctor.repair.needs import codes_of_outage, is_advice, repairs_outage
+from hadoctor.repair.observe.run_record import RolloutRun, RunState
+from hadoctor.repair.observe.status import NodeAccess
+from hadoctor.repair.on_node.journal import EntryState
 from hadoctor.repair.operations import Operations
-from hadoctor.repair.operator import RepairOperator
+from hadoctor.repair.permit import events
+from hadoctor.repair.permit.cautions import Caution
+from hadoctor.repair.permit.consent import Consent, StopConsent
+from hadoctor.repair.permit.needs import codes_of_outage, is_advice, repairs_outage
+from hadoctor.repair.permit.operator import RepairOperator
 from hadoctor.repair.permit.permissions import Scope, for_scripts
-from hadoctor.repair.plan_consent import PLAN_CHANGED, PlanConsent
+from hadoctor.repair.permit.plan_consent import PLAN_CHANGED, PlanConsent
+from hadoctor.repair.plan.cib_aside import STOP_PACEMAKER
 from hadoctor.repair.planning import RepairPlanner
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.rollout.actions import Rollout
-from hadoctor.repair.rollout.record import RolloutRun, RunState
-from hadoctor.repair.sessions import Sessions
-from hadoctor.repair.status import NodeAccess
-from hadoctor.repair.step import ClusterEvent, Repair
-from hadoctor.repair.step_events import starts_corosync
-from hadoctor.repair.transfer import Transfer
+from hadoctor.repair.verify.job_result import JobResult
+from hadoctor.repair.work.actions import Rollout
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step import ClusterEvent, Repair
+from hadoctor.repair.work.step_events import starts_corosync
 
 _WITH_ROLLOUTS = (Scope.CLUSTER, Scope.OWN_SHARE)
 

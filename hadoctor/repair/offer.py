@@ -12,12 +12,12 @@ from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.finding import Reported, Severity
 from hadoctor.repair.choose.copies import proposals
-from hadoctor.repair.failed_before import defer_failed_here
-from hadoctor.repair.journal import Journal
-from hadoctor.repair.node_plan import Plan, plan_node
-from hadoctor.repair.planners.context import symptoms_of
-from hadoctor.repair.step import Repair
-from hadoctor.repair.urgency import sort_by_urgency
+from hadoctor.repair.on_node.journal import Journal
+from hadoctor.repair.plan.context import symptoms_of
+from hadoctor.repair.plan.failed_before import defer_failed_here
+from hadoctor.repair.plan.node_plan import Plan, plan_node
+from hadoctor.repair.plan.urgency import sort_by_urgency
+from hadoctor.repair.work.step import Repair
 
 
 def offered_repairs(diagnosis: Diagnosis, rules: RuleSelection, settings: Settings) -> Plan:
@@ -67,11 +67,11 @@ def _plans_for_cluster(
     diagnosis: Diagnosis, rules: RuleSelection, settings: Settings
 ) -> Iterator[Plan]:
     """Yields the plan for what the nodes share, and that of each node with a current problem."""
+    from hadoctor.repair.apply.sessions import read_only_access
     from hadoctor.repair.choose.copies import Certainty
     from hadoctor.repair.observe.hosts import live_hosts
     from hadoctor.repair.plan.cluster import cluster_procedures
     from hadoctor.repair.remote_plan import plan_remote_nodes
-    from hadoctor.repair.sessions import read_only_access
 
     report, snapshots = diagnosis.report, diagnosis.snapshots
     hosts = live_hosts(snapshots)

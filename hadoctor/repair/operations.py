@@ -10,24 +10,24 @@ from hadoctor.collect.probe.world import World
 from hadoctor.collect.remote.connection import Connection
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.facts import Facts
-from hadoctor.repair import sessions, status
-from hadoctor.repair.cautions import Caution, find_cautions
-from hadoctor.repair.gate import Gate
-from hadoctor.repair.health import Approval
-from hadoctor.repair.jobs import Job
-from hadoctor.repair.journal import Unreadable
-from hadoctor.repair.precautions import losses_after_waiting, probe_again
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.rollback import EntryInfo
-from hadoctor.repair.rollout import run
-from hadoctor.repair.rollout.actions import Rollout
-from hadoctor.repair.rollout.record import RolloutRun, RunOutcome, merge_records
-from hadoctor.repair.rollout.store import Store
-from hadoctor.repair.sessions import RepairHistory, Sessions
-from hadoctor.repair.status import ClusterStatus, NodeAccess
-from hadoctor.repair.step import Repair
-from hadoctor.repair.verification import Baseline
-from hadoctor.repair.waiting import Notify
+from hadoctor.repair.apply import run, sessions
+from hadoctor.repair.apply.precautions import losses_after_waiting, probe_again
+from hadoctor.repair.apply.sessions import RepairHistory, Sessions
+from hadoctor.repair.gate.gate import Gate
+from hadoctor.repair.gate.jobs import Job
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.observe import status
+from hadoctor.repair.observe.health import Approval
+from hadoctor.repair.observe.run_record import RolloutRun, RunOutcome, merge_records
+from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
+from hadoctor.repair.observe.waiting import Notify
+from hadoctor.repair.on_node.journal import Unreadable
+from hadoctor.repair.on_node.rollback import EntryInfo
+from hadoctor.repair.on_node.store import Store
+from hadoctor.repair.permit.cautions import Caution, find_cautions
+from hadoctor.repair.verify.verification import Baseline
+from hadoctor.repair.work.actions import Rollout
+from hadoctor.repair.work.step import Repair
 
 
 class Operations(NamedTuple):

@@ -18,30 +18,30 @@ from hadoctor.facts import Facts
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Reported, Severity
+from hadoctor.repair.apply.sessions import local_access, read_only_access
 from hadoctor.repair.choose.copies import Proposal, proposals
-from hadoctor.repair.device_start import with_device_start
-from hadoctor.repair.gate import Gate, local_gate, opens_firewall_links
-from hadoctor.repair.jobs import SELECTED_WITH, Job, RepairPlan, repair_plan
-from hadoctor.repair.lost_peers import has_sample_file, lost_peers
-from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.choose.lost_peers import has_sample_file, lost_peers
+from hadoctor.repair.choose.transfer import Transfer
+from hadoctor.repair.gate.gate import Gate, local_gate, opens_firewall_links
+from hadoctor.repair.gate.jobs import SELECTED_WITH, Job, RepairPlan, repair_plan
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.share_gate import gate_for
 from hadoctor.repair.observe.hosts import LiveHost, live_hosts
+from hadoctor.repair.observe.status import NodeAccess, poll
+from hadoctor.repair.observe.waiting import wait
 from hadoctor.repair.offer import plan_this_node
-from hadoctor.repair.operator import RepairOperator
+from hadoctor.repair.permit.operator import RepairOperator
 from hadoctor.repair.permit.permissions import Scope, permission_for
 from hadoctor.repair.plan.cluster import cluster_procedures
+from hadoctor.repair.plan.context import Context
+from hadoctor.repair.plan.device_start import with_device_start
+from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.share import absent_nodes, with_own_share
-from hadoctor.repair.planners.context import Context
-from hadoctor.repair.planners.sound_peers import with_differences
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.refusal import RefusedError
+from hadoctor.repair.plan.sound_peers import with_differences
 from hadoctor.repair.remote_plan import plan_remote_nodes
-from hadoctor.repair.rollout.actions import Rollout
-from hadoctor.repair.sessions import local_access, read_only_access
-from hadoctor.repair.share_gate import gate_for
-from hadoctor.repair.status import NodeAccess, poll
-from hadoctor.repair.step import Disruption, Repair
-from hadoctor.repair.transfer import Transfer
-from hadoctor.repair.waiting import wait
+from hadoctor.repair.work.actions import Rollout
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step import Disruption, Repair
 from hadoctor.target import Targets
 
 IDLE_TIMEOUT = 20.0

@@ -14,8 +14,8 @@ from hadoctor.finding import Reported
 from hadoctor.repair.achievements import has_quorum
 from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.permit.permissions import Scope
-from hadoctor.repair.planners.missing_nodes import MISSING_CODES
-from hadoctor.repair.procedure import Procedure, Urgency
+from hadoctor.repair.plan.planners.missing_nodes import MISSING_CODES
+from hadoctor.repair.work.procedure import Procedure, Urgency
 
 _DISAGREEMENT_CODES = ("RUN350",)
 """These rules find that two nodes have different settings. Only a node without quorum adopts those of the

@@ -19,16 +19,16 @@ from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.engine.upgrade import with_upgrade
 from hadoctor.facts import Facts
-from hadoctor.repair import sessions
-from hadoctor.repair.failed_before import defer_failed
-from hadoctor.repair.journal import Journal
-from hadoctor.repair.node_plan import Plan, plan_node
-from hadoctor.repair.planners.cluster_context import ClusterContext
-from hadoctor.repair.planners.sound_peers import SoundPeers, peers_of
-from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.status import NodeAccess
-from hadoctor.repair.unmask import AFFECTS_SECRET, has_stars
-from hadoctor.repair.urgency import sort_by_urgency
+from hadoctor.repair.apply import sessions
+from hadoctor.repair.observe.cluster_context import ClusterContext
+from hadoctor.repair.observe.status import NodeAccess
+from hadoctor.repair.on_node.journal import Journal
+from hadoctor.repair.on_node.unmask import AFFECTS_SECRET, has_stars
+from hadoctor.repair.plan.failed_before import defer_failed
+from hadoctor.repair.plan.node_plan import Plan, plan_node
+from hadoctor.repair.plan.sound_peers import SoundPeers, peers_of
+from hadoctor.repair.plan.urgency import sort_by_urgency
+from hadoctor.repair.work.procedure import Procedure
 from hadoctor.target import Targets
 
 

@@ -9,22 +9,22 @@ from typing import NamedTuple, Protocol
 
 from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.phrase import listed
-from hadoctor.repair.agent_result import Status
-from hadoctor.repair.consent import StopConsent
-from hadoctor.repair.health import describe_losses
-from hadoctor.repair.jobs import stops_cluster
-from hadoctor.repair.journal import JournalEntry
+from hadoctor.repair.apply.sessions import Sessions
+from hadoctor.repair.gate.jobs import stops_cluster
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.observe.health import describe_losses
+from hadoctor.repair.observe.run_record import RolloutRun, RunState
+from hadoctor.repair.on_node.agent_result import Status
+from hadoctor.repair.on_node.journal import JournalEntry
+from hadoctor.repair.on_node.records import FileRecord
 from hadoctor.repair.operations import Operations
-from hadoctor.repair.operator import Operator, UsageError
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.records import FileRecord
-from hadoctor.repair.refusal import RefusedError, refuse_any
-from hadoctor.repair.rollout.record import RolloutRun, RunState
-from hadoctor.repair.sessions import Sessions
-from hadoctor.repair.step import ClusterEvent
-from hadoctor.repair.step_events import work_events
+from hadoctor.repair.permit.consent import StopConsent
+from hadoctor.repair.permit.operator import Operator, UsageError
 from hadoctor.repair.undo_items import UndoItem, undo_items
-from hadoctor.repair.verification import unit_losses
+from hadoctor.repair.verify.verification import unit_losses
+from hadoctor.repair.work.refusal import RefusedError, refuse_any
+from hadoctor.repair.work.step import ClusterEvent
+from hadoctor.repair.work.step_events import work_events
 
 
 class UndoOperator(Operator, Protocol):

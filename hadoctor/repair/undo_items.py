@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
-from hadoctor.repair.journal import EntryState, JournalEntry, Unreadable
-from hadoctor.repair.records import FileRecord
-from hadoctor.repair.reversibility import planned_reversibility
-from hadoctor.repair.rollback import EntryInfo
-from hadoctor.repair.rollout.actions import Rollout
-from hadoctor.repair.rollout.record import RolloutRun, RunState
-from hadoctor.repair.rollout.tasks import all_tasks, reverse_tasks, tasks_of
-from hadoctor.repair.step import CuredSymptom, Repair
-from hadoctor.repair.transfer import Transfer
+from hadoctor.repair.choose.transfer import Transfer
+from hadoctor.repair.observe.run_record import RolloutRun, RunState
+from hadoctor.repair.on_node.journal import EntryState, JournalEntry, Unreadable
+from hadoctor.repair.on_node.records import FileRecord
+from hadoctor.repair.on_node.reversibility import planned_reversibility
+from hadoctor.repair.on_node.rollback import EntryInfo
+from hadoctor.repair.work.actions import Rollout
+from hadoctor.repair.work.step import CuredSymptom, Repair
+from hadoctor.repair.work.tasks import all_tasks, reverse_tasks, tasks_of
 
 _TIMESTAMP_LENGTH = len("20250101T000000Z")
 """The length of the timestamp with which all IDs begin."""

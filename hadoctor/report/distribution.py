@@ -7,9 +7,9 @@ from collections.abc import Iterable
 from typing import Any
 
 from hadoctor.repair.choose.copies import ManualTransfer, Proposal
+from hadoctor.repair.choose.transfer import Transfer, transfer_commands
 from hadoctor.repair.choose.versions import ChosenVersion, FileVersion
 from hadoctor.repair.plan.cluster import ManualStep
-from hadoctor.repair.transfer import Transfer, transfer_commands
 from hadoctor.report import repairs
 from hadoctor.report.text import Lines, Piece, difference, indented_line, printable
 

@@ -15,7 +15,7 @@ from hadoctor.report.text import HANG, Lines, Piece, printable
 if TYPE_CHECKING:
     from hadoctor.collect.probe.outage.meter import DrillOutage
     from hadoctor.collect.probe.outage.pollers import Silence
-    from hadoctor.repair.drill import DrillOutcome, DrillPhase, DrillPlan
+    from hadoctor.repair.drill.drill import DrillOutcome, DrillPhase, DrillPlan
     from hadoctor.scheduler.moves import Move
     from hadoctor.scheduler.stopped import DownResource
 

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from typing import Any
 
 from hadoctor.phrase import listed
-from hadoctor.repair.agent_result import Status
-from hadoctor.repair.job_result import JobResult
-from hadoctor.repair.rollout.record import RunState
+from hadoctor.repair.observe.run_record import RunState
+from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.undo_items import is_reversible
+from hadoctor.repair.verify.job_result import JobResult
 
 _FAILURE_TEXTS: dict[Status | RunState, str] = {
     Status.UNCHANGED: "FAILED, nothing was changed",

@@ -6,14 +6,14 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from hadoctor.phrase import PREDICTION_HEADING, listed
-from hadoctor.repair.cautions import Caution, ManagedFile
+from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.choose.versions import ChosenVersion
-from hadoctor.repair.jobs import Job, RepairPlan
-from hadoctor.repair.node_plan import Plan
-from hadoctor.repair.procedure import Urgency
-from hadoctor.repair.rollout.actions import Install, PeerCopy, Rollout, flatten
-from hadoctor.repair.step import Repair
-from hadoctor.repair.transfer import Transfer
+from hadoctor.repair.gate.jobs import Job, RepairPlan
+from hadoctor.repair.permit.cautions import Caution, ManagedFile
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.work.actions import Install, PeerCopy, Rollout, flatten
+from hadoctor.repair.work.procedure import Urgency
+from hadoctor.repair.work.step import Repair
 from hadoctor.report import repairs
 from hadoctor.report.distribution import distribution_document, transfer_changes, transfer_details
 from hadoctor.report.rollout import rollout_document, rollout_steps

@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING, Any
 
 from hadoctor.command import sh
 from hadoctor.phrase import FIX_COMMAND, PREDICTION_HEADING
-from hadoctor.repair.procedure import Procedure, Urgency
-from hadoctor.repair.reversibility import planned_reversibility
-from hadoctor.repair.step import (
+from hadoctor.repair.on_node.reversibility import planned_reversibility
+from hadoctor.repair.work.procedure import Procedure, Urgency
+from hadoctor.repair.work.step import (
     NO_OP,
     Argv,
     ClusterEvent,
@@ -28,7 +28,7 @@ from hadoctor.report.text import HANG, Lines, Piece, difference, plural, printab
 from hadoctor.util.secrets import mask_named_secrets
 
 if TYPE_CHECKING:
-    from hadoctor.repair.node_plan import Plan
+    from hadoctor.repair.plan.node_plan import Plan
 
 
 def plan_document(plan: Plan, *, is_local: bool = False, with_all_steps: bool = True) -> Lines:
@@ -139,7 +139,7 @@ def _cured_codes(cures: tuple[CuredSymptom, ...]) -> str:
 
 
 def colored_step(step: Step) -> Lines:
-    from hadoctor.repair.cib_patch import patch_diff
+    from hadoctor.repair.work.cib_patch import patch_diff
 
     changes = patch_diff(step) if isinstance(step, Run) else []
     lines = ["change the CIB:", *map(_mask_secrets, changes)] if changes else step_lines(step)

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.phrase import either, listed
-from hadoctor.repair.rollout.actions import (
+from hadoctor.repair.work.actions import (
     Action,
     Execute,
     Expect,

@@ -8,14 +8,14 @@ from itertools import groupby
 
 from hadoctor.phrase import INTENTIONAL, PREDICTION_HEADING, listed
 from hadoctor.repair.choose.versions import ChosenVersion
-from hadoctor.repair.cib_patch import wait_step
-from hadoctor.repair.gate import NOTHING_MOVES
-from hadoctor.repair.jobs import NOT_PREDICTED_YET, Job, RepairPlan
-from hadoctor.repair.planners.cib import NO_EFFECT
-from hadoctor.repair.planners.daemons import JOIN_RISK
-from hadoctor.repair.reversibility import planned_reversibility
-from hadoctor.repair.rollout.actions import COROSYNC, PACEMAKER, Rollout
-from hadoctor.repair.step import NO_OP, Repair, Run, WriteFile
+from hadoctor.repair.gate.gate import NOTHING_MOVES
+from hadoctor.repair.gate.jobs import NOT_PREDICTED_YET, Job, RepairPlan
+from hadoctor.repair.on_node.reversibility import planned_reversibility
+from hadoctor.repair.plan.planners.cib import NO_EFFECT
+from hadoctor.repair.plan.planners.daemons import JOIN_RISK
+from hadoctor.repair.work.actions import COROSYNC, PACEMAKER, Rollout
+from hadoctor.repair.work.cib_patch import wait_step
+from hadoctor.repair.work.step import NO_OP, Repair, Run, WriteFile
 from hadoctor.report import jobs, repairs
 from hadoctor.report.distribution import transfer_changes
 from hadoctor.report.rollout import rollout_steps

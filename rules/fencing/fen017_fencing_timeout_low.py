@@ -112,7 +112,7 @@ def _check_msgwait(pacemaker: Pacemaker, disk: SbdDisk) -> Findings:
     disk.
 
     A finding about a device's own timeout has the device's ID as its data. That tells the repair in
-    repair/planners/sbd_timeouts.py that raising the cluster's timeout would not help."""
+    repair/plan/planners/sbd_timeouts.py that raising the cluster's timeout would not help."""
     wait_ms = 1000 * disk.msgwait
     for device in fence_devices(pacemaker):
         name, timeout_ms, setting, per_device = effective_timeout(pacemaker, device)

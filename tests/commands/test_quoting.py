@@ -8,9 +8,9 @@ from hypothesis import strategies as st
 
 from hadoctor.command import sh
 from hadoctor.facts.node.shell import Shell
-from hadoctor.repair.node_plan import Plan
-from hadoctor.repair.planners.remote_shell import fetch, on_each, remote, send
-from hadoctor.repair.procedure import Procedure
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.work.procedure import Procedure
+from hadoctor.repair.work.remote_shell import fetch, on_each, remote, send
 from hadoctor.report.repairs import plan_object
 from tests.commands.bash import started
 

@@ -15,7 +15,7 @@ NOT_PRINTED = (
     "hadoctor/command.py",
     # Run without being shown, or matched against what a bundle contains.
     "hadoctor/collect/remote/route.py",
-    "hadoctor/repair/install.py",
+    "hadoctor/repair/on_node/install.py",
     "hadoctor/collect/bundle/",
     "hadoctor/collect/probe/tasks/recent_logs.py",
     # Files for /bin/sh, which may not know how sh() spells a character that cannot be printed.

@@ -15,9 +15,9 @@ from hadoctor.facts.node.files import AUTHKEY, Authkey
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.serialize import dump
-from hadoctor.repair.journal import EntryState, Journal, JournalEntry
-from hadoctor.repair.records import FileRecord
-from hadoctor.repair.rollout.store import staged_path
+from hadoctor.repair.on_node.journal import EntryState, Journal, JournalEntry
+from hadoctor.repair.on_node.records import FileRecord
+from hadoctor.repair.on_node.store import staged_path
 from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.worlds import world
 from tests.diagnosis.recorded import alone, causes, diagnosed, recorded

@@ -19,11 +19,11 @@ from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.collect.snapshots import local_snapshots
 from hadoctor.diagnosis.run import diagnose
 from hadoctor.facts.node.gaps import Gaps, timed_out
-from hadoctor.repair.node_plan import plan_node
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.reversibility import planned_reversibility
-from hadoctor.repair.sessions import NodeSession
-from hadoctor.repair.step_events import work_events
+from hadoctor.repair.apply.sessions import NodeSession
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.on_node.reversibility import planned_reversibility
+from hadoctor.repair.plan.node_plan import plan_node
+from hadoctor.repair.work.step_events import work_events
 
 from .codes import group
 

@@ -10,13 +10,14 @@ from collections.abc import Callable
 
 from hadoctor.collect.probe.node import probe_configurations
 from hadoctor.collect.remote.survey import NodeResult, survey
-from hadoctor.repair.gate import Gate
-from hadoctor.repair.health import Approval
+from hadoctor.repair.apply import run
+from hadoctor.repair.apply.sessions import Sessions
+from hadoctor.repair.gate.gate import Gate
+from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.conf_checks import conf_test
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.refusal import RefusedError, refuse_any
-from hadoctor.repair.rollout import run
-from hadoctor.repair.rollout.actions import (
+from hadoctor.repair.observe.health import Approval
+from hadoctor.repair.observe.run_record import RunOutcome, RunState
+from hadoctor.repair.work.actions import (
     Action,
     InMaintenance,
     Install,
@@ -30,9 +31,8 @@ from hadoctor.repair.rollout.actions import (
     TextEdit,
     WhileStopped,
 )
-from hadoctor.repair.rollout.record import RunOutcome, RunState
-from hadoctor.repair.sessions import Sessions
-from hadoctor.repair.step import FILE_ARG, Disruption
+from hadoctor.repair.work.refusal import RefusedError, refuse_any
+from hadoctor.repair.work.step import FILE_ARG, Disruption
 from hadoctor.target import DEFAULT_TARGETS
 
 from .cluster import CHECKOUT, Cluster

@@ -5,7 +5,7 @@ import random
 import pytest
 
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.repair.rollout.actions import CONF
+from hadoctor.repair.work.actions import CONF
 from tests.lab.everyday import KNET
 from tests.lab.fixtures import lab
 from tests.lab.from_outside import LIMIT, START, STOP

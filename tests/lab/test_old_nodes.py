@@ -20,9 +20,9 @@ pytestmark = pytest.mark.lab
 BEGIN = f"""
 import sys
 from hadoctor.collect.remote.route import SshRoute
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.sessions import NodeSession
-from hadoctor.repair.step import Access, Repair, SetAccess
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.apply.sessions import NodeSession
+from hadoctor.repair.work.step import Access, Repair, SetAccess
 step = SetAccess({KEY!r}, Access(0o644), Access(0o400))
 with NodeSession(SshRoute("n2")) as node:
     repair = Repair("close the key", (), (step,), may_disconnect=True)
@@ -33,11 +33,11 @@ with NodeSession(SshRoute("n2")) as node:
 ROLL_OUT = f"""
 import os, sys
 from hadoctor.collect.remote.survey import survey
-from hadoctor.repair.rollout.actions import TextEdit, Install, Reload, Rollout
-from hadoctor.repair.step import Disruption
-from hadoctor.repair.health import Approval
-from hadoctor.repair.sessions import Sessions
-from hadoctor.repair.rollout.run import run_rollout
+from hadoctor.repair.work.actions import TextEdit, Install, Reload, Rollout
+from hadoctor.repair.work.step import Disruption
+from hadoctor.repair.observe.health import Approval
+from hadoctor.repair.apply.sessions import Sessions
+from hadoctor.repair.apply.run import run_rollout
 both, old = ("n1", "n2"), sys.stdin.buffer.read()
 install = Install(both, {CONF!r}, TextEdit(old, old.replace(b"token: 1000", b"token: 2000")))
 rollout = Rollout(both, (install, Reload("n1")), Disruption.RELOAD)

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from hadoctor.repair.planners.remote_shell import fetch, on_each, send
+from hadoctor.repair.work.remote_shell import fetch, on_each, send
 
 from .by_hand import follow
 from .cluster import Cluster

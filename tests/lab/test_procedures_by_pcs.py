@@ -10,10 +10,10 @@ import pytest
 
 from hadoctor.facts.node.shell import Shell
 from hadoctor.model.reload import Requires
+from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.activation import KEY_MODE, activate, restart_each
-from hadoctor.repair.planners.cluster_context import ClusterContext
-from hadoctor.repair.planners.script import script
-from hadoctor.repair.rollout.actions import Action, Install, NewKey
+from hadoctor.repair.plan.script import script
+from hadoctor.repair.work.actions import Action, Install, NewKey
 from tests.repair.changes import conf_change
 
 from .cluster import Cluster

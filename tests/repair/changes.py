@@ -6,7 +6,7 @@ from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.model.reload import Requires
 from hadoctor.repair.observe.conf_checks import conf_test
 from hadoctor.repair.plan.activation import activate
-from hadoctor.repair.rollout.actions import (
+from hadoctor.repair.work.actions import (
     CONF,
     COROSYNC,
     PACEMAKER,
@@ -21,8 +21,7 @@ from hadoctor.repair.rollout.actions import (
     TextEdit,
     WhileStopped,
 )
-from hadoctor.repair.rollout.tasks import tasks_of
-from hadoctor.repair.step import (
+from hadoctor.repair.work.step import (
     EDITS_CIB,
     FILE_ARG,
     JOINS,
@@ -32,6 +31,7 @@ from hadoctor.repair.step import (
     Repair,
     Run,
 )
+from hadoctor.repair.work.tasks import tasks_of
 from hadoctor.target import DEFAULT_COROSYNC
 from tests.repair.fake_cluster import conf, names
 

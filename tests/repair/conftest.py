@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.repair.journal import Journal
-from hadoctor.repair.step import Access, MakeFolder, Repair, SetAccess, Step, WriteFile
+from hadoctor.repair.on_node.journal import Journal
+from hadoctor.repair.work.step import Access, MakeFolder, Repair, SetAccess, Step, WriteFile
 
 USER = pwd.getpwuid(os.geteuid()).pw_name
 GROUP = grp.getgrgid(os.getegid()).gr_name

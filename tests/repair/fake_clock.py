@@ -7,7 +7,9 @@ from collections.abc import Callable
 import pytest
 
 from hadoctor.collect.probe.outage import meter, pollers
-from hadoctor.repair import client_requests, drill, drill_wait, status, verification, waiting
+from hadoctor.repair.drill import drill, drill_wait
+from hadoctor.repair.observe import status, waiting
+from hadoctor.repair.verify import client_requests, verification
 
 SHORTEST_SLEEP = 5.0
 """With longer pauses, a wait of minutes needs few polls."""

@@ -16,11 +16,11 @@ from typing import NamedTuple
 from hadoctor.collect.probe.world import CommandResult, DirectWorld, FileStat, ProcessInfo
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.repair.gate import Gate
+from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.observe.conf_checks import parse_conf
-from hadoctor.repair.rollout.actions import CONF, COROSYNC, PACEMAKER
-from hadoctor.repair.rollout.fallback import START_UNIT
-from hadoctor.repair.status import ClusterStatus, NodeAccess, poll
+from hadoctor.repair.observe.status import ClusterStatus, NodeAccess, poll
+from hadoctor.repair.on_node.fallback import START_UNIT
+from hadoctor.repair.work.actions import CONF, COROSYNC, PACEMAKER
 from hadoctor.target import DEFAULT_TARGETS
 
 KEY, OTHER_KEY = bytes(range(256)), bytes(reversed(range(256)))

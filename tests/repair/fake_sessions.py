@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.rollout.actions import CONF, COROSYNC, PACEMAKER
-from hadoctor.repair.rollout.store import backup_of, staged_path
-from hadoctor.repair.sessions import CALL_LIMIT, Sessions
+from hadoctor.repair.apply.sessions import CALL_LIMIT, Sessions
+from hadoctor.repair.on_node.store import backup_of, staged_path
+from hadoctor.repair.work.actions import CONF, COROSYNC, PACEMAKER
+from hadoctor.repair.work.refusal import RefusedError
 from tests.repair.fake_cluster import OTHER_KEY, Cluster, Node
 
 _READ_ONLY = ("records", "save", "stage", "holds", "check", "untouched", "text")

@@ -9,9 +9,9 @@ import contextlib
 import sys
 from pathlib import Path
 
-from hadoctor.repair.apply import apply
-from hadoctor.repair.journal import Journal
-from hadoctor.repair.step import Repair
+from hadoctor.repair.on_node.apply import apply
+from hadoctor.repair.on_node.journal import Journal
+from hadoctor.repair.work.step import Repair
 
 from .conftest import steps
 from .tree import seen

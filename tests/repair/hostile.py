@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 
 from hadoctor.facts import Facts
-from hadoctor.repair.node_plan import plan_node
-from hadoctor.repair.planners.cluster_context import ClusterContext
-from hadoctor.repair.rollout.allowlist import violations
+from hadoctor.repair.observe.cluster_context import ClusterContext
+from hadoctor.repair.plan.node_plan import plan_node
+from hadoctor.repair.work.allowlist import violations
 from hadoctor.report.wrap import PROGRAM
 from tests.commands.renamed import check_names, commands_in
 

@@ -16,9 +16,9 @@ from hadoctor.collect.inputs.snapshot import (
     NodeText,
 )
 from hadoctor.collect.probe.world import World
-from hadoctor.repair.node_plan import Plan, plan_node
-from hadoctor.repair.planners.sound_peers import SoundPeers
-from hadoctor.repair.step import Argv, Repair, Run
+from hadoctor.repair.plan.node_plan import Plan, plan_node
+from hadoctor.repair.plan.sound_peers import SoundPeers
+from hadoctor.repair.work.step import Argv, Repair, Run
 from hadoctor.report.repairs import plan_object
 from hadoctor.target import Targets
 from tests.diagnosis.recorded import alone

@@ -11,7 +11,7 @@ from pathlib import Path
 from hadoctor.collect.inputs.snapshot import installed_targets
 from hadoctor.collect.probe import node
 from hadoctor.diagnosis.run import Diagnosis
-from hadoctor.repair.node_plan import Plan, plan_node
+from hadoctor.repair.plan.node_plan import Plan, plan_node
 from hadoctor.scheduler.simulate import Scheduler
 from tests.collect.probe.frozen import Frozen
 from tests.diagnosis.recorded import alone

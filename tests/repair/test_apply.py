@@ -15,14 +15,14 @@ import pytest
 from hadoctor.collect.probe.world import CommandResult
 from hadoctor.collect.remote.agent_source import standalone_script
 from hadoctor.facts import Unknown
-from hadoctor.repair import rollback
-from hadoctor.repair.apply import apply
-from hadoctor.repair.journal import EntryState, Journal
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.rollback import recover, undo, undo_or_stuck
-from hadoctor.repair.rollback_timer import TIMER_MODULE
-from hadoctor.repair.signals import StoppedError
-from hadoctor.repair.step import (
+from hadoctor.repair.on_node import rollback
+from hadoctor.repair.on_node.apply import apply
+from hadoctor.repair.on_node.journal import EntryState, Journal
+from hadoctor.repair.on_node.rollback import recover, undo, undo_or_stuck
+from hadoctor.repair.on_node.rollback_timer import TIMER_MODULE
+from hadoctor.repair.on_node.signals import StoppedError
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step import (
     NO_EVENT,
     Access,
     Repair,

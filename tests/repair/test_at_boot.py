@@ -10,9 +10,9 @@ from hadoctor.facts.node.next_boot import BootMounts
 from hadoctor.facts.node.resource_units import Restarting, Restarts
 from hadoctor.facts.node.routing import Routes
 from hadoctor.model.boot_mounts import FSTAB, mount_of_unit, read_fstab
-from hadoctor.repair.node_plan import Plan
-from hadoctor.repair.planners.systemd import RELOAD, and_reload, disable
-from hadoctor.repair.step import NO_EVENT, Disruption, MakeFolder, WriteFile
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.plan.planners.systemd import RELOAD, and_reload, disable
+from hadoctor.repair.work.step import NO_EVENT, Disruption, MakeFolder, WriteFile
 from tests.collect.probe.test_clock import SYSTEMD
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 

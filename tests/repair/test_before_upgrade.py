@@ -12,9 +12,9 @@ from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.engine.upgrade import with_upgrade
-from hadoctor.repair.node_plan import plan_node
-from hadoctor.repair.step import Disruption
-from hadoctor.repair.verification import why_unresolved
+from hadoctor.repair.plan.node_plan import plan_node
+from hadoctor.repair.verify.verification import why_unresolved
+from hadoctor.repair.work.step import Disruption
 from tests.collect.probe.frozen import Frozen
 from tests.diagnosis.recorded import alone
 from tests.distributions import Constructed, differences

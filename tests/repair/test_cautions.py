@@ -6,11 +6,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from hadoctor.repair import cautions
-from hadoctor.repair.cautions import ManagedFile, StoppedUnits, find_cautions, managing_tool
-from hadoctor.repair.rollout.actions import CONF, Install, NewKey, TextEdit
-from hadoctor.repair.status import NodeAccess
-from hadoctor.repair.step import (
+from hadoctor.repair.observe.status import NodeAccess
+from hadoctor.repair.permit import cautions
+from hadoctor.repair.permit.cautions import ManagedFile, StoppedUnits, find_cautions, managing_tool
+from hadoctor.repair.work.actions import CONF, Install, NewKey, TextEdit
+from hadoctor.repair.work.step import (
     NO_EVENT,
     Run,
     WriteFile,

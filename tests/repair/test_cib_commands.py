@@ -12,8 +12,8 @@ import pytest
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.shell import Shell, shell_of
-from hadoctor.repair.cib_commands import patch_instructions, shell_commands
-from hadoctor.repair.cib_patch import patch_steps
+from hadoctor.repair.work.cib_commands import patch_instructions, shell_commands
+from hadoctor.repair.work.cib_patch import patch_steps
 from tests.examples import check
 from tests.required import require, require_crm
 from tests.shell.available import QUICK_START

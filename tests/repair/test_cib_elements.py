@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.repair.cib_patch import patch_steps
-from hadoctor.repair.step import Argv, Run
+from hadoctor.repair.work.cib_patch import patch_steps
+from hadoctor.repair.work.step import Argv, Run
 from tests.generated import rounds
 from tests.required import require
 

@@ -10,8 +10,8 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.services import Service
 from hadoctor.facts.node.time_sync import Clock, ClockStep, Synchronization, TimeDaemon
-from hadoctor.repair.planners.systemd import disable, enable, start, stop
-from hadoctor.repair.step import (
+from hadoctor.repair.plan.planners.systemd import disable, enable, start, stop
+from hadoctor.repair.work.step import (
     FINDS_TIME,
     NO_EVENT,
     Disruption,

@@ -9,10 +9,10 @@ import pytest
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.running_corosync import RunningMap
-from hadoctor.repair.node_plan import Plan
-from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.rollout.actions import Expect, NewKey, Reload
-from hadoctor.repair.step import (
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.work.actions import Expect, NewKey, Reload
+from hadoctor.repair.work.procedure import Procedure
+from hadoctor.repair.work.step import (
     Disruption,
     Repair,
     Run,

@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.repair import failed_before
-from hadoctor.repair.apply import apply
-from hadoctor.repair.failed_before import defer_failed_here
-from hadoctor.repair.journal import Journal
-from hadoctor.repair.node_plan import Plan
-from hadoctor.repair.step import Repair
+from hadoctor.repair.on_node.apply import apply
+from hadoctor.repair.on_node.journal import Journal
+from hadoctor.repair.plan import failed_before
+from hadoctor.repair.plan.failed_before import defer_failed_here
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.work.step import Repair
 
 from .conftest import steps
 

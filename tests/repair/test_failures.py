@@ -9,9 +9,9 @@ from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import ClusterState, Failure, NodeState, ResourceState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.running_corosync import RunningMap
-from hadoctor.repair.node_plan import Plan
-from hadoctor.repair.planners.sound_peers import SoundPeers, peers_of
-from hadoctor.repair.step import Disruption
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.plan.sound_peers import SoundPeers, peers_of
+from hadoctor.repair.work.step import Disruption
 from hadoctor.scheduler.cib_xml import with_attribute
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.facts.node.files import ClusterFiles, FileState
-from hadoctor.repair.step import Access, MakeFolder, SetAccess, WriteFile
+from hadoctor.repair.work.step import Access, MakeFolder, SetAccess, WriteFile
 from tests.collect.probe.worlds import CONF, world
 
 from .planned import only, planned

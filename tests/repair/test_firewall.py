@@ -21,11 +21,11 @@ from hadoctor.model.address import parse
 from hadoctor.model.firewall.firewalld_zones import Zone
 from hadoctor.model.firewall.obstacles import obstacles_for
 from hadoctor.model.firewall.packets import Direction, Packet, single_port
-from hadoctor.repair.node_plan import Plan
-from hadoctor.repair.planners.context import Context
-from hadoctor.repair.planners.firewall import exempt_from_uncertain_rules
-from hadoctor.repair.planners.firewall_procedures import extra_ports
-from hadoctor.repair.step import NftRule, Run, WriteFile
+from hadoctor.repair.plan.context import Context
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.plan.planners.firewall import exempt_from_uncertain_rules
+from hadoctor.repair.plan.planners.firewall_procedures import extra_ports
+from hadoctor.repair.work.step import NftRule, Run, WriteFile
 from hadoctor.target import Targets
 from hadoctor.thing import port
 from tests.collect.probe.worlds import ADDRESSES, CONF, world

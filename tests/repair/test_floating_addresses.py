@@ -8,10 +8,10 @@ from hadoctor.facts.interfaces import read_interfaces
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.routing import NetworkRoutes
-from hadoctor.repair.cib_prediction import CibPrediction
-from hadoctor.repair.planners import cib, floating_addresses
-from hadoctor.repair.planners.sound_peers import SoundPeers
-from hadoctor.repair.step import Disruption
+from hadoctor.repair.plan.cib_prediction import CibPrediction
+from hadoctor.repair.plan.planners import cib, floating_addresses
+from hadoctor.repair.plan.sound_peers import SoundPeers
+from hadoctor.repair.work.step import Disruption
 from hadoctor.source import Source
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 

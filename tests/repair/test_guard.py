@@ -7,11 +7,11 @@ import pytest
 from hadoctor.engine import Change, Report, Upgrade
 from hadoctor.facts import Facts
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
-from hadoctor.repair import node_plan as module
-from hadoctor.repair.node_plan import KEYS, Plan, all_planners, plan_node
-from hadoctor.repair.planners.context import Context, Planner, Repairs
-from hadoctor.repair.rollout.actions import CONF
-from hadoctor.repair.step import (
+from hadoctor.repair.plan import node_plan as module
+from hadoctor.repair.plan.context import Context, Planner, Repairs
+from hadoctor.repair.plan.node_plan import KEYS, Plan, all_planners, plan_node
+from hadoctor.repair.work.actions import CONF
+from hadoctor.repair.work.step import (
     NO_EVENT,
     Access,
     Run,

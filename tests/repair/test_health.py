@@ -8,8 +8,7 @@ import pytest
 
 from hadoctor.collect.probe.tasks.redis import RedisReplication
 from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
-from hadoctor.repair import client_requests
-from hadoctor.repair.health import (
+from hadoctor.repair.observe.health import (
     SYNC_TIME,
     Approval,
     LiveLoss,
@@ -18,8 +17,9 @@ from hadoctor.repair.health import (
     losses,
     read_health,
 )
-from hadoctor.repair.step import Disruption
-from hadoctor.repair.verification import RECOVERY_TIMEOUT, Baseline
+from hadoctor.repair.verify import client_requests
+from hadoctor.repair.verify.verification import RECOVERY_TIMEOUT, Baseline
+from hadoctor.repair.work.step import Disruption
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.fake_cluster import APP, DATABASE, POWER, QDEVICE, Cluster, corosync_only
 from tests.repair.tables import table

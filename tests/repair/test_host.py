@@ -9,7 +9,7 @@ from hadoctor.facts.node.capacity import Room, Storage
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.log_storage import LogStorage
-from hadoctor.repair.step import Access, Disruption, MakeFolder, SetAccess, WriteFile
+from hadoctor.repair.work.step import Access, Disruption, MakeFolder, SetAccess, WriteFile
 from tests.collect.probe.worlds import CONF, world
 
 from .planned import commands, only, planned

@@ -7,8 +7,8 @@ import pytest
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.name_resolution import Answer, Names
 from hadoctor.facts.node.running_corosync import RunningMap
-from hadoctor.repair.node_plan import Plan
-from hadoctor.repair.step import WriteFile
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.work.step import WriteFile
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 
 from .planned import only, planned

@@ -27,7 +27,7 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.hint import HintKind
-from hadoctor.repair.intents import intent_of_finding, intent_of_stop
+from hadoctor.repair.plan.intents import intent_of_finding, intent_of_stop
 from hadoctor.target import DEFAULT_TARGETS
 from tests.diagnosis.recorded import alone
 

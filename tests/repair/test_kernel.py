@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from hadoctor.facts.node.kernel_settings import Sysctls
 from hadoctor.facts.node.service_files import ServiceBind, ServiceBinds
-from hadoctor.repair.node_plan import Plan
-from hadoctor.repair.step import Disruption, MakeFolder, WriteFile
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.work.step import Disruption, MakeFolder, WriteFile
 from tests.collect.probe.worlds import world
 
 from .planned import commands, only, planned

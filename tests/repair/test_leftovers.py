@@ -7,8 +7,8 @@ import pytest
 from hadoctor.collect.probe import node, trouble
 from hadoctor.collect.probe.changes import search
 from hadoctor.facts.node.changes import Changes, Origin
-from hadoctor.repair.node_plan import Plan
-from hadoctor.repair.step import Disruption, Repair, Run
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.work.step import Disruption, Repair, Run
 from hadoctor.report.repairs import plan_document
 from tests.scheduler.verdict import available
 

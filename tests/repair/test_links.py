@@ -7,8 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.repair.disk import find_links, link_changes, link_target, put_link, restore_links
-from hadoctor.repair.refusal import RefusedError
+from hadoctor.repair.on_node.disk import (
+    find_links,
+    link_changes,
+    link_target,
+    put_link,
+    restore_links,
+)
+from hadoctor.repair.work.refusal import RefusedError
 
 from .tree import Seen
 from .tree import seen as tree

@@ -12,7 +12,7 @@ from hadoctor.facts.node.log import Log, Symptom
 from hadoctor.facts.node.routing import Route, Routes
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import QuorumState, Voter
-from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.plan.node_plan import Plan
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 from tests.diagnosis.recorded import alone
 

@@ -11,7 +11,7 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.name_resolution import Answer, Names
 from hadoctor.facts.node.routing import Route, Routes
 from hadoctor.facts.node.udp_sockets import Sockets, UdpSocket
-from hadoctor.repair.procedure import Procedure
+from hadoctor.repair.work.procedure import Procedure
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 
 from .planned import planned

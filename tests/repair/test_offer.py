@@ -16,10 +16,10 @@ from hadoctor.engine import Cause
 from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Applicability, Fix, Reported, Severity, guided, guided_choice
 from hadoctor.phrase import FIX_COMMAND
-from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.offer import known_remedies
-from hadoctor.repair.planners.context import symptoms_of
-from hadoctor.repair.step import Repair
+from hadoctor.repair.plan.context import symptoms_of
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.work.step import Repair
 from hadoctor.report.diagnosis import render_diagnosis
 from hadoctor.report.next_step import with_next_step
 from hadoctor.target import DEFAULT_TARGETS

@@ -20,10 +20,10 @@ from hadoctor.engine.registry import selection_of
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.subject import Subject
-from hadoctor.repair import drill_permission
-from hadoctor.repair.drill_start import DrillRequest, prepare_drill
-from hadoctor.repair.gate import Gate, local_gate
-from hadoctor.repair.rollout.actions import UNITS
+from hadoctor.repair.drill import drill_permission
+from hadoctor.repair.drill.drill_start import DrillRequest, prepare_drill
+from hadoctor.repair.gate.gate import Gate, local_gate
+from hadoctor.repair.work.actions import UNITS
 from hadoctor.scheduler.objection import Risk
 from tests.generated import rounds
 from tests.repair.changes import restart, rollout, standby

@@ -2,8 +2,8 @@
 
 import pytest
 
-from hadoctor.repair.cib_prediction import predict_cib
-from hadoctor.repair.step import Disruption
+from hadoctor.repair.plan.cib_prediction import predict_cib
+from hadoctor.repair.work.step import Disruption
 from hadoctor.scheduler.cib_xml import with_standby
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler

@@ -1,11 +1,11 @@
 """A printed procedure has the steps of its job, also if the gate only allows them with standby."""
 
-from hadoctor.repair.jobs import repair_plan
-from hadoctor.repair.node_plan import Plan
-from hadoctor.repair.planners.context import Context
-from hadoctor.repair.planners.script import script
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.rollout.actions import InMaintenance
+from hadoctor.repair.gate.jobs import repair_plan
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.plan.context import Context
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.plan.script import script
+from hadoctor.repair.work.actions import InMaintenance
 from tests.repair.changes import maintenance, restart
 from tests.repair.fake_cluster import Cluster
 from tests.repair.tables import table

@@ -22,21 +22,21 @@ CASES = (
     *devices.DISK,
 )
 ELSEWHERE = {
-    "planners.sbd.softdog_at_boot": "test_softdog_on_the_blacklist",
-    "planners.sbd.set_up_watchdog": "test_a_watchdog_without_its_driver",
-    "planners.corosync_files.get_key": "test_a_key_that_is_cut_off",
-    "planners.corosync_files.replace_weak_key": "test_a_weak_key",
-    "planners.corosync_files.correct_errors": "test_no_node_starts_with_the_file",
-    "planners.corosync_files._change": "test_improvements",
-    "planners.firewall_procedures.restrict_to_peers": "test_a_rule_for_more_than_the_cluster",
+    "plan.planners.sbd.softdog_at_boot": "test_softdog_on_the_blacklist",
+    "plan.planners.sbd.set_up_watchdog": "test_a_watchdog_without_its_driver",
+    "plan.planners.corosync_files.get_key": "test_a_key_that_is_cut_off",
+    "plan.planners.corosync_files.replace_weak_key": "test_a_weak_key",
+    "plan.planners.corosync_files.correct_errors": "test_no_node_starts_with_the_file",
+    "plan.planners.corosync_files._change": "test_improvements",
+    "plan.planners.firewall_procedures.restrict_to_peers": "test_a_rule_for_more_than_the_cluster",
 }
 """Procedures that have a lab test of their own."""
 NOT_TYPED = {
     "remote_plan._plan_remotely": "it has no command: it only says to run --fix on the node",
     "plan.share._share": "it has no lines, only a rollout",
-    "jobs._node_job": "it has the steps of a repair that the gate has refused",
-    "planners.script.rollout_procedure": "it has no lines, only a rollout",
-    "node_plan.manual_edit": "a safeguard against planners that write a shared file; none does",
+    "gate.jobs._node_job": "it has the steps of a repair that the gate has refused",
+    "plan.script.rollout_procedure": "it has no lines, only a rollout",
+    "plan.node_plan.manual_edit": "a safeguard against planners that write a shared file; none does",
 }
 """One procedure of each of these functions cannot be followed in the lab."""
 

@@ -14,15 +14,15 @@ from hadoctor.facts.node.shell import Shell
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
+from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.conf_checks import parse_conf
 from hadoctor.repair.observe.hosts import LiveHost, Observed
 from hadoctor.repair.plan.activation import converge, drain_restart, restart_all
-from hadoctor.repair.planners.cluster_context import ClusterContext
-from hadoctor.repair.planners.context import Context
-from hadoctor.repair.planners.corosync_files import get_key, replace_weak_key
-from hadoctor.repair.planners.script import script
-from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.rollout.actions import Need, Require
+from hadoctor.repair.plan.context import Context
+from hadoctor.repair.plan.planners.corosync_files import get_key, replace_weak_key
+from hadoctor.repair.plan.script import script
+from hadoctor.repair.work.actions import Need, Require
+from hadoctor.repair.work.procedure import Procedure
 from hadoctor.target import COROSYNC_TARGETS, DEFAULT_COROSYNC, DEFAULT_TARGETS
 from tests.collect.probe.frozen import Frozen
 from tests.commands.renamed import check_names

@@ -6,10 +6,10 @@ import re
 import time
 
 from hadoctor.collect.probe.tasks.action_logs import PACEMAKER_LOG
-from hadoctor.repair import dependent_units
-from hadoctor.repair.health import Approval
-from hadoctor.repair.step import Disruption
-from hadoctor.repair.verification import Baseline
+from hadoctor.repair.observe import dependent_units
+from hadoctor.repair.observe.health import Approval
+from hadoctor.repair.verify.verification import Baseline
+from hadoctor.repair.work.step import Disruption
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.fake_cluster import APP, DATABASE, POWER, Cluster, Resource
 from tests.repair.tables import table

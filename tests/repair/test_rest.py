@@ -7,8 +7,8 @@ import pytest
 from hadoctor.facts import Facts
 from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.running_corosync import RunningMap
-from hadoctor.repair.status import is_reacting
-from hadoctor.repair.step import Repair
+from hadoctor.repair.observe.status import is_reacting
+from hadoctor.repair.work.step import Repair
 from tests.collect.probe.frozen import Frozen
 
 NODES = {"nodelist.node.0.nodeid": "1", "nodelist.node.1.nodeid": "2"}

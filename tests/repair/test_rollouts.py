@@ -13,11 +13,11 @@ from hadoctor.facts.node.votequorum import QuorumState, Voter
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.sbd_config import read_sbd_config
 from hadoctor.model.reload import Requires
-from hadoctor.repair.planners.cluster_context import ClusterContext
-from hadoctor.repair.planners.sbd import in_stored_cib
-from hadoctor.repair.planners.sbd_timeouts import align_timeouts
-from hadoctor.repair.planners.script import script
-from hadoctor.repair.rollout.actions import (
+from hadoctor.repair.observe.cluster_context import ClusterContext
+from hadoctor.repair.plan.planners.sbd import in_stored_cib
+from hadoctor.repair.plan.planners.sbd_timeouts import align_timeouts
+from hadoctor.repair.plan.script import script
+from hadoctor.repair.work.actions import (
     SBD_DROP_IN,
     Execute,
     Install,
@@ -27,8 +27,8 @@ from hadoctor.repair.rollout.actions import (
     TextEdit,
     flatten,
 )
-from hadoctor.repair.rollout.allowlist import violations
-from hadoctor.repair.step import Disruption
+from hadoctor.repair.work.allowlist import violations
+from hadoctor.repair.work.step import Disruption
 from hadoctor.report.rollout import rollout_steps
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS

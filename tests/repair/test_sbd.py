@@ -10,8 +10,8 @@ from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.sbd import SbdDisk, SbdDisks, SbdSlot
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.watchdog import Softdog, Watchdog, Watchdogs
-from hadoctor.repair.planners.systemd import RELOAD, and_reload, enable
-from hadoctor.repair.step import (
+from hadoctor.repair.plan.planners.systemd import RELOAD, and_reload, enable
+from hadoctor.repair.work.step import (
     NO_EVENT,
     Disruption,
     MakeFolder,

@@ -2,7 +2,7 @@
 
 from hadoctor.facts.node.cluster import Failure, ResourceState
 from hadoctor.facts.node.instances import Instances
-from hadoctor.repair.planners.failures import _is_surely_stopped
+from hadoctor.repair.plan.planners.failures import _is_surely_stopped
 
 from .tables import table
 

@@ -7,8 +7,8 @@ import pytest
 from hadoctor.facts.node.network_setup import LinkSetup, NetworkSetup
 from hadoctor.facts.node.resource_units import UnitFiles
 from hadoctor.facts.node.services import Service, Services
-from hadoctor.repair.planners.systemd import RELOAD, and_reload, disable, enable
-from hadoctor.repair.step import (
+from hadoctor.repair.plan.planners.systemd import RELOAD, and_reload, disable, enable
+from hadoctor.repair.work.step import (
     NO_EVENT,
     Disruption,
     MakeFolder,

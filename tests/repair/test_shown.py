@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.repair.node_plan import Plan
-from hadoctor.repair.planners.systemd import RELOAD, and_reload
-from hadoctor.repair.procedure import repair_lines
-from hadoctor.repair.step import NO_EVENT, Access, Repair, SetAccess, WriteFile
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.plan.planners.systemd import RELOAD, and_reload
+from hadoctor.repair.work.procedure import repair_lines
+from hadoctor.repair.work.step import NO_EVENT, Access, Repair, SetAccess, WriteFile
 from hadoctor.report.repairs import plan_document, step_lines
 
 STEP = SetAccess("/etc/x", Access(0o644), Access(0o600))

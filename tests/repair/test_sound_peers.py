@@ -14,12 +14,12 @@ from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.time_sync import Clock, ClockOffset, Synchronization, TimeDaemon
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.repair.health import resource_health
 from hadoctor.repair.observe.conf_checks import parse_conf
-from hadoctor.repair.planners.sound_peers import Peer, SoundPeers, peers_of, with_differences
-from hadoctor.repair.planners.systemd import disable, enable, stop
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.step import WriteFile
+from hadoctor.repair.observe.health import resource_health
+from hadoctor.repair.plan.planners.systemd import disable, enable, stop
+from hadoctor.repair.plan.sound_peers import Peer, SoundPeers, peers_of, with_differences
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step import WriteFile
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.thing import daemon

@@ -8,9 +8,9 @@ from hadoctor.facts import Facts
 from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.services import Retest, Service, Services
 from hadoctor.repair.observe.conf_checks import quiet_check_command
-from hadoctor.repair.planners import start_overrides
-from hadoctor.repair.planners.sound_peers import Peer, SoundPeers
-from hadoctor.repair.step import Disruption, WriteFile
+from hadoctor.repair.plan.planners import start_overrides
+from hadoctor.repair.plan.sound_peers import Peer, SoundPeers
+from hadoctor.repair.work.step import Disruption, WriteFile
 from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.worlds import CONF, world
 

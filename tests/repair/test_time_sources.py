@@ -15,12 +15,12 @@ from hadoctor.facts.node.time_sync import (
     TimeSource,
 )
 from hadoctor.model.time_services import TIME_SERVICES
-from hadoctor.repair.planners.context import symptoms_of
-from hadoctor.repair.planners.sound_peers import SoundPeers
-from hadoctor.repair.planners.time_sources import steps_at_start
-from hadoctor.repair.step import FINDS_TIME
-from hadoctor.repair.step_events import work_events
-from hadoctor.repair.verification import _remaining_problem
+from hadoctor.repair.plan.context import symptoms_of
+from hadoctor.repair.plan.planners.time_sources import steps_at_start
+from hadoctor.repair.plan.sound_peers import SoundPeers
+from hadoctor.repair.verify.verification import _remaining_problem
+from hadoctor.repair.work.step import FINDS_TIME
+from hadoctor.repair.work.step_events import work_events
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 from tests.diagnosis.recorded import alone
 

@@ -15,10 +15,10 @@ UNITS = "/etc/systemd/system"
 BOOT = "WantedBy=multi-user.target"
 APPLY = """\
 import sys
-from hadoctor.repair.apply import apply
-from hadoctor.repair.journal import Journal
-from hadoctor.repair.planners import systemd
-from hadoctor.repair.step import Repair
+from hadoctor.repair.on_node.apply import apply
+from hadoctor.repair.on_node.journal import Journal
+from hadoctor.repair.plan.planners import systemd
+from hadoctor.repair.work.step import Repair
 step = getattr(systemd, sys.argv[1])(sys.argv[2])
 print(apply(Journal(), Repair("x", (), (step,)), lambda: "").kept)
 """

@@ -6,11 +6,11 @@ import pytest
 
 from hadoctor.engine import Change, Upgrade
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
-from hadoctor.repair.node_plan import Plan
-from hadoctor.repair.planners.context import symptoms_of
-from hadoctor.repair.procedure import Procedure, Urgency
-from hadoctor.repair.step import Repair
-from hadoctor.repair.urgency import sort_by_urgency
+from hadoctor.repair.plan.context import symptoms_of
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.plan.urgency import sort_by_urgency
+from hadoctor.repair.work.procedure import Procedure, Urgency
+from hadoctor.repair.work.step import Repair
 from hadoctor.report.repairs import plan_document
 from hadoctor.source import Source
 from hadoctor.thing import Thing

@@ -6,8 +6,8 @@ from itertools import chain, repeat
 
 from hadoctor.engine import Broken, Change, Report, Skipped, Upgrade
 from hadoctor.finding import Edit, Finding, Fix, Reported, Severity
-from hadoctor.repair.step import CuredSymptom
-from hadoctor.repair.verification import why_unresolved
+from hadoctor.repair.verify.verification import why_unresolved
+from hadoctor.repair.work.step import CuredSymptom
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.thing import file

@@ -12,7 +12,7 @@ from hadoctor.edit import Edit
 from hadoctor.facts.logs.catalogue import message_kinds
 from hadoctor.finding import Applicability, Fix, guided
 from hadoctor.phrase import AFTER_PROBE, WITH_FIX
-from hadoctor.repair.planners.context import symptoms_of
+from hadoctor.repair.plan.context import symptoms_of
 from hadoctor.report.next_step import with_next_step
 from rules.runtime.run001_stack_down import start_command
 from tests.repair.test_urgency import reported

@@ -19,7 +19,7 @@ from hadoctor.collect.probe.declarations import Probe
 from hadoctor.collect.probe.gather import gather
 from hadoctor.collect.probe.programs import run_program, stream_output
 from hadoctor.collect.remote.agent.questions import Node
-from hadoctor.repair.rollback_timer import RollbackTimer
+from hadoctor.repair.on_node.rollback_timer import RollbackTimer
 from hadoctor.util import processes
 from hadoctor.util.processes import end_programs
 from hadoctor.util.sandbox import Sandbox, SandboxJob

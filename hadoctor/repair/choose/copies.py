@@ -10,6 +10,13 @@ from typing import NamedTuple
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF, Proxmox
 from hadoctor.model.corosync import Corosync, CorosyncFile
+from hadoctor.repair.choose.transfer import (
+    Excluded,
+    Transfer,
+    conf_transfer,
+    key_transfer,
+    may_be_masked,
+)
 from hadoctor.repair.choose.versions import (
     ChosenVersion,
     FileVersion,
@@ -22,7 +29,6 @@ from hadoctor.repair.choose.versions import (
     preferred_key,
 )
 from hadoctor.repair.observe.hosts import LiveHost
-from hadoctor.repair.transfer import Excluded, Transfer, conf_transfer, key_transfer, may_be_masked
 
 
 class Certainty(IntEnum):

@@ -28,7 +28,7 @@ from hadoctor.finding import Applicability, Fix, Reported, Severity
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair.observe.conf_checks import parse_conf
-from hadoctor.repair.rollout.actions import CONF
+from hadoctor.repair.work.actions import CONF
 from hadoctor.rule import Condition
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS, Target, Targets

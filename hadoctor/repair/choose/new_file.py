@@ -18,7 +18,7 @@ from hadoctor.model.networks import Network
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed
 from hadoctor.repair.choose.correction import readable
-from hadoctor.repair.lost_peers import has_sample_file
+from hadoctor.repair.choose.lost_peers import has_sample_file
 from hadoctor.repair.observe.conf_checks import parse_conf
 from hadoctor.repair.observe.hosts import LiveHost, names_of
 from hadoctor.target import DEFAULT_TARGETS

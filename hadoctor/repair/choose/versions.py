@@ -16,7 +16,7 @@ from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.repair.observe.conf_checks import check_conf, why_rejected
 from hadoctor.repair.observe.hosts import LiveHost, are_one_cluster, encrypts
-from hadoctor.repair.rollout.actions import CONF
+from hadoctor.repair.work.actions import CONF
 from hadoctor.util.masks import KEY_MIN
 
 _Criterion = tuple[Callable[[LiveHost], float], str]

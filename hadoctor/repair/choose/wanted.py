@@ -37,7 +37,7 @@ from hadoctor.repair.observe.conf_checks import (
     why_rejected,
 )
 from hadoctor.repair.observe.hosts import LiveHost
-from hadoctor.repair.rollout.actions import CONF, TextEdit
+from hadoctor.repair.work.actions import CONF, TextEdit
 from hadoctor.rule import Condition
 from hadoctor.target import DEFAULT_TARGETS
 

@@ -14,8 +14,8 @@ from hadoctor.facts.node.processes import Stack
 from hadoctor.finding import Reported
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.options import logging, timers
-from hadoctor.repair.rollout.actions import CONF
-from hadoctor.repair.step import Argv
+from hadoctor.repair.work.actions import CONF
+from hadoctor.repair.work.step import Argv
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS, Target, Targets
 

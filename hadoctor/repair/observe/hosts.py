@@ -24,9 +24,9 @@ from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.reload import Requires
 from hadoctor.model.setting_differences import SHARED_SECTIONS
+from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.conf_checks import reads_conf
-from hadoctor.repair.planners.cluster_context import ClusterContext
-from hadoctor.repair.rollout.actions import CONF
+from hadoctor.repair.work.actions import CONF
 from hadoctor.target import Target
 from hadoctor.util.masks import KEY_MIN
 

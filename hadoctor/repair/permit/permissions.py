@@ -9,9 +9,9 @@ from enum import Enum, Flag, auto
 from typing import NamedTuple
 
 from hadoctor.repair.choose.copies import Certainty, Proposal
-from hadoctor.repair.jobs import Job, RepairPlan
+from hadoctor.repair.choose.transfer import Transfer
+from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.observe.hosts import LiveHost
-from hadoctor.repair.transfer import Transfer
 
 _MIN_PYTHON = (3, 10)
 

@@ -9,10 +9,10 @@ from hadoctor.facts.node.outdated_key import reload_reads_key
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
 from hadoctor.repair.choose.wanted import Wanted
+from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.conf_checks import conf_test
 from hadoctor.repair.observe.hosts import LiveHost, Observed, names_of
-from hadoctor.repair.planners.cluster_context import ClusterContext
-from hadoctor.repair.rollout.actions import (
+from hadoctor.repair.work.actions import (
     CONF,
     DEVICE,
     Action,
@@ -28,7 +28,7 @@ from hadoctor.repair.rollout.actions import (
     Start,
     WhileStopped,
 )
-from hadoctor.repair.step import FILE_ARG, Access, Disruption
+from hadoctor.repair.work.step import FILE_ARG, Access, Disruption
 
 KEY_MODE = Access(0o400)
 Needs = Mapping[str, Requires]

@@ -15,8 +15,10 @@ from hadoctor.model.reload import Requires
 from hadoctor.phrase import listed
 from hadoctor.repair.choose.copies import Certainty, why_unverified
 from hadoctor.repair.choose.correction import is_drift
+from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.choose.versions import conf_versions, key_versions
 from hadoctor.repair.choose.wanted import Wanted, choose
+from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.conf_checks import may_differ
 from hadoctor.repair.observe.hosts import LiveHost, Observed, encrypts, names_of, observe
 from hadoctor.repair.plan.activation import (
@@ -27,12 +29,10 @@ from hadoctor.repair.plan.activation import (
     need_for_key,
     needs_of,
 )
-from hadoctor.repair.planners.across_nodes import plan_netmasks, plan_upgrade, plan_watchdogs
-from hadoctor.repair.planners.cluster_context import ClusterContext
-from hadoctor.repair.planners.script import make_rollout, rollout_procedure
-from hadoctor.repair.planners.shell_writer import ShellWriter
-from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.rollout.actions import (
+from hadoctor.repair.plan.planners.across_nodes import plan_netmasks, plan_upgrade, plan_watchdogs
+from hadoctor.repair.plan.script import make_rollout, rollout_procedure
+from hadoctor.repair.plan.shell_writer import ShellWriter
+from hadoctor.repair.work.actions import (
     COROSYNC,
     Action,
     Execute,
@@ -45,8 +45,8 @@ from hadoctor.repair.rollout.actions import (
     Start,
     WhileStopped,
 )
-from hadoctor.repair.step import Argv
-from hadoctor.repair.transfer import Transfer
+from hadoctor.repair.work.procedure import Procedure
+from hadoctor.repair.work.step import Argv
 from hadoctor.rule import Condition
 
 _DOWN_CODES = ("RUN017", "RUN018", "RUN020", "RUN021")  # a daemon is not running

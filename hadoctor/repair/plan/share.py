@@ -15,18 +15,16 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
 from hadoctor.phrase import listed
 from hadoctor.repair.choose.correction import is_drift
+from hadoctor.repair.choose.lost_peers import intended_cluster
 from hadoctor.repair.choose.wanted import Wanted, corrected
-from hadoctor.repair.lost_peers import intended_cluster
-from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.conf_checks import TWO_NODE, may_differ, why_rejected
 from hadoctor.repair.observe.hosts import LiveHost, Observed, is_editable, names_of, observe_alone
 from hadoctor.repair.plan.activation import converge, installs, need_for_key
 from hadoctor.repair.plan.cluster import RUNS_SAMPLE, binds_to_loopback, separates
-from hadoctor.repair.planners.cluster_context import ClusterContext
-from hadoctor.repair.planners.context import Context, symptoms_of
-from hadoctor.repair.procedure import Procedure, Urgency
-from hadoctor.repair.refusal import Unmet
-from hadoctor.repair.rollout.actions import (
+from hadoctor.repair.plan.context import Context, symptoms_of
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.work.actions import (
     CONF,
     COROSYNC,
     PACEMAKER,
@@ -35,8 +33,10 @@ from hadoctor.repair.rollout.actions import (
     Rollout,
     Start,
 )
-from hadoctor.repair.step import CuredSymptom, Disruption, Repair, Run
-from hadoctor.repair.step_events import started_units, starts_corosync
+from hadoctor.repair.work.procedure import Procedure, Urgency
+from hadoctor.repair.work.refusal import Unmet
+from hadoctor.repair.work.step import CuredSymptom, Disruption, Repair, Run
+from hadoctor.repair.work.step_events import started_units, starts_corosync
 from hadoctor.rule import Condition, When
 
 _WAY_FORWARD = (

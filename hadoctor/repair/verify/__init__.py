@@ -1,1 +1,4 @@
-"""x"""
+"""Says whether a change has helped, and whether anything is worse than before.
+
+`verification` uses `recorded_actions` and `client_requests`, and excuses `waiting_nodes`. It ends in a
+`job_result`."""

@@ -6,11 +6,11 @@ from hadoctor.diagnosis.urgency import when_of
 from hadoctor.facts import Facts
 from hadoctor.facts.node.processes import Stack
 from hadoctor.finding import Reported
-from hadoctor.repair.planners.cluster_context import ClusterContext
-from hadoctor.repair.rollout.actions import PACEMAKER, Rollout
-from hadoctor.repair.step import Repair
-from hadoctor.repair.step_events import started_units, starts_corosync
-from hadoctor.repair.transfer import Transfer
+from hadoctor.repair.choose.transfer import Transfer
+from hadoctor.repair.observe.cluster_context import ClusterContext
+from hadoctor.repair.work.actions import PACEMAKER, Rollout
+from hadoctor.repair.work.step import Repair
+from hadoctor.repair.work.step_events import started_units, starts_corosync
 from hadoctor.rule import When
 from hadoctor.thing import daemon
 

@@ -12,12 +12,12 @@ from hadoctor.collect.remote.connection import connect
 from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.collect.remote.route import READY, SshRoute
 from hadoctor.collect.remote.world import RemoteWorld
-from hadoctor.repair.agent_result import Status
-from hadoctor.repair.journal import EntryState, Unreadable
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.sessions import NodeSession, read_journal
-from hadoctor.repair.step import (
+from hadoctor.repair.apply.sessions import NodeSession, read_journal
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.on_node.agent_result import Status
+from hadoctor.repair.on_node.journal import EntryState, Unreadable
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step import (
     NO_EVENT,
     CuredSymptom,
     Repair,

@@ -28,8 +28,8 @@ from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.facts.logs.catalogue import search_keys
 from hadoctor.facts.logs.records import Record
 from hadoctor.facts.node.capacity import Memory
-from hadoctor.repair.rollback_timer import TIMER_MODULE
-from hadoctor.repair.sessions import AGENT
+from hadoctor.repair.apply.sessions import AGENT
+from hadoctor.repair.on_node.rollback_timer import TIMER_MODULE
 from tests import old_python
 from tests.collect.probe.test_client import LOOPBACK, serving
 from tests.lab.polling import until

@@ -22,27 +22,27 @@ VIRTUAL = (
 """A container is not expected to set the clock."""
 CASES = (
     Case(
-        "planners.clock.start_time_service",
+        "plan.planners.clock.start_time_service",
         "start chrony to synchronize the clock",
         f"echo nonsense >> {CHRONY}; systemctl restart chrony",
         edit="/nonsense/d",
     ),
     Case(
-        "planners.clock.start_time_service",
+        "plan.planners.clock.start_time_service",
         "start a time service",
         f"{VIRTUAL}; systemctl mask --now chrony",
         ("unmask", "enable"),
         clear=f"umount {_DETECT}",
     ),
     Case(
-        "planners.clock._manual_stop",
+        "plan.planners.clock._manual_stop",
         "let only chrony set the clock",
         "cp /bin/sleep /usr/local/bin/ntpd; echo ntpd > /etc/cron.lab; systemd-run -u other ntpd 999",
         told={"grep": "systemctl stop other; rm /usr/local/bin/ntpd /etc/cron.lab"},
         fails=("grep",),
     ),
     Case(
-        "planners.clock.correct_clock",
+        "plan.planners.clock.correct_clock",
         "correct the clock",
         f"{_KEEP}; sed -i /^server/d {CHRONY}; systemctl restart chrony",
         ("add server",),
@@ -51,7 +51,7 @@ CASES = (
         clear=f"cp -a /tmp/kept {CHRONY}; systemctl restart chrony",
     ),
     Case(
-        "planners.clock.prevent_jumps",
+        "plan.planners.clock.prevent_jumps",
         "prevent clock jumps while the cluster runs",
         f"{VIRTUAL}; sed -i 's/step 1 3/step 1 -1/' {CHRONY}",
         edit="s/1 -1/1 3/",
@@ -60,14 +60,14 @@ CASES = (
         clear=f"umount {_DETECT}",
     ),
     Case(
-        "planners.services._enable_wait_online",
+        "plan.planners.services._enable_wait_online",
         "wait for the network at boot (systemd-networkd-wait-online.service)",
         f"{_NETWORKD.inject}; systemctl mask systemd-networkd-wait-online",
         ("unmask", "enable"),
         clear=f"systemctl disable systemd-networkd-wait-online; {_NETWORKD.clear}",
     ),
     Case(
-        "planners.services._interface_procedure",
+        "plan.planners.services._interface_procedure",
         "wait for the cluster's network interface at boot",
         f"{_NETWORKD.inject}; systemctl enable systemd-networkd-wait-online;"
         " printf '[Link]\\nRequiredForOnline=no\\n' >> /etc/systemd/network/lab.network",
@@ -75,7 +75,7 @@ CASES = (
         clear=f"systemctl disable systemd-networkd-wait-online; {_NETWORKD.clear}",
     ),
     Case(
-        "planners.storage.free_disk_space",
+        "plan.planners.storage.free_disk_space",
         f"free disk space on {_STATE}",
         f"mount -t tmpfs -o size=200m lab {_STATE}; fallocate -l 200m {_STATE}/big",
         ("vacuum",),
@@ -83,14 +83,14 @@ CASES = (
         clear=f"umount {_STATE}",
     ),
     Case(
-        "planners.storage.free_disk_space",
+        "plan.planners.storage.free_disk_space",
         f"make {_STATE} writable again",
         f"mount -t tmpfs -o ro,size=200m lab {_STATE}",
         ("remount",),
         clear=f"umount {_STATE}",
     ),
     Case(
-        "planners.daemons._start_procedure",
+        "plan.planners.daemons._start_procedure",
         "start corosync on this node",
         f"{_LIMIT}; systemctl start corosync",
         ("corosync -t", "systemctl"),
@@ -99,7 +99,7 @@ CASES = (
         typical=True,
     ),
     Case(
-        "failed_before._retry_procedure",
+        "plan.failed_before._retry_procedure",
         "start corosync",
         f"{_LIMIT}; hadoctor diagnose --fix --yes --allow failover --select RUN001;"
         " systemctl reset-failed",
@@ -108,14 +108,14 @@ CASES = (
         clear="rm -r /var/lib/hadoctor",
     ),
     Case(
-        "planners.services._unmask",
+        "plan.planners.services._unmask",
         "start pacemaker at boot",
         "systemctl mask pacemaker",
         ("unmask", "enable"),
         plan=PACEMAKER,
     ),
     Case(
-        "planners.services.restore_unit_settings",
+        "plan.planners.services.restore_unit_settings",
         "restore the package's KillMode for pacemaker.service",
         "sed '/^KillMode/a KillMode=control-group' /lib/systemd/system/pacemaker.service"
         f" > {UNITS}/pacemaker.service; {RELOAD}",
@@ -124,7 +124,7 @@ CASES = (
         plan=PACEMAKER,
     ),
     Case(
-        "planners.sysctl._enable_sysctl",
+        "plan.planners.sysctl._enable_sysctl",
         "let services bind an IPv4 address that is on another node (net.ipv4.ip_nonlocal_bind)",
         MENDS["service-binds-the-address"].inject
         + "; echo net.ipv4.ip_nonlocal_bind=0 > /etc/sysctl.d/lab.conf",
@@ -134,7 +134,7 @@ CASES = (
         plan=PACEMAKER,
     ),
     Case(
-        "planners.upgrades.hold_packages",
+        "plan.planners.upgrades.hold_packages",
         "exclude the cluster's packages from automatic upgrades",
         f"{_UPGRADES.inject}; echo > {_APT}",
         ("UPGRADE",),
@@ -144,7 +144,7 @@ CASES = (
         plan=PACEMAKER,
     ),
     Case(
-        "planners.storage._create_account",
+        "plan.planners.storage._create_account",
         "create Pacemaker's user and group",
         "systemctl stop pacemaker; usermod -l former hacluster; groupmod -n former haclient",
         told={
@@ -153,7 +153,7 @@ CASES = (
         plan=PACEMAKER,
     ),
     Case(
-        "planners.hostname.keep_hostname",
+        "plan.planners.hostname.keep_hostname",
         "correct the hostname",
         "hostname localhost",
         ("NAME",),

@@ -32,14 +32,14 @@ _SLOW = (
 """Keeps the cluster busy while it is probed."""
 CASES = (
     _case(
-        "planners.cib._manual_procedure",
+        "plan.planners.cib._manual_procedure",
         "startup-fencing",
         "crm_attribute --name startup-fencing --update false",
         ("--delete",),
         typical=True,
     ),
     _case(
-        "planners.cib.clear_health_attributes",
+        "plan.planners.cib.clear_health_attributes",
         "let the cluster use 'n2' again",
         "crm_attribute --name node-health-strategy --update migrate-on-red;"
         f" crm_attribute --node n2 --name '#health-disk' --update red; {WAIT}",
@@ -48,7 +48,7 @@ CASES = (
         clear="crm_attribute --name node-health-strategy --delete",
     ),
     _case(
-        "planners.cib.end_transient_pauses",
+        "plan.planners.cib.end_transient_pauses",
         "end the standby of 'n2'",
         f"{AS_RHEL}; crm_standby --node n2 --lifetime reboot --update on; {_SLOW}",
         ("standby",),
@@ -58,7 +58,7 @@ CASES = (
         clear=f"{AS_BEFORE}; crm_resource --delete -r slow -t primitive",
     ),
     _case(
-        "planners.failures._cleanup_procedure",
+        "plan.planners.failures._cleanup_procedure",
         "get 'app' running again",
         f"sed -i '1a test $1 = start && exit 5 # lab' {_AGENT}; crm_resource --move -r web -N n1;"
         f" {WAIT}; crm_resource --fail -r app -N n1; sleep 1; {WAIT}; crm_resource --clear -r web",
@@ -66,7 +66,7 @@ CASES = (
         told={"cause is fixed": f"sed -i '/# lab$/d' {_AGENT}"},
     ),
     _case(
-        "planners.cluster_files.repair_remote_key",
+        "plan.planners.cluster_files.repair_remote_key",
         "copy the Pacemaker Remote key to all nodes",
         f"rm -f {_REMOTE_KEY}; ssh root@n2 rm -f {_REMOTE_KEY}; crm -F configure primitive far"
         " ocf:pacemaker:remote params server=10.10.0.9 meta target-role=Stopped",
@@ -78,7 +78,7 @@ CASES = (
         options=("--select", "SEC"),
     ),
     _case(
-        "planners.fencing.ignore_power_key",
+        "plan.planners.fencing.ignore_power_key",
         "make systemd-logind ignore the power button",
         f"mkdir -p {_LOGIND}; printf '[Login]\\nHandlePowerKey=poweroff\\n' > {_LOGIND}/zzz.conf;"
         + POWER_KEY.inject,
@@ -86,7 +86,7 @@ CASES = (
         clear=POWER_KEY.clear,
     ),
     _case(
-        "planners.forgotten_nodes.purge_node",
+        "plan.planners.forgotten_nodes.purge_node",
         "remove the node ghost from Pacemaker, if it is gone for good",
         f'{AS_RHEL}; cibadmin -C -o nodes -X \'<node id="77" uname="ghost"/>\'',
         ("pcs cluster node clear",),
@@ -94,7 +94,7 @@ CASES = (
         clear=AS_BEFORE,
     ),
     _case(
-        "planners.forgotten_nodes.purge_node",
+        "plan.planners.forgotten_nodes.purge_node",
         "remove the node x$(touch /run/hit) y from Pacemaker",
         """cibadmin -C -o nodes -X '<node id="78" uname="x$(touch /run/hit) y"/>'""",
         ("crm_node --force --remove",),
@@ -102,32 +102,32 @@ CASES = (
         check="test ! -e /run/hit && ssh root@n2 test ! -e /run/hit",
     ),
     _case(
-        "planners.daemons.restart_node",
+        "plan.planners.daemons.restart_node",
         "restart the cluster services on n1",
         f"systemctl stop pacemaker; mount --bind /bin/false {_SCHEDULER}; systemctl start pacemaker;"
         f" until journalctl -u pacemaker | grep 'respawn count'; do sleep 1; done; umount {_SCHEDULER}",
     ),
     _case(
-        "planners.daemons.restart_node",
+        "plan.planners.daemons.restart_node",
         "restart the cluster services",
         f"printf '#!/bin/sh\\nexec sleep 60\\n' > /tmp/h; chmod +x /tmp/h; mount --bind /tmp/h {_CMAP}",
         told={"must have a fence device": f"umount --lazy {_CMAP}"},
     ),
     _case(
-        "planners.daemons.resume_daemons",
+        "plan.planners.daemons.resume_daemons",
         "let pacemaker-schedulerd continue",
         "kill -STOP $(pidof pacemaker-schedulerd)",
         ("--signal=CONT",),
     ),
     _case(
-        "planners.sbd.decide_on_sbd",
+        "plan.planners.sbd.decide_on_sbd",
         "decide whether the cluster uses SBD",
         f"{_WATCHDOG} --update 10s; while pidof pacemakerd; do sleep 1; done",
         ("--delete", "systemctl start"),
         peers=("processes",),
     ),
     _case(
-        "planners.fencing.fence_by_hand",
+        "plan.planners.fencing.fence_by_hand",
         "fence n2",
         "crm_resource -r fence-n2 --set-parameter pcmk_reboot_action --parameter-value wink;"
         f" {WAIT}; ssh root@n2 systemctl kill -s STOP corosync",
@@ -138,7 +138,7 @@ CASES = (
     ),
     *(
         _case(
-            "planners.fencing.set_up_fencing",
+            "plan.planners.fencing.set_up_fencing",
             "set up fencing",
             f"{system}; {_NO_DEVICES}",
             (f"  {shell} ", end_of_standby),

@@ -9,7 +9,7 @@ _JAIL = "[sshd]\\nbackend=systemd\\nbanaction=nftables-allports\\nprotocol=udp\\
 _DHCP = "-p 0 -i eth1 -F 10.10.1.1,10.10.1.1 --no-ping --leasefile-ro"
 CASES = (
     Case(
-        "planners.clock.start_time_service",
+        "plan.planners.clock.start_time_service",
         "install a time service on every node",
         f"{VIRTUAL}; cp {CHRONY} /run; dpkg -P --force-depends chrony;"
         f" printf '{_READ_ONLY}' >> {UNITS}/chrony.service.d/lab.conf; {RELOAD}",
@@ -19,7 +19,7 @@ CASES = (
         packages=("chrony",),
     ),
     Case(
-        "planners.firewall_procedures.rule_procedure",
+        "plan.planners.firewall_procedures.rule_procedure",
         "allow cluster traffic",
         f"mkdir /etc/fail2ban; printf '{_JAIL}' > /etc/fail2ban/jail.local;"
         " apt-get install fail2ban python3-systemd;"
@@ -30,7 +30,7 @@ CASES = (
         packages=("fail2ban", "python3-systemd"),
     ),
     Case(
-        "planners.firewall_procedures.rule_procedure",
+        "plan.planners.firewall_procedures.rule_procedure",
         "allow cluster traffic",
         "mkdir /etc/crowdsec; echo '# offline' > /etc/crowdsec/online_api_credentials.yaml;"
         " apt-get install crowdsec; apt-get install crowdsec-firewall-bouncer;"
@@ -39,7 +39,7 @@ CASES = (
         packages=("crowdsec", "crowdsec-firewall-bouncer"),
     ),
     Case(
-        "planners.network.make_addresses_static",
+        "plan.planners.network.make_addresses_static",
         "make 10.10.1.1 on eth1 a fixed address",
         "apt-get install network-manager dnsmasq-base;"
         f" scp /usr/sbin/dnsmasq n2:/run; ssh n2 /run/dnsmasq {_DHCP}; nmcli device set eth1 managed yes;"
@@ -49,7 +49,7 @@ CASES = (
         packages=("network-manager", "dnsmasq-base"),
     ),
     Case(
-        "planners.missing_nodes.find_missing_nodes",
+        "plan.planners.missing_nodes.find_missing_nodes",
         "find out why n2 is missing",
         "apt-get install tcpdump; ssh root@n2 systemctl stop corosync",
         told={"status corosync": "ssh root@n2 systemctl start corosync"},

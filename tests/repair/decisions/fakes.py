@@ -29,36 +29,36 @@ from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Report
 from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
 from hadoctor.finding import Finding, Reported, Severity
-from hadoctor.repair.agent_result import Result, Status
-from hadoctor.repair.consent import Consent
-from hadoctor.repair.health import LiveLoss, LossKind
-from hadoctor.repair.install import FileOrigin, Fingerprint, InstallOrder
-from hadoctor.repair.jobs import Job, RepairPlan
-from hadoctor.repair.journal import EntryState, JournalEntry
+from hadoctor.repair.apply.sessions import RepairHistory, Sessions
+from hadoctor.repair.choose.transfer import Transfer
+from hadoctor.repair.gate.jobs import Job, RepairPlan
+from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.loop import RepairLoop
-from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.observe.hosts import LiveHost
+from hadoctor.repair.observe.run_record import RolloutRun, RunOutcome, RunState
+from hadoctor.repair.observe.status import NodeAccess
+from hadoctor.repair.on_node.agent_result import Result, Status
+from hadoctor.repair.on_node.install import FileOrigin, Fingerprint, InstallOrder
+from hadoctor.repair.on_node.journal import EntryState, JournalEntry
+from hadoctor.repair.on_node.reversibility import Reversibility
+from hadoctor.repair.on_node.rollback import EntryInfo
+from hadoctor.repair.on_node.signals import StoppedError
 from hadoctor.repair.operations import Operations
+from hadoctor.repair.permit.consent import Consent
+from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.planning import RepairPlanner
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.reversibility import Reversibility
-from hadoctor.repair.rollback import EntryInfo
-from hadoctor.repair.rollout import actions
-from hadoctor.repair.rollout.actions import Rollout, WhileStopped
-from hadoctor.repair.rollout.record import RolloutRun, RunOutcome, RunState
-from hadoctor.repair.sessions import RepairHistory, Sessions
-from hadoctor.repair.signals import StoppedError
-from hadoctor.repair.status import NodeAccess
-from hadoctor.repair.step import (
+from hadoctor.repair.work import actions
+from hadoctor.repair.work.actions import Rollout, WhileStopped
+from hadoctor.repair.work.procedure import Procedure
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step import (
     NO_EVENT,
     CuredSymptom,
     Disruption,
     Repair,
     Run,
 )
-from hadoctor.repair.transfer import Transfer
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS
 

@@ -11,13 +11,13 @@ from hadoctor.cli import undo as undo_command
 from hadoctor.cli.exit import Exit
 from hadoctor.collect.probe.node import probe_configurations
 from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
-from hadoctor.repair.agent_result import Status
-from hadoctor.repair.journal import EntryState
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.records import FileRecord, SavedFile
-from hadoctor.repair.refusal import refuse_any
-from hadoctor.repair.rollout.record import RunState
-from hadoctor.repair.step import Disruption
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.observe.run_record import RunState
+from hadoctor.repair.on_node.agent_result import Status
+from hadoctor.repair.on_node.journal import EntryState
+from hadoctor.repair.on_node.records import FileRecord, SavedFile
+from hadoctor.repair.work.refusal import refuse_any
+from hadoctor.repair.work.step import Disruption
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table
 

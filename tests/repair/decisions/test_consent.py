@@ -6,14 +6,14 @@ from types import SimpleNamespace
 
 import pytest
 
-from hadoctor.repair import consent as consent_module
-from hadoctor.repair.consent import Consent, StopConsent
-from hadoctor.repair.events import JobRefused
-from hadoctor.repair.health import Approval
-from hadoctor.repair.operator import UsageError
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.observe.health import Approval
+from hadoctor.repair.permit import consent as consent_module
+from hadoctor.repair.permit.consent import Consent, StopConsent
+from hadoctor.repair.permit.events import JobRefused
+from hadoctor.repair.permit.operator import UsageError
 from hadoctor.repair.permit.permissions import Scope
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.rollout.actions import (
+from hadoctor.repair.work.actions import (
     COROSYNC,
     DEVICE,
     PACEMAKER,
@@ -21,7 +21,7 @@ from hadoctor.repair.rollout.actions import (
     Rollout,
     WhileStopped,
 )
-from hadoctor.repair.step import Disruption
+from hadoctor.repair.work.step import Disruption
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table
 

@@ -13,19 +13,19 @@ from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.engine import Cause
 from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.finding import Severity
-from hadoctor.repair.cautions import ManagedFile
-from hadoctor.repair.health import LiveLoss, LossKind
-from hadoctor.repair.jobs import RepairPlan
-from hadoctor.repair.needs import Need, is_advice, need_for_other_nodes, other_nodes
-from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.gate.jobs import RepairPlan
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.observe.health import LiveLoss, LossKind
+from hadoctor.repair.permit.cautions import ManagedFile
+from hadoctor.repair.permit.needs import Need, is_advice, need_for_other_nodes, other_nodes
 from hadoctor.repair.permit.permissions import Scope
-from hadoctor.repair.plan_consent import covers
-from hadoctor.repair.planners.cib import NO_EFFECT
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.rollout.actions import Execute
-from hadoctor.repair.step import (
+from hadoctor.repair.permit.plan_consent import covers
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.plan.planners.cib import NO_EFFECT
+from hadoctor.repair.work.actions import Execute
+from hadoctor.repair.work.procedure import Procedure
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step import (
     NO_EVENT,
     Disruption,
     Run,

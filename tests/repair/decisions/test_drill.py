@@ -19,11 +19,11 @@ from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.readiness import Need, NeedKind, Readiness
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Severity
-from hadoctor.repair import drill, drill_permission, drill_start
-from hadoctor.repair.drill import DrillOutcome
-from hadoctor.repair.journal import EntryState
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.status import PacemakerStatus
+from hadoctor.repair.drill import drill, drill_permission, drill_start
+from hadoctor.repair.drill.drill import DrillOutcome
+from hadoctor.repair.observe.status import PacemakerStatus
+from hadoctor.repair.on_node.journal import EntryState
+from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.scheduler.moves import ActiveNodes
 from hadoctor.scheduler.plan.stop import Handover
 from hadoctor.scheduler.simulate import SchedulerError

@@ -9,19 +9,19 @@ from hadoctor.finding import Applicability, Fix, Severity
 from hadoctor.phrase import INTENTIONAL
 from hadoctor.repair import achievements
 from hadoctor.repair.achievements import repaired_causes, undo_offer
-from hadoctor.repair.agent_result import Status
-from hadoctor.repair.cib_patch import wait_step
-from hadoctor.repair.job_result import JobResult
-from hadoctor.repair.jobs import NOT_PREDICTED_YET, RepairPlan
+from hadoctor.repair.gate.jobs import NOT_PREDICTED_YET, RepairPlan
+from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.loop import RepairOutcome
-from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.permit.permissions import Scope
-from hadoctor.repair.planners.daemons import JOIN_RISK
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.refusal import Unmet
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.plan.planners.daemons import JOIN_RISK
 from hadoctor.repair.remainder import Referral, remainder_of
-from hadoctor.repair.rollout.actions import COROSYNC, PACEMAKER, Execute, WhileStopped
+from hadoctor.repair.verify.job_result import JobResult
+from hadoctor.repair.work.actions import COROSYNC, PACEMAKER, Execute, WhileStopped
+from hadoctor.repair.work.cib_patch import wait_step
+from hadoctor.repair.work.procedure import Procedure
+from hadoctor.repair.work.refusal import Unmet
 from hadoctor.report.diagnosis import short_causes
 from hadoctor.report.short_plan import job_lines
 from hadoctor.thing import node

@@ -7,15 +7,15 @@ import signal
 import pytest
 
 from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
-from hadoctor.repair.agent_result import Status
-from hadoctor.repair.client_requests import reports_refusal
-from hadoctor.repair.health import Approval, LiveLoss, LossKind
-from hadoctor.repair.job_result import JobResult
+from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.job_run import SETTLE_SECONDS, JobRun
+from hadoctor.repair.observe.health import Approval, LiveLoss, LossKind
+from hadoctor.repair.observe.run_record import RunState
+from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.permit.permissions import Scope
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.rollout.record import RunState
-from hadoctor.repair.step import (
+from hadoctor.repair.verify.client_requests import reports_refusal
+from hadoctor.repair.verify.job_result import JobResult
+from hadoctor.repair.work.step import (
     NO_EVENT,
     Disruption,
     MakeFolder,

@@ -6,15 +6,15 @@ import signal
 
 import pytest
 
-from hadoctor.repair import events
-from hadoctor.repair.agent_result import Status
-from hadoctor.repair.consent import Consent
-from hadoctor.repair.journal import EntryState
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.observe.run_record import RunState
+from hadoctor.repair.on_node.agent_result import Status
+from hadoctor.repair.on_node.journal import EntryState
+from hadoctor.repair.permit import events
+from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.permissions import Scope
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.rollout.record import RunState
-from hadoctor.repair.step import (
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step import (
     NO_EVENT,
     Disruption,
     Run,

@@ -21,14 +21,14 @@ from hadoctor.finding import Severity
 from hadoctor.repair import offer, planning, remote_plan
 from hadoctor.repair.choose.copies import Certainty, Proposal
 from hadoctor.repair.choose.versions import ChosenVersion, FileVersion
-from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.hosts import LiveHost
+from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.permit.permissions import Scope
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.status import NodeAccess
-from hadoctor.repair.step import Disruption
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.work.procedure import Procedure
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step import Disruption
 from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table

@@ -4,19 +4,19 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.repair.agent_result import Status
-from hadoctor.repair.consent import StopConsent
-from hadoctor.repair.health import Approval
-from hadoctor.repair.journal import EntryState, Unreadable
-from hadoctor.repair.operator import UsageError
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.records import FileRecord
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.reversibility import Reversibility
-from hadoctor.repair.rollout.record import RunState
-from hadoctor.repair.step import Disruption
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.observe.health import Approval
+from hadoctor.repair.observe.run_record import RunState
+from hadoctor.repair.on_node.agent_result import Status
+from hadoctor.repair.on_node.journal import EntryState, Unreadable
+from hadoctor.repair.on_node.records import FileRecord
+from hadoctor.repair.on_node.reversibility import Reversibility
+from hadoctor.repair.permit.consent import StopConsent
+from hadoctor.repair.permit.operator import UsageError
 from hadoctor.repair.undo import UndoRun, UndoState, must_ask
 from hadoctor.repair.undo_items import UndoItem, undo_items
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step import Disruption
 from tests.repair.tables import table
 
 from .fakes import (

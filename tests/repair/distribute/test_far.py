@@ -3,11 +3,11 @@
 import pytest
 
 from hadoctor.facts.serialize import dump
-from hadoctor.repair.agent import RepairRunner
-from hadoctor.repair.disk import digest
-from hadoctor.repair.install import FileOrigin, Fingerprint, InstallOrder
-from hadoctor.repair.journal import EntryState, Journal
-from hadoctor.repair.rollback import undo
+from hadoctor.repair.on_node.agent import RepairRunner
+from hadoctor.repair.on_node.disk import digest
+from hadoctor.repair.on_node.install import FileOrigin, Fingerprint, InstallOrder
+from hadoctor.repair.on_node.journal import EntryState, Journal
+from hadoctor.repair.on_node.rollback import undo
 
 OLD, NEW = b"old\n", b"new\n"
 

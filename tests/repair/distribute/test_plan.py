@@ -12,7 +12,7 @@ from hadoctor.repair.choose.copies import Certainty, proposals, why_unverified
 from hadoctor.repair.choose.versions import ChosenVersion, FileVersion, NoChoice, choose_version
 from hadoctor.repair.permit.permissions import Scope, permission_for
 from hadoctor.repair.plan.cluster import manual_steps
-from hadoctor.repair.step import Disruption
+from hadoctor.repair.work.step import Disruption
 from hadoctor.source import Source
 
 from .hosts import GOOD, OTHER_KEY, cluster, conf, host

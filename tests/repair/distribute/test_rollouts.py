@@ -9,8 +9,8 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.repair.choose.copies import proposals
 from hadoctor.repair.plan.cluster import cluster_procedures
-from hadoctor.repair.rollout.actions import Need, Reload, Require, Start, WhileStopped
-from hadoctor.repair.rollout.allowlist import violations
+from hadoctor.repair.work.actions import Need, Reload, Require, Start, WhileStopped
+from hadoctor.repair.work.allowlist import violations
 
 from .hosts import GOOD, OTHER_KEY, cluster, conf, host
 

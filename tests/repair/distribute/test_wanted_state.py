@@ -22,11 +22,11 @@ from hadoctor.facts.node.traffic import Flow
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Reported, Severity
 from hadoctor.repair.choose.copies import Certainty, proposals
-from hadoctor.repair.lost_peers import lost_peers
+from hadoctor.repair.choose.lost_peers import lost_peers
 from hadoctor.repair.observe.conf_checks import check_conf, parse_conf, why_rejected
 from hadoctor.repair.permit.permissions import Scope, permission_for
 from hadoctor.repair.plan.cluster import cluster_procedures
-from hadoctor.repair.rollout.actions import (
+from hadoctor.repair.work.actions import (
     CONF,
     Execute,
     Install,

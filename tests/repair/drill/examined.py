@@ -24,8 +24,8 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.sbd import SbdDisk, SbdDisks
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.votequorum import QuorumState
-from hadoctor.repair.drill_permission import DrillPreview
-from hadoctor.repair.rollout.actions import CONF, PACEMAKER
+from hadoctor.repair.drill.drill_permission import DrillPreview
+from hadoctor.repair.work.actions import CONF, PACEMAKER
 from hadoctor.scheduler.objection import StopKind
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler

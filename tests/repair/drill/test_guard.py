@@ -9,10 +9,10 @@ from hadoctor.facts.node.cluster import ClusterState, Failure, NodeState, Resour
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Finding, Reported, Severity
-from hadoctor.repair.drill_permission import Examination, objections_to
-from hadoctor.repair.drill_wait import check_members
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.status import PacemakerStatus
+from hadoctor.repair.drill.drill_permission import Examination, objections_to
+from hadoctor.repair.drill.drill_wait import check_members
+from hadoctor.repair.observe.status import PacemakerStatus
+from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.scheduler.plan.stop import Handover
 from hadoctor.scheduler.situation import Situation
 from hadoctor.source import Source, Span

@@ -10,7 +10,7 @@ from hadoctor.facts import Facts
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.facts.subject import Subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.repair.drill_permission import preview_standby
+from hadoctor.repair.drill.drill_permission import preview_standby
 from hadoctor.scheduler.initial_cib import build_initial_cib
 from hadoctor.scheduler.moves import Move
 from hadoctor.scheduler.plan.stop import Handover

@@ -9,11 +9,11 @@ from pathlib import Path
 import pytest
 
 from hadoctor.collect.remote.agent_source import standalone_script
-from hadoctor.repair.apply import apply
-from hadoctor.repair.journal import EntryState, Journal
-from hadoctor.repair.rollback import undo
-from hadoctor.repair.rollback_timer import TIMER_MODULE
-from hadoctor.repair.standby import standby_repair
+from hadoctor.repair.on_node.apply import apply
+from hadoctor.repair.on_node.journal import EntryState, Journal
+from hadoctor.repair.on_node.rollback import undo
+from hadoctor.repair.on_node.rollback_timer import TIMER_MODULE
+from hadoctor.repair.work.standby import standby_repair
 
 pytestmark = pytest.mark.real
 

@@ -12,15 +12,16 @@ from hadoctor.collect.probe.outage.pollers import Silence
 from hadoctor.collect.probe.pacemaker import live_cib, query_cluster
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
-from hadoctor.repair import client_requests, drill, drill_permission, drill_return, drill_wait
-from hadoctor.repair.agent_result import Result, Status
-from hadoctor.repair.drill import MAX_RETRIES, DrillOutcome, DrillPlan, run_drill
-from hadoctor.repair.drill_permission import objections_to, preview_standby, read_examination
-from hadoctor.repair.drill_return import plan_return
-from hadoctor.repair.health import LiveLoss, LossKind
-from hadoctor.repair.signals import StoppedError
-from hadoctor.repair.status import pacemaker_status
-from hadoctor.repair.step_events import work_events
+from hadoctor.repair.drill import drill, drill_permission, drill_return, drill_wait
+from hadoctor.repair.drill.drill import MAX_RETRIES, DrillOutcome, DrillPlan, run_drill
+from hadoctor.repair.drill.drill_permission import objections_to, preview_standby, read_examination
+from hadoctor.repair.drill.drill_return import plan_return
+from hadoctor.repair.observe.health import LiveLoss, LossKind
+from hadoctor.repair.observe.status import pacemaker_status
+from hadoctor.repair.on_node.agent_result import Result, Status
+from hadoctor.repair.on_node.signals import StoppedError
+from hadoctor.repair.verify import client_requests
+from hadoctor.repair.work.step_events import work_events
 from hadoctor.report.drill import outcome_lines
 from hadoctor.scheduler.moves import ActiveNodes, Move
 from hadoctor.scheduler.plan.stop import Handover

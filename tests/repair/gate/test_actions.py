@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.repair import dependent_units, simulation
-from hadoctor.repair.gate import NOTHING_MOVES, Gate
-from hadoctor.repair.health import LossKind
+from hadoctor.repair.gate import simulation
+from hadoctor.repair.gate.gate import NOTHING_MOVES, Gate
+from hadoctor.repair.observe import dependent_units
+from hadoctor.repair.observe.health import LossKind
 from hadoctor.repair.plan.activation import with_standby
-from hadoctor.repair.step import Disruption
+from hadoctor.repair.work.step import Disruption
 from hadoctor.scheduler.cib_xml import with_attribute
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler

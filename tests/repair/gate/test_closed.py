@@ -15,18 +15,21 @@ import hadoctor
 from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.collect.probe.pacemaker import CRM_MON
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.repair import step_events
-from hadoctor.repair.agent_result import Status
-from hadoctor.repair.gate import Gate
-from hadoctor.repair.health import Approval, LossKind, losses, read_health
+from hadoctor.repair.apply.precautions import probe_again
+from hadoctor.repair.apply.run import run_rollout
+from hadoctor.repair.apply.sessions import NodeSession
+from hadoctor.repair.gate.gate import Gate
+from hadoctor.repair.gate.preconditions import PRECONDITIONS
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.share_gate import gate_for
+from hadoctor.repair.gate.simulation import Simulation
+from hadoctor.repair.observe.health import Approval, LossKind, losses, read_health
+from hadoctor.repair.on_node.agent_result import Status
+from hadoctor.repair.on_node.saved_cibs import PACEMAKER_FOLDER
 from hadoctor.repair.permit.permissions import Scope
-from hadoctor.repair.planners.clock import NO_STEP
-from hadoctor.repair.precautions import probe_again
-from hadoctor.repair.preconditions import PRECONDITIONS
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.refusal import Unmet
-from hadoctor.repair.rollout.actions import (
+from hadoctor.repair.plan.planners.clock import NO_STEP
+from hadoctor.repair.work import step_events
+from hadoctor.repair.work.actions import (
     CONF,
     COROSYNC,
     Action,
@@ -36,12 +39,9 @@ from hadoctor.repair.rollout.actions import (
     Start,
     WhileStopped,
 )
-from hadoctor.repair.rollout.run import run_rollout
-from hadoctor.repair.saved_cibs import PACEMAKER_FOLDER
-from hadoctor.repair.sessions import NodeSession
-from hadoctor.repair.share_gate import gate_for
-from hadoctor.repair.simulation import Simulation
-from hadoctor.repair.step import (
+from hadoctor.repair.work.procedure import Procedure
+from hadoctor.repair.work.refusal import Unmet
+from hadoctor.repair.work.step import (
     FINDS_TIME,
     JOINS,
     ClusterEvent,

@@ -7,17 +7,17 @@ from types import SimpleNamespace
 from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.collect.probe.tasks.cib_backups import SCHEDULER_INPUTS
 from hadoctor.finding import Reported, Severity
-from hadoctor.repair.cib_aside import STOP_PACEMAKER, sets_cib_aside
-from hadoctor.repair.cib_choice import LAST_UNIT_MESSAGE
-from hadoctor.repair.gate import Gate
-from hadoctor.repair.health import LossKind
-from hadoctor.repair.jobs import repair_plan
-from hadoctor.repair.needs import need_for_other_nodes
-from hadoctor.repair.node_plan import Plan
+from hadoctor.repair.apply.precautions import losses_after_waiting, save_cibs
+from hadoctor.repair.gate.gate import Gate
+from hadoctor.repair.gate.jobs import repair_plan
+from hadoctor.repair.observe.cib_choice import LAST_UNIT_MESSAGE
+from hadoctor.repair.observe.health import LossKind
+from hadoctor.repair.on_node.saved_cibs import LOST_CIB, PACEMAKER_FOLDER
+from hadoctor.repair.permit.needs import need_for_other_nodes
 from hadoctor.repair.permit.permissions import Scope, for_scripts
-from hadoctor.repair.precautions import losses_after_waiting, save_cibs
-from hadoctor.repair.rollout.actions import COROSYNC
-from hadoctor.repair.saved_cibs import LOST_CIB, PACEMAKER_FOLDER
+from hadoctor.repair.plan.cib_aside import STOP_PACEMAKER, sets_cib_aside
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.work.actions import COROSYNC
 from tests.repair.changes import repair, restart, start
 from tests.repair.decisions.fakes import FakeCluster
 from tests.repair.fake_cluster import APP, POWER, TWO_NODE, Cluster

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.repair.gate import NOTHING_MOVES, Gate
-from hadoctor.repair.health import LiveLoss, LossKind
-from hadoctor.repair.jobs import Job
-from hadoctor.repair.plan_consent import interrupted_by
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.rollout.record import RolloutRun, RunProgress, RunState
-from hadoctor.repair.simulation import Simulation
-from hadoctor.repair.step import Disruption, WriteFile
+from hadoctor.repair.gate.gate import NOTHING_MOVES, Gate
+from hadoctor.repair.gate.jobs import Job
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.simulation import Simulation
+from hadoctor.repair.observe.health import LiveLoss, LossKind
+from hadoctor.repair.observe.run_record import RolloutRun, RunProgress, RunState
+from hadoctor.repair.permit.plan_consent import interrupted_by
+from hadoctor.repair.work.step import Disruption, WriteFile
 from hadoctor.scheduler.simulate import Scheduler
 from tests.repair.changes import RUN_ID, execute, patch, repair, rollout, standby, tasks
 from tests.repair.fake_cluster import APP, Cluster, corosync_only
@@ -128,7 +128,8 @@ def test_a_repair_while_pacemaker_runs_but_does_not_answer(change, expected):
 def test_the_scheduler_runs_on_a_node_of_the_partition_with_quorum(monkeypatch):
     routes = []
     monkeypatch.setattr(
-        "hadoctor.repair.gate.Scheduler", lambda limit, on: routes.append(on) or Scheduler(limit)
+        "hadoctor.repair.gate.gate.Scheduler",
+        lambda limit, on: routes.append(on) or Scheduler(limit),
     )
     cluster = Cluster("1|23")
     access = cluster.access._replace(routes={name: f"ssh {name}" for name in cluster.nodes})

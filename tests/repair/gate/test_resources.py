@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.repair.gate import Gate
-from hadoctor.repair.rollout.actions import DEVICE, Reload
-from hadoctor.repair.rollout.record import RolloutRun
+from hadoctor.repair.gate.gate import Gate
+from hadoctor.repair.observe.run_record import RolloutRun
+from hadoctor.repair.work.actions import DEVICE, Reload
 from tests.repair.changes import (
     RUN_ID,
     create,

@@ -5,16 +5,18 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.repair.health import resource_health
-from hadoctor.repair.objections import (
+from hadoctor.repair.gate.objections import (
     stop_objections,
     why_not_idle,
     why_not_joined,
     why_offline,
 )
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.quorum_model import QuorumModel
-from hadoctor.repair.rollout.actions import (
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.quorum_model import QuorumModel
+from hadoctor.repair.gate.simulation import Simulation
+from hadoctor.repair.observe.health import resource_health
+from hadoctor.repair.observe.strays import name_on_joining
+from hadoctor.repair.work.actions import (
     CONF,
     COROSYNC,
     DEVICE,
@@ -26,8 +28,6 @@ from hadoctor.repair.rollout.actions import (
     Require,
     SetProperty,
 )
-from hadoctor.repair.simulation import Simulation
-from hadoctor.repair.strays import name_on_joining
 from tests.repair.changes import (
     copy,
     edit,

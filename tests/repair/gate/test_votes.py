@@ -5,12 +5,12 @@ from __future__ import annotations
 from hadoctor.collect.probe.corosync import read_map
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.repair.gate import Gate, local_gate
-from hadoctor.repair.health import LossKind
-from hadoctor.repair.rollout.actions import CONF, COROSYNC, DEVICE, Reload
-from hadoctor.repair.rollout.store import backup_of
-from hadoctor.repair.simulation import Simulation
-from hadoctor.repair.step import CuredSymptom
+from hadoctor.repair.gate.gate import Gate, local_gate
+from hadoctor.repair.gate.simulation import Simulation
+from hadoctor.repair.observe.health import LossKind
+from hadoctor.repair.on_node.store import backup_of
+from hadoctor.repair.work.actions import CONF, COROSYNC, DEVICE, Reload
+from hadoctor.repair.work.step import CuredSymptom
 from hadoctor.thing import links, port
 from tests.repair.changes import (
     RUN_ID,

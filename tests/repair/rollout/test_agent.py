@@ -9,7 +9,7 @@ import pytest
 
 from hadoctor.collect.remote import route
 from hadoctor.collect.remote.connection import connect
-from hadoctor.repair.sessions import AGENT
+from hadoctor.repair.apply.sessions import AGENT
 from tests import old_python, required
 
 

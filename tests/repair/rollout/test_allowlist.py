@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.repair.rollout.actions import (
+from hadoctor.repair.work.actions import (
     CONF,
     DEVICE,
     SBD_DROP_IN,
@@ -16,8 +16,8 @@ from hadoctor.repair.rollout.actions import (
     Require,
     SetProperty,
 )
-from hadoctor.repair.rollout.allowlist import violations
-from hadoctor.repair.step import FILE_ARG
+from hadoctor.repair.work.allowlist import violations
+from hadoctor.repair.work.step import FILE_ARG
 from tests.repair.changes import (
     STACK,
     copy,

@@ -6,12 +6,12 @@ import pytest
 
 from hadoctor.collect.probe.world import CommandResult
 from hadoctor.facts import Unknown
-from hadoctor.repair.dependent_units import managed_dependents, running_dependents
-from hadoctor.repair.health import Approval
-from hadoctor.repair.planners.script import script
-from hadoctor.repair.rollout.record import RunState, encode_record, read_record
-from hadoctor.repair.rollout.run import resume
-from hadoctor.repair.verification import Baseline
+from hadoctor.repair.apply.run import resume
+from hadoctor.repair.observe.dependent_units import managed_dependents, running_dependents
+from hadoctor.repair.observe.health import Approval
+from hadoctor.repair.observe.run_record import RunState, encode_record, read_record
+from hadoctor.repair.plan.script import script
+from hadoctor.repair.verify.verification import Baseline
 from tests.repair.changes import edit, maintenance, restart, restart_corosync
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.fake_cluster import Node, corosync_only

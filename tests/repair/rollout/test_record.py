@@ -6,7 +6,15 @@ from collections.abc import Iterable
 
 import pytest
 
-from hadoctor.repair.rollout.actions import (
+from hadoctor.repair.observe.run_record import (
+    RolloutRun,
+    RunProgress,
+    RunState,
+    encode_record,
+    merge_records,
+    read_record,
+)
+from hadoctor.repair.work.actions import (
     Action,
     Execute,
     InMaintenance,
@@ -23,16 +31,8 @@ from hadoctor.repair.rollout.actions import (
     TextEdit,
     WhileStopped,
 )
-from hadoctor.repair.rollout.record import (
-    RolloutRun,
-    RunProgress,
-    RunState,
-    encode_record,
-    merge_records,
-    read_record,
-)
-from hadoctor.repair.rollout.tasks import all_tasks, reverse_tasks, tasks_of
-from hadoctor.repair.step import Disruption
+from hadoctor.repair.work.step import Disruption
+from hadoctor.repair.work.tasks import all_tasks, reverse_tasks, tasks_of
 
 ID = "20260101T000000Z-all-00ff"
 NODES, UNITS = ("n1", "n2"), ("corosync", "pacemaker")

@@ -7,11 +7,16 @@ from collections.abc import Callable
 import pytest
 
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.repair.gate import Gate
-from hadoctor.repair.health import SYNC_TIME, Approval, LiveLoss, LossKind
-from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.rollout.actions import (
+from hadoctor.repair.apply.monitor import ATTRIBUTE_TIMEOUT, WAIT_TIMEOUT
+from hadoctor.repair.apply.run import predict_undo, read_runs, resume, run_rollout, undo_run
+from hadoctor.repair.gate.gate import Gate
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.simulation import Simulation
+from hadoctor.repair.observe.health import SYNC_TIME, Approval, LiveLoss, LossKind
+from hadoctor.repair.observe.run_record import RunOutcome, RunState
+from hadoctor.repair.on_node.fallback import ONLINE_UNIT, START_UNIT, UNDO_UNIT
+from hadoctor.repair.on_node.signals import StoppedError
+from hadoctor.repair.work.actions import (
     CONF,
     COROSYNC,
     DEVICE,
@@ -23,13 +28,8 @@ from hadoctor.repair.rollout.actions import (
     Require,
     SetProperty,
 )
-from hadoctor.repair.rollout.fallback import ONLINE_UNIT, START_UNIT, UNDO_UNIT
-from hadoctor.repair.rollout.monitor import ATTRIBUTE_TIMEOUT, WAIT_TIMEOUT
-from hadoctor.repair.rollout.record import RunOutcome, RunState
-from hadoctor.repair.rollout.run import predict_undo, read_runs, resume, run_rollout, undo_run
-from hadoctor.repair.signals import StoppedError
-from hadoctor.repair.simulation import Simulation
-from hadoctor.repair.step import FILE_ARG, Disruption
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step import FILE_ARG, Disruption
 from tests.repair.changes import (
     copy,
     edit,

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.rollout.store import Store
+from hadoctor.repair.on_node.store import Store
+from hadoctor.repair.work.refusal import RefusedError
 
 ID = "20260101T000000Z-all-00ff"
 

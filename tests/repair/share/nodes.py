@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.repair.rollout.actions import CONF, Rollout
-from hadoctor.repair.step import Disruption
+from hadoctor.repair.work.actions import CONF, Rollout
+from hadoctor.repair.work.step import Disruption
 from tests.repair.fake_cluster import APP, ENCRYPTED, OTHER_KEY, TWO_NODE, Cluster, conf
 
 SOUND, WITHOUT_TWO_NODE = conf(2, TWO_NODE), conf(2)

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.repair.health import LossKind
-from hadoctor.repair.jobs import stops_cluster
-from hadoctor.repair.rollout.actions import CONF, PACEMAKER, Reload
-from hadoctor.repair.rollout.record import RunState
-from hadoctor.repair.rollout.run import predict_undo, read_runs, run_rollout, undo_run
-from hadoctor.repair.share_gate import gate_for
-from hadoctor.repair.simulation import Simulation
-from hadoctor.repair.step import Disruption
+from hadoctor.repair.apply.run import predict_undo, read_runs, run_rollout, undo_run
+from hadoctor.repair.gate.jobs import stops_cluster
+from hadoctor.repair.gate.share_gate import gate_for
+from hadoctor.repair.gate.simulation import Simulation
+from hadoctor.repair.observe.health import LossKind
+from hadoctor.repair.observe.run_record import RunState
+from hadoctor.repair.work.actions import CONF, PACEMAKER, Reload
+from hadoctor.repair.work.step import Disruption
 from tests.repair.changes import edit, restart, start
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.fake_cluster import QDEVICE, TWO_NODE, Cluster, conf

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from hadoctor.repair import job_run as job_module
+from hadoctor.repair.observe.status import ClusterStatus
 from hadoctor.repair.permit.permissions import Scope
-from hadoctor.repair.status import ClusterStatus
 from tests.repair.decisions.fakes import OUTAGE, FakeCluster, Fault, rollout
 from tests.repair.decisions.test_job import job_run
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture

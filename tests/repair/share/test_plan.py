@@ -22,13 +22,13 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.traffic import Flow
 from hadoctor.finding import Severity
-from hadoctor.repair.device_start import with_device_start
-from hadoctor.repair.node_plan import Plan
 from hadoctor.repair.observe.hosts import LiveHost
+from hadoctor.repair.plan.context import Context, symptoms_of
+from hadoctor.repair.plan.device_start import with_device_start
+from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.share import absent_nodes, with_own_share
-from hadoctor.repair.planners.context import Context, symptoms_of
-from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.rollout.actions import (
+from hadoctor.repair.verify.waiting_nodes import awaited_nodes, is_due_to_waiting
+from hadoctor.repair.work.actions import (
     CONF,
     DEVICE,
     UNITS,
@@ -38,8 +38,8 @@ from hadoctor.repair.rollout.actions import (
     Require,
     flatten,
 )
-from hadoctor.repair.step import WriteFile
-from hadoctor.repair.verify.waiting_nodes import awaited_nodes, is_due_to_waiting
+from hadoctor.repair.work.procedure import Procedure
+from hadoctor.repair.work.step import WriteFile
 from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.thing import daemon
 from tests.diagnosis.recorded import alone

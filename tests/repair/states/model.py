@@ -9,8 +9,8 @@ from hashlib import sha256
 from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.rollout.actions import CONF, COROSYNC, PACEMAKER
+from hadoctor.repair.work.actions import CONF, COROSYNC, PACEMAKER
+from hadoctor.repair.work.refusal import RefusedError
 from tests.repair.fake_cluster import APP, ENCRYPTED, KEY, OTHER_KEY, TWO_NODE, Cluster, Node, _cib
 
 from .state import EDITS, RESTARTS, RUNS, State

@@ -33,17 +33,17 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.repair import offer, planning, remote_plan
-from hadoctor.repair.agent_result import Result, Status
-from hadoctor.repair.consent import Consent
 from hadoctor.repair.course import RepairCourse
+from hadoctor.repair.gate.simulation import Simulation
 from hadoctor.repair.loop import RepairOutcome
+from hadoctor.repair.observe.status import NodeAccess
+from hadoctor.repair.on_node.agent_result import Result, Status
+from hadoctor.repair.on_node.store import staged_path
 from hadoctor.repair.operations import REAL_OPERATIONS
+from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.permissions import Scope
-from hadoctor.repair.refusal import RefusedError
-from hadoctor.repair.rollout.actions import CONF, COROSYNC, PACEMAKER
-from hadoctor.repair.rollout.store import staged_path
-from hadoctor.repair.simulation import Simulation
-from hadoctor.repair.status import NodeAccess
+from hadoctor.repair.work.actions import CONF, COROSYNC, PACEMAKER
+from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.fake_sessions import FakeSessions
 

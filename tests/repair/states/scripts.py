@@ -5,7 +5,7 @@ from __future__ import annotations
 from hashlib import sha256
 
 from hadoctor.repair.permit.permissions import Scope, for_scripts
-from hadoctor.repair.rollout.actions import Install, Reload, Start, WhileStopped, flatten
+from hadoctor.repair.work.actions import Install, Reload, Start, WhileStopped, flatten
 
 from .runs import planner
 

@@ -1,9 +1,9 @@
-"""In each state, `diagnose --fix` makes one cluster or shows a way forward. It does no harm, even if it is cut
-off after any step, and a second run has nothing to do."""
+"""In each state, `diagnose --fix` makes one cluster or shows a way forward. It does no harm, even if it is
+cut off after any step, and a second run has nothing to do."""
 
 import pytest
 
-from hadoctor.repair.rollout.actions import CONF
+from hadoctor.repair.work.actions import CONF
 from tests.repair.fake_clock import fake_clock
 
 from .model import Model

@@ -5,7 +5,7 @@ import pytest
 from hadoctor.engine import fix as engine
 from hadoctor.engine.registry import select_rules
 from hadoctor.finding import Applicability, Severity
-from hadoctor.repair.rollout.actions import CONF
+from hadoctor.repair.work.actions import CONF
 from hadoctor.target import DEFAULT_TARGETS
 from tests.repair.fake_clock import fake_clock
 

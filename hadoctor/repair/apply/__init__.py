@@ -1,0 +1,3 @@
+"""Carries out work on the nodes, through `sessions` with their agents.
+
+`run` starts, finishes or undoes a rollout. It takes `steps` under a `monitor`, after the `precautions`."""

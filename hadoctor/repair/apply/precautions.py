@@ -1,0 +1,116 @@
+"""What hadoctor does right before an event: it saves the CIBs before a join, and has the resources probed
+before the end of maintenance. After a join, it looks for resources that are gone."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator
+from typing import NamedTuple
+
+from hadoctor.collect.probe.pacemaker import live_cib
+from hadoctor.command import sh
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.phrase import listed
+from hadoctor.repair.apply.sessions import Sessions
+from hadoctor.repair.gate.objections import PACEMAKER_SILENT, why_not_idle
+from hadoctor.repair.observe.cib_choice import parse_cib, read_cibs, resource_ids, right_cib
+from hadoctor.repair.observe.health import LiveLoss, LossKind
+from hadoctor.repair.observe.status import ClusterStatus, NodeAccess, in_parallel, poll
+from hadoctor.repair.observe.waiting import Notify, wait
+from hadoctor.repair.on_node.saved_cibs import LOST_CIB, RESTORE
+from hadoctor.repair.work.actions import PACEMAKER
+from hadoctor.repair.work.cib_patch import wait_step
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step import Argv
+
+PROBE_TIMEOUT = 120.0
+
+
+class SavedCib(NamedTuple):
+    """The copy of the CIB that the cluster should still have after a join."""
+
+    node: str
+    path: str
+    resources: frozenset[str]
+
+    def losses(self, access: NodeAccess, status: ClusterStatus) -> Iterator[LiveLoss]:
+        if self.node not in status.running(PACEMAKER):
+            return
+        cib = parse_cib(live_cib(access.world(self.node)))
+        if cib is None:
+            text = f"the CIB of {self.node} cannot be compared with {self.path}"
+            yield LiveLoss(LossKind.UNCHECKED, self.node, text)
+        elif gone := sorted(self.resources - resource_ids(cib)):
+            text = (
+                f"{listed(gone)} vanished from the configuration when the nodes joined; unless that"
+                f" is intended, restore it on {self.node}: {RESTORE} {sh('{}', self.path)}"
+            )
+            yield LiveLoss(LossKind.CONFIGURATION, self.node, text)
+
+
+def save_cibs(sessions: Sessions, status: ClusterStatus) -> SavedCib | None:
+    """Saves the CIB on each node, and returns the right one if it has resources. Raises RefusedError."""
+    paths = in_parallel(lambda name: sessions.ask(name, "save_cib"), sessions.reached(status.nodes))
+    cibs = read_cibs(sessions.access, status, (name for name, path in paths.items() if path))
+    if isinstance(cibs, Unknown):
+        raise RefusedError(cibs.why)
+    right = right_cib(cibs)
+    if right is None or not right.resources:
+        return None
+    node = next(name for name in right.nodes if paths.get(name))
+    return SavedCib(node, str(paths[node]), right.resources)
+
+
+def losses_after_waiting(access: NodeAccess) -> Iterable[str]:
+    """Yields what a node has lost at a join that it has made alone, and that is still missing."""
+    for name in access.routes:
+        if (cib := parse_cib(access.world(name).read(LOST_CIB))) is not None:
+            saved = SavedCib(name, LOST_CIB, resource_ids(cib))
+            for loss in saved.losses(access, poll(access, [name])):
+                is_lost = loss.kind is LossKind.CONFIGURATION
+                yield f"{loss.text} && rm {LOST_CIB}" if is_lost else loss.text
+
+
+def probe_again(sessions: Sessions, affected: Collection[str], notify: Notify) -> None:
+    """Lets the cluster find out where its unmanaged resources run. The end of maintenance alone only resumes
+    the old monitors. `affected` are the resources that it is predicted to stop or reload.
+    Raises RefusedError."""
+    access, names = sessions.access, sessions.reached(sessions)
+    answer = poll(access, names).pacemaker()
+    if answer is None:
+        raise RefusedError(PACEMAKER_SILENT)
+    notify("probing the unmanaged resources again")
+    for options in _refresh_options(answer[1].cluster, affected):
+        sessions.execute([answer[0]], ("crm_resource", "--refresh", *options), PROBE_TIMEOUT)
+    sessions.execute([answer[0]], wait_step().do, wait_step().limit)
+
+    def obstacle() -> str:
+        return next(why_not_idle(poll(access, names)), "")
+
+    if why := wait(obstacle, PROBE_TIMEOUT, notify, times=3):
+        raise RefusedError(f"the resources were not probed again: {why}")
+
+
+def _refresh_options(cluster: ClusterState, affected: Collection[str]) -> list[Argv]:
+    """A refresh erases the history, by which the cluster stops a resource that was edited or deleted
+    meanwhile. So such a resource is only probed where it is not known to run."""
+    instances = [(without_instance_number(item.id), item) for item in cluster.resources]
+    kept = {
+        (id_, node)
+        for id_, item in instances
+        if item.orphaned or id_ in affected
+        for node in item.nodes
+    }
+    if cluster.maintenance and not kept:
+        return [()]
+    unwatched = {
+        (id_, node.name)
+        for id_, item in instances
+        for node in cluster.nodes
+        if node.online and not (item.orphaned or item.agent.startswith("stonith:"))
+        if cluster.maintenance or node.maintenance or not item.managed
+    }
+    # The known place comes last: without it, the cluster could start what it has not yet found elsewhere.
+    places = {(id_, node) for id_, item in instances for node in item.nodes}
+    ordered = sorted(unwatched - kept, key=lambda place: (place in places, place))
+    return [(f"--resource={id_}", f"--node={node}", "--force") for id_, node in ordered]

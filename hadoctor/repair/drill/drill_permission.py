@@ -1,0 +1,206 @@
+"""Asks what the stop of a node does, and says which of the objections the options of a drill override."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+from typing import NamedTuple
+
+from hadoctor.diagnosis.examined_nodes import examined_nodes
+from hadoctor.diagnosis.run import Diagnosis, diagnose
+from hadoctor.diagnosis.stop import ExaminedCluster, StopPlan
+from hadoctor.diagnosis.stop.judge import judge_stop
+from hadoctor.diagnosis.stop.takeover import MAY_BE_INTENDED, named_resources
+from hadoctor.diagnosis.urgency import layer_of_code
+from hadoctor.diagnosis.wait_conditions import unloaded_requests
+from hadoctor.engine.registry import select_rules, split_codes
+from hadoctor.engine.settings import Settings
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.replication import ReplicaReports
+from hadoctor.facts.node.requests import Requests
+from hadoctor.finding import Reported, Severity
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.repair.observe.status import PacemakerStatus
+from hadoctor.repair.verify.client_requests import drill_faults
+from hadoctor.scheduler.objection import Objection, Risk, StopKind
+from hadoctor.scheduler.plan.stop import predict_handover
+from hadoctor.scheduler.preview import BusyError, require_idle
+from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler
+from hadoctor.scheduler.situation import Situation
+from hadoctor.target import Targets
+
+PREVIEW_TIMEOUT = 60.0
+_NEVER_ALLOWED = (Risk.NOT_READY, Risk.TRANSITION, Risk.UNMANAGED, Risk.REPLICA)
+_ONLY_AT_A_REAL_STOP = (
+    Risk.QUORUM,
+    Risk.WATCHDOG,
+    Risk.DLM,
+    Risk.FENCING,
+    Risk.REBOOT,
+    Risk.LOCKED,
+)
+_REPORTING_LAYERS = {
+    Risk.QUORUM: ("quorum",),
+    Risk.WATCHDOG: ("quorum", "fencing"),
+    Risk.DLM: ("quorum", "resources"),
+    Risk.FENCING: ("fencing",),
+}
+"""For the risks that are about no resource: the layers of the rules that report them as errors."""
+
+
+class Examination(NamedTuple):
+    """The cluster before or after a drill."""
+
+    cluster: ExaminedCluster
+    targets: Targets
+    ignored: tuple[Reported, ...] = ()
+    """The findings that the user has overridden. The nodes in `cluster` do not have them."""
+    requests: Requests = Requests()
+    """What the services answer to the node that runs the drill."""
+    unloaded: tuple[str, ...] = ()
+    """Why the site's requests may be missing."""
+
+    @property
+    def request_faults(self) -> Iterator[Objection]:
+        """Yields why the requests would keep a drill from passing, whatever it does."""
+        for fault in drill_faults(Requests(), self.requests):
+            yield Objection(Risk.TAKEOVER, fault.resource, fault.text)
+        for why in self.unloaded:
+            yield Objection(Risk.TAKEOVER, "", f"the site's requests were not tried: {why}")
+
+    @property
+    def unexamined(self) -> dict[str, str]:
+        """Returns the members that were not examined, each with the reason."""
+        members = (node.name for node in self.cluster.state.nodes if node.type == "member")
+        nodes = (self.cluster.nodes[name] for name in members if name in self.cluster.nodes)
+        return {node.name: node.why_unexamined for node in nodes if node.fact(Stack) is None}
+
+    def updated(self, status: PacemakerStatus, cib: bytes) -> Examination:
+        situation = self.cluster.situation._replace(cib=cib)
+        cluster = self.cluster._replace(
+            situation=situation, state=status.cluster, controller=status.controller
+        )
+        return self._replace(cluster=cluster)
+
+    def ignores(self, objection: Objection) -> bool:
+        """Returns whether the user has overridden a finding that reports the same fault."""
+        if objection.risk in (Risk.TAKEOVER, Risk.FAILED_STOP):
+            return any(objection.subject in named_resources(reported) for reported in self.ignored)
+        layers = _REPORTING_LAYERS.get(objection.risk, ())
+        errors = (reported for reported in self.ignored if reported.severity is Severity.ERROR)
+        return any(layer_of_code(error.code) in layers for error in errors)
+
+
+class DrillPreview(NamedTuple):
+    """The answer about the stop of a node, which the user sees before a drill."""
+
+    program: str
+    """The scheduler and its version: `crm_simulate 2.1.5`."""
+    before: ClusterState
+    """The present state as the scheduler sees it."""
+    answer: StopPlan
+
+
+class Objections(NamedTuple):
+    """Why a drill does not start. Both lists are empty after a dry run that has found nothing."""
+
+    refusals: tuple[str, ...] = ()
+    outages: tuple[str, ...] = ()
+    """The objections that --allow-down would override."""
+
+
+def read_examination(
+    diagnosis: Diagnosis,
+    status: PacemakerStatus,
+    cib: bytes,
+    ignore: Sequence[str],
+    ask: Callable[[Pacemaker], Requests],
+) -> Examination | Unknown:
+    """Returns the cluster as this node sees it. `diagnosis` has the user's rules and settings, and `ignore`
+    the values of --ignore. `ask` makes the requests, which needs no other node."""
+    snapshots, shown = diagnosis.snapshots, diagnosis.report.findings
+    local = (node for node in snapshots.members if node.name == snapshots.local_member_name)
+    member = next(local, snapshots.members[0])
+    facts = member.facts.with_(
+        {ReplicaReports: snapshots.replica_reports, ClusterState: status.cluster}
+    )
+    pacemaker = facts.get(Pacemaker)
+    if isinstance(pacemaker, Unknown):
+        return pacemaker
+    # A fault that the settings hide from reports would still take a service down.
+    full = diagnose(snapshots, select_rules(), Settings())
+    ignored = tuple(_overridden(full.report.findings, shown, split_codes(ignore)))
+    kept = tuple(reported for reported in full.report.findings if reported not in ignored)
+    full = full._replace(report=full.report._replace(findings=kept))
+    requests = ask(pacemaker)
+    cluster = ExaminedCluster(
+        Situation(pacemaker, cib),
+        status.cluster,
+        facts.with_({Requests: requests}),
+        examined_nodes(full, status.cluster),
+        controller=status.controller,
+        findings=shown,
+    )
+    unloaded = tuple(unloaded_requests(diagnosis))
+    return Examination(cluster, member.targets, ignored, requests, unloaded)
+
+
+def _overridden(
+    findings: Sequence[Reported], shown: Sequence[Reported], ignore: tuple[str, ...]
+) -> Iterator[Reported]:
+    """Yields the findings that --ignore names. The settings only override errors, and what may be
+    intended."""
+    codes = {reported.code for reported in shown}
+    errors = {reported.code for reported in shown if reported.severity is Severity.ERROR}
+    for reported in findings:
+        if reported.severity is Severity.ERROR:
+            is_overridden = reported.code not in errors
+        else:
+            may_hide = reported.code.startswith(ignore) or isinstance(
+                reported.finding.data, MAY_BE_INTENDED
+            )
+            is_overridden = may_hide and reported.code not in codes
+        if is_overridden:
+            yield reported
+
+
+def preview_standby(
+    cluster: ExaminedCluster, node: str, kind: StopKind = StopKind.DRILL
+) -> DrillPreview:
+    """Predicts a standby of the node. Raises SchedulerError if the scheduler gives no answer."""
+    with Scheduler(PREVIEW_TIMEOUT) as scheduler:
+        program = f"{CRM_SIMULATE} {scheduler.version()}".strip()
+        try:
+            before = require_idle(scheduler, cluster.situation.cib)
+        except BusyError:
+            before = cluster.state._replace(in_transition=True)
+            cluster = cluster._replace(state=before)
+        predict = partial(predict_handover, scheduler, cluster.situation, before, (node,))
+        return DrillPreview(program, before, judge_stop(cluster, [node], kind, predict))
+
+
+def objections_to(answer: StopPlan, examination: Examination, *, allow_down: bool) -> Objections:
+    """Returns the objections that the user has not overridden. Each names its override, if it has one."""
+    refusals, outages = [], []
+    for objection in answer.objections:
+        risk, subject, text = objection
+        if risk in _NEVER_ALLOWED:
+            refusals.append(text)
+        elif risk is Risk.FINDING:
+            refusals.append(f"{text} (override with --ignore {subject})")
+        elif not (allow_down or examination.ignores(objection)):
+            if risk is Risk.OUTAGE:
+                text = f"'{subject}' would be down during the test"
+            elif risk in _ONLY_AT_A_REAL_STOP:
+                text = f"a real stop of {answer.nodes[0]} would be unsafe: {text}"
+            outages.append(f"{text} (override with --allow-down)")
+    outages += (
+        f"the drill could not pass: {fault.text} (override with --allow-down)"
+        for fault in examination.request_faults
+        if not (allow_down or examination.ignores(fault))
+    )
+    # Without a prediction, `unknown` says why there is none.
+    unpredictable = () if answer.handover else answer.unknown
+    return Objections(tuple(dict.fromkeys(refusals)) or unpredictable, tuple(outages))

@@ -1,0 +1,182 @@
+"""Decides whether a drill may start: it chooses the node, collects the objections, and asks for consent."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from functools import partial
+from typing import NamedTuple, Protocol, TypeVar
+
+from hadoctor.collect.probe.local_cluster import LocalCluster
+from hadoctor.collect.probe.outage.meter import address_holders, floating_ips, service_ports
+from hadoctor.collect.probe.pacemaker import live_cib
+from hadoctor.collect.probe.world import World
+from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.collect.remote.route import SshRoute
+from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.running_services import RunningServices
+from hadoctor.repair.apply.sessions import NodeSession
+from hadoctor.repair.drill import drill
+from hadoctor.repair.drill.drill import DrillOutcome, DrillPlan
+from hadoctor.repair.drill.drill_permission import (
+    Examination,
+    Objections,
+    objections_to,
+    preview_standby,
+    read_examination,
+)
+from hadoctor.repair.observe.status import pacemaker_status
+from hadoctor.repair.on_node.journal import EntryState
+from hadoctor.repair.permit.operator import UsageError
+from hadoctor.repair.verify.client_requests import ask_services
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.scheduler.simulate import SchedulerError
+
+T = TypeVar("T")
+
+
+class NotReadyError(Exception):
+    """Nothing was changed, as the cluster cannot be checked or this node cannot be locked."""
+
+
+class DrillRequest(NamedTuple):
+    """The argument and the options of `hadoctor drill`."""
+
+    node: str | None
+    limit: float
+    dry_run: bool = False
+    yes: bool = False
+    allow_down: bool = False
+    ignore: tuple[str, ...] = ()
+
+
+class DrillOperator(Protocol):
+    def can_be_asked(self) -> bool:
+        """Returns whether somebody is there to answer questions."""
+
+    def confirm_standby(self, node: str) -> bool:
+        """Asks whether to start the drill."""
+
+    def tell_step(self, text: str) -> None:
+        """Reports a step of the drill."""
+
+
+def prepare_drill(
+    world: World, diagnose: Callable[[], Diagnosis], request: DrillRequest
+) -> tuple[DrillPlan, Objections]:
+    """Predicts a drill without changing anything. `diagnose` examines all nodes that it reaches. Raises
+    NotReadyError or UsageError."""
+    status = pacemaker_status(world)
+    if isinstance(status, Unknown):
+        raise NotReadyError(f"no running cluster found: {status.why}")
+    members = [node.name for node in status.cluster.nodes if node.type == "member"]
+    if request.node and request.node not in members:
+        raise UsageError(f"unknown node '{request.node}'; the cluster has {', '.join(members)}")
+    local_node = _known(drill.local_node_name(world))
+    examine = partial(_examine, world, local_node, diagnose, request)
+    plan = _plan(world, local_node, _known(examine()), examine, request)
+    if plan.node not in members:
+        raise UsageError(f"the floating IPs are on '{plan.node}', which is a remote or guest node")
+    allow_down = request.allow_down
+    return plan, objections_to(plan.expected.answer, plan.examination, allow_down=allow_down)
+
+
+def start_drill(
+    world: World,
+    plan: DrillPlan,
+    objections: Objections,
+    request: DrillRequest,
+    operator: DrillOperator,
+    *,
+    is_root: bool,
+) -> DrillOutcome | Objections:
+    """Runs the drill if nothing speaks against it and the user agrees. Raises NotReadyError or UsageError."""
+    if not request.dry_run and not is_root:
+        return objections._replace(refusals=(*objections.refusals, "a drill needs root"))
+    if objections.refusals or objections.outages or request.dry_run:
+        return objections
+    if not request.yes and not operator.can_be_asked():
+        raise UsageError(
+            "nothing was changed: there is no terminal to ask (--yes starts the drill)"
+        )
+    if not request.yes and not operator.confirm_standby(plan.node):
+        return Objections(("not confirmed",))
+    if not request.yes:
+        # The answer may have taken long, and a replica may have fallen behind meanwhile.
+        plan = plan._replace(examination=_known(plan.examine()))
+    try:
+        session = NodeSession(SshRoute())
+    except (RefusedError, ConnectionLostError) as error:
+        raise NotReadyError(f"nothing was changed: {error}") from error
+    with session:
+        for entry in session.recovered:
+            result = "rolled back" if entry.state is EntryState.UNDONE else "rollback failed"
+            operator.tell_step(f"interrupted earlier, {result}: {entry.title}")
+        if session.recovered:
+            raise NotReadyError("nothing was changed: try again when the cluster has settled")
+        return drill.run_drill(world, session, plan, operator.tell_step)
+
+
+def _examine(
+    world: World, local_node: str, diagnose: Callable[[], Diagnosis], request: DrillRequest
+) -> Examination | Unknown:
+    diagnosis = diagnose()
+    status, cib = pacemaker_status(world), live_cib(world)
+    if isinstance(status, Unknown):
+        return status
+    if isinstance(cib, Unknown):
+        return cib
+    return read_examination(
+        diagnosis,
+        status,
+        cib,
+        request.ignore,
+        lambda pacemaker: ask_services(world, LocalCluster(pacemaker, status.cluster, local_node)),
+    )
+
+
+def _plan(
+    world: World,
+    local_node: str,
+    examination: Examination,
+    examine: Callable[[], Examination | Unknown],
+    request: DrillRequest,
+) -> DrillPlan:
+    cluster = examination.cluster
+    pacemaker = cluster.situation.pacemaker
+    addresses = floating_ips(pacemaker)
+    node_by_resource = address_holders(addresses, cluster.state)
+    node = request.node or _floating_ip_node(node_by_resource)
+    try:
+        expected = preview_standby(cluster, node)
+    except SchedulerError as error:
+        raise NotReadyError(f"nothing was changed: {error}") from error
+    measured = tuple(address for address in addresses if address.resource in node_by_resource)
+    ports = service_ports(world, pacemaker, measured, cluster.facts.get(RunningServices))
+    return DrillPlan(
+        node,
+        local_node,
+        examination,
+        expected,
+        (*measured, *ports),
+        request.limit,
+        examine,
+        request.allow_down,
+    )
+
+
+def _known(fact: T | Unknown) -> T:
+    if isinstance(fact, Unknown):
+        raise NotReadyError(f"cannot check the cluster: {fact.why}")
+    return fact
+
+
+def _floating_ip_node(node_by_resource: Mapping[str, str]) -> str:
+    """Returns the node that has the floating IPs. Raises UsageError unless there is exactly one."""
+    nodes = sorted(set(node_by_resource.values()))
+    if len(nodes) == 1:
+        return nodes[0]
+    problem = (
+        f"there are floating IPs on {', '.join(nodes)}" if nodes else "no floating IP is running"
+    )
+    raise UsageError(f"{problem}; name the node to test")

@@ -1,0 +1,96 @@
+"""Collects the unmet preconditions of all events that the steps of one change can cause."""
+
+from __future__ import annotations
+
+from hadoctor.command import sh
+from hadoctor.repair.gate.preconditions import PRECONDITIONS, Occasion, Risk
+from hadoctor.repair.gate.prediction import Prediction, Unchecked
+from hadoctor.repair.gate.quorum_model import QuorumModel
+from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
+from hadoctor.repair.work.actions import Action, Execute, nodes_of
+from hadoctor.repair.work.refusal import Unmet
+from hadoctor.repair.work.step import Argv, ClusterEvent, Events, Run, Step
+from hadoctor.repair.work.step_events import step_events
+
+_BY_HAND = ("If you know that it is safe, do it by hand.",)
+_CONNECT = ("Find out why:", "  hadoctor diagnose --all")
+
+
+class Checklist:
+    def __init__(
+        self, access: NodeAccess, status: ClusterStatus, firewalled: frozenset[str]
+    ) -> None:
+        self._access, self._status, self._firewalled = access, status, firewalled
+        self._found: list[Unmet | Risk | Unchecked] = []
+        self._events: set[ClusterEvent] = set()
+
+    def action(
+        self,
+        action: Action,
+        model: QuorumModel,
+        in_maintenance: bool = False,
+        only: Events | None = None,
+    ) -> None:
+        """Checks an action of a rollout, or `only` some of its events."""
+        events = step_events(action) if only is None else only
+        if events is None:
+            self.unknown(action.do if isinstance(action, Execute) else (type(action).__name__,))
+        elif events:
+            occasion = Occasion(self._access, self._status, model, action, nodes_of(action))
+            self._check(events, occasion._replace(in_maintenance=in_maintenance))
+
+    def printed(self, action: Action, model: QuorumModel, events: Events) -> None:
+        """Checks an action that a person types. Its commands check what needs ssh."""
+        earlier = len(self._found)
+        self.action(action, model, only=events)
+        new = self._found[earlier:]
+        self._found[earlier:] = (
+            item for item in new if isinstance(item, Unmet) and not item.needs_ssh
+        )
+
+    def steps(self, node: str, steps: tuple[Step, ...], model: QuorumModel) -> None:
+        """Checks the steps of a repair."""
+        commands = tuple(step.do for step in steps if isinstance(step, Run))
+        # The many rules of one firewall all have the same effect.
+        distinct: dict[object, Step] = {}
+        for step in steps:
+            is_unit = isinstance(step, Run) and step.do[0] == "systemctl"
+            distinct.setdefault(step if is_unit else step_events(step), step)
+        for step in distinct.values():
+            if (events := step_events(step)) is None:
+                self.unknown((type(step).__name__,))
+            elif events:
+                self._check(
+                    events, Occasion(self._access, self._status, model, step, (node,), commands)
+                )
+
+    def unknown(self, command: Argv) -> None:
+        self._found.append(
+            Unmet(f"it is not known what this does to the cluster: {sh('{}', command)}", _BY_HAND)
+        )
+
+    def added_to(self, prediction: Prediction) -> Prediction:
+        found = dict.fromkeys(self._found)
+        unmet = tuple(item for item in found if isinstance(item, Unmet))
+        risks = [item.text for item in found if isinstance(item, Risk)]
+        return prediction._replace(
+            lines=(*prediction.lines, *risks),
+            objections=tuple(
+                dict.fromkeys((*prediction.objections, *(item.why for item in unmet)))
+            ),
+            risk="; ".join(risks),
+            unmet=unmet,
+            unchecked=tuple(item for item in found if isinstance(item, Unchecked)),
+            checked_events=frozenset(self._events),
+        )
+
+    def _check(self, events: Events, occasion: Occasion) -> None:
+        status = self._status
+        if lost := [name for name in occasion.nodes if name not in status.nodes]:
+            self._found.append(
+                Unmet(status.lost.get(lost[0], f"{lost[0]} does not answer"), _CONNECT)
+            )
+            return
+        for event in events:
+            self._found += PRECONDITIONS[event](occasion._replace(firewalled=self._firewalled))
+            self._events.add(event)

@@ -1,0 +1,360 @@
+"""The repair plan: everything that hadoctor could do, as jobs that have passed the gate, harmless ones
+first. `--fix`, `--all --fix` and `--fix-cluster` each take their part of it. A job's work is the
+copy of a file (Transfer), a change of one node (Repair), or a change of several nodes (Rollout)."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from hadoctor.diagnosis.urgency import when_of
+from hadoctor.facts import Facts
+from hadoctor.finding import Reported
+from hadoctor.repair.choose.copies import Proposal
+from hadoctor.repair.choose.transfer import Transfer
+from hadoctor.repair.gate.gate import Gate, opens_firewall_links
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.plan.activation import with_standby
+from hadoctor.repair.plan.cib_aside import ASIDE_FOLDER, aside_repair, sets_cib_aside
+from hadoctor.repair.plan.intents import intent_of_stop
+from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.work.actions import (
+    CONF,
+    COROSYNC,
+    PACEMAKER,
+    Install,
+    Rollout,
+    Start,
+    WhileStopped,
+    flatten,
+)
+from hadoctor.repair.work.procedure import Procedure, Urgency, repair_lines, without_prompt
+from hadoctor.repair.work.step import ClusterEvent, CuredSymptom, Disruption, Repair, Run
+from hadoctor.repair.work.step_events import work_events
+from hadoctor.rule import When
+
+_CLUSTER_WIDE_PROGRAMS = (
+    "cibadmin",
+    "crm_attribute",
+    "crm_resource",
+    "stonith_admin",
+)
+SELECTED_WITH = {"FEN008": "RES022"}
+"""For a rule, another one that --select must name too: the start of a stopped fence device needs both."""
+NOT_PREDICTED_YET = "nothing yet, as that depends on the changes above"
+_NO_TIME_SOURCE = ("TIM005", "TIM007", "FW100")
+_UNSAFE_WARNING = "Do not follow these steps until the reason above is resolved."
+
+
+class Job(NamedTuple):
+    title: str
+    work: Transfer | Repair | Rollout
+    node: str = ""
+    """Where a transfer or a repair runs."""
+    cures: tuple[CuredSymptom, ...] = ()  # the findings that it fixes
+    prediction: Prediction = Prediction()
+    intent: str = ""
+    """If the job ends a state that may be deliberate, such as a standby: who set that state, and when."""
+    is_proposed: bool = False
+    """Whether it rests on a choice to which a person must agree."""
+    evidence: tuple[str, ...] = ()
+
+    @property
+    def key(self) -> object:
+        """Identifies the job, so that a run tries it only once even if its steps change."""
+        return self.title, self.node, frozenset(symptom.key for symptom in self.cures)
+
+    @property
+    def disruption(self) -> Disruption:
+        return max(self.work.disruption, self.prediction.disruption)
+
+    @property
+    def events(self) -> frozenset[ClusterEvent]:
+        return frozenset() if isinstance(self.work, Transfer) else work_events(self.work)
+
+    @property
+    def preview(self) -> tuple[str, ...]:
+        return self.work.preview if isinstance(self.work, Repair) else self.prediction.lines
+
+    @property
+    def selection(self) -> str:
+        """Returns the value of --select that plans this job."""
+        codes = [symptom.code for symptom in self.cures]
+        return ",".join(dict.fromkeys((*codes, *filter(None, map(SELECTED_WITH.get, codes)))))
+
+    @property
+    def is_share(self) -> bool:
+        """Returns whether the job is this node's part of a change, which it makes without the others."""
+        return isinstance(self.work, Rollout) and bool(self.work.peers)
+
+    @property
+    def also_on(self) -> tuple[str, ...]:
+        """Returns the nodes that may need the same edit of corosync.conf. Only a run there can tell."""
+        return self.work.peers if isinstance(self.work, Rollout) and self.edits_conf else ()
+
+    @property
+    def edits_conf(self) -> bool:
+        actions = flatten(self.work.actions) if isinstance(self.work, Rollout) else ()
+        return any(isinstance(action, Install) and action.path == CONF for action in actions)
+
+    @property
+    def stops_cluster(self) -> bool:
+        return isinstance(self.work, Rollout) and stops_cluster(self.work)
+
+    @property
+    def is_prerequisite(self) -> bool:
+        """Returns whether this job must be done before any node restarts."""
+        return (
+            isinstance(self.work, Transfer)
+            or opens_firewall_links(self.cures)
+            or sets_cib_aside(self.work)
+        )
+
+    def reveals(self, finding: Reported) -> bool:
+        """Returns whether a new error only became visible through this job. Packets that pass the firewall
+        show the faults behind it, a time source shows that the clock is wrong, and a node that joins
+        brings its CIB. It also uses the port in the files, which the members may not use yet."""
+        if finding.code == "TIM008" and any(item.code in _NO_TIME_SOURCE for item in self.cures):
+            return True
+        if sets_cib_aside(self.work):
+            return (
+                True  # Pacemaker is stopped and has no resources, until a later job lets it join.
+            )
+        if opens_firewall_links(self.cures):
+            return not finding.code.startswith("FW")
+        is_older = when_of(finding) is When.SETUP or finding.code == "CLU025"
+        return bool(self.prediction.joining) and is_older
+
+    def has_same_work(self, other: Job) -> bool:
+        """Returns whether both jobs have the same work and effect. Messages may differ in numbers."""
+        return (self.key, _work(self), self.preview) == (other.key, _work(other), other.preview)
+
+
+class RepairPlan(NamedTuple):
+    proposals: tuple[Proposal, ...] = ()  # what to do about files that differ between nodes
+    jobs: tuple[Job, ...] = ()
+    by_node: Mapping[str, Plan] = {}
+    """The plan of each node, as it is shown to somebody who works there."""
+    nodes_with_share: tuple[str, ...] = ()
+    """With Scope.OWN_SHARE, the other nodes that are not members. `diagnose --fix` must run there too."""
+
+    @property
+    def by_hand(self) -> dict[str, Plan]:
+        """Returns for each node the procedures that no job replaces, and that cannot wait."""
+        cured = {symptom.key for job in self.jobs for symptom in job.cures}
+
+        def manual(plan: Plan) -> Plan:
+            urgent = (step for step in plan.procedures if step.urgency is not Urgency.LATER)
+            return Plan(
+                (), tuple(item for item in urgent if not _is_cured(item.cures, cured)), plan.broken
+            )
+
+        return {name: manual(plan) for name, plan in self.by_node.items()}
+
+
+def stops_cluster(rollout: Rollout) -> bool:
+    return not rollout.peers and any(
+        isinstance(action, WhileStopped)
+        and set(action.nodes) >= set(rollout.nodes)
+        and (COROSYNC in action.units or PACEMAKER in action.units)
+        for action in flatten(rollout.actions)
+    )
+
+
+def repair_plan(
+    proposals: Sequence[Proposal],
+    cluster_procedures: Sequence[Procedure],
+    plans: Mapping[str, Plan],
+    facts: Mapping[str, Facts],
+    gate: Gate,
+    predict: Callable[[Rollout], Prediction],
+) -> RepairPlan:
+    """Turns all plans into ordered jobs. `cluster_procedures` has the procedures for the whole cluster,
+    and `plans` those of single nodes. `predict` is the gate's check for a rollout, which needs access to
+    all nodes."""
+    copies = [
+        Job(copy.order.title, copy, copy.node, is_proposed=copy.is_proposed)
+        for file in proposals
+        for copy in file.transfers
+    ]
+    repairs: list[Job] = []
+    manual: dict[str, list[Procedure]] = {name: [] for name in plans}
+    for name, plan in plans.items():
+        for repair in plan.repairs:
+            job = _node_job(name, repair, plan, gate)
+            if isinstance(job, Job):
+                repairs.append(job)
+            else:
+                manual[name].append(job)
+    has_prerequisites = any(job.is_prerequisite for job in (*copies, *repairs))
+    shared: list[Job] = []
+    for procedure in cluster_procedures:
+        corrections = (job for job in shared if job.edits_conf and job.is_proposed)
+        if _is_cured(procedure.cures, {cure.key for job in corrections for cure in job.cures}):
+            continue
+        job = _cluster_job(procedure, facts, predict, after_other_jobs=has_prerequisites)
+        if isinstance(job, Job):
+            shared.append(job)
+        else:
+            manual.setdefault(procedure.rollouts[0].nodes[0], []).append(job)
+    by_urgency: dict[Urgency, list[Job]] = {urgency: [] for urgency in Urgency}
+    judged: set[tuple[Rollout, ...]] = set()
+    for name, plan in plans.items():
+        for procedure in plan.procedures:
+            if procedure.rollouts and procedure.rollouts in judged:
+                continue  # Another node has planned the same change of the cluster.
+            judged.add(procedure.rollouts)
+            job = procedure
+            if procedure.urgency is not Urgency.LATER and procedure.repair:
+                job = _node_job(name, procedure.repair, plan, gate)
+            elif procedure.urgency is not Urgency.LATER:
+                job = _cluster_job(procedure, facts, predict)
+            if isinstance(job, Job):
+                by_urgency[procedure.urgency].append(job)
+            printed = _as_planned(procedure, job) if isinstance(job, Job) else job
+            if (
+                printed.lines
+                and _UNSAFE_WARNING not in printed.lines
+                and printed.urgency is not Urgency.LATER
+            ):
+                prediction = gate.procedure(name, printed)
+                printed = _with_check(printed, prediction) if prediction.objections else printed
+            manual[name].append(printed)
+    repairs[:0] = _aside_jobs((item for items in manual.values() for item in items), gate)
+    harmless = [job for job in repairs if job.disruption is Disruption.NONE or job.is_prerequisite]
+    cured = {symptom.key for job in shared for symptom in job.cures}
+    later = (*by_urgency[Urgency.FIRST], *repairs, *by_urgency[Urgency.AFTER])
+    jobs = (*copies, *harmless, *shared, *(job for job in later if not _is_cured(job.cures, cured)))
+    by_node = {
+        name: plans.get(name, Plan((), ()))._replace(
+            repairs=tuple(
+                repair.work
+                for repair in repairs
+                if repair.node == name and isinstance(repair.work, Repair)
+            ),
+            procedures=tuple(procedures),
+        )
+        for name, procedures in manual.items()
+    }
+    return RepairPlan(tuple(proposals), _unique_jobs(jobs), by_node)
+
+
+def _aside_jobs(refused: Iterable[Procedure], gate: Gate) -> Iterator[Job]:
+    """Yields the jobs that set aside the CIBs for which a join was refused."""
+    unmet = (item for procedure in refused for item in procedure.unmet)
+    for node, why in {name: item.why for item in unmet for name in item.cibs_to_set_aside}.items():
+        if node not in gate.status.nodes:
+            continue
+        repair = aside_repair(node, is_running=node in gate.status.running(PACEMAKER))
+        if isinstance(job := _node_job(node, repair, Plan((), ()), gate), Job):
+            risk = f"{why}; it is kept in {ASIDE_FOLDER}"
+            yield job._replace(intent=risk, prediction=job.prediction._replace(risk=risk))
+
+
+def _node_job(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Procedure:
+    prediction = gate.repair(node, repair)
+    if prediction.objections:
+        procedure = Procedure(repair.title, repair.cures, "", (*repair_lines(repair),))
+        return _mark_unsafe(procedure, prediction)
+    unchecked = (item.text for item in prediction.unchecked)
+    repair = repair._replace(
+        disruption=max(repair.disruption, prediction.disruption),
+        preview=repair.preview
+        or tuple(line for line in prediction.lines if line != prediction.risk),
+        risk="; ".join(filter(None, (repair.risk or prediction.risk, *unchecked))),
+        members_before=gate.members_before(node, repair),
+    )
+    prediction = prediction._replace(affected=prediction.affected.union(repair.affected))
+    notes = (plan.intents.get(symptom.key) for symptom in repair.cures)
+    intent = next(filter(None, notes), prediction.risk)
+    return Job(repair.title, repair, node, repair.cures, prediction, intent, repair.is_proposed)
+
+
+def _cluster_job(
+    procedure: Procedure,
+    facts: Mapping[str, Facts],
+    predict: Callable[[Rollout], Prediction],
+    *,
+    after_other_jobs: bool = False,
+) -> Job | Procedure:
+    """Returns a job, or the procedure if hadoctor cannot carry it out. `after_other_jobs` means that it
+    runs after other jobs, and only then is it clear whether it is safe."""
+    for rollout in procedure.rollouts:
+        prediction = predict(rollout)
+        rolling = with_standby(rollout) if prediction.applies and prediction.objections else None
+        if rolling and not predict(rolling).objections:
+            rollout, prediction = rolling, predict(rolling)
+        if after_other_jobs and prediction.objections:
+            prediction = Prediction((NOT_PREDICTED_YET,))
+        if not prediction.objections:
+            rollout = rollout._replace(disruption=max(rollout.disruption, prediction.disruption))
+            stopped = next(filter(None, _orderly_stops(rollout, facts)), prediction.risk)
+            title = procedure.job_title or procedure.title
+            cures = procedure.cures
+            return Job(
+                title,
+                rollout,
+                "",
+                cures,
+                prediction,
+                stopped,
+                procedure.is_proposed,
+                procedure.evidence,
+            )
+        if prediction.applies or not procedure.lines:
+            return _mark_unsafe(procedure, prediction)
+    return procedure
+
+
+def _as_planned(procedure: Procedure, job: Job) -> Procedure:
+    """Returns the procedure with the same steps as its job."""
+    variants = [with_standby(rollout) for rollout in procedure.rollouts]
+    if job.work in variants and procedure.lines_with_standby:
+        return procedure._replace(lines=procedure.lines_with_standby)
+    return procedure
+
+
+def _orderly_stops(rollout: Rollout, facts: Mapping[str, Facts]) -> Iterator[str]:
+    for action in flatten(rollout.actions):
+        if not isinstance(action, (Start, WhileStopped)):
+            continue
+        for node in action.nodes:
+            if node in facts and (stop := intent_of_stop(facts[node])):
+                yield f"on {node}, {stop}"
+
+
+def _mark_unsafe(procedure: Procedure, prediction: Prediction) -> Procedure:
+    """Adds the gate's objections to a procedure, as its commands are just as dangerous for a human."""
+    lines = (_UNSAFE_WARNING, *without_prompt(procedure.lines)) if procedure.lines else ()
+    return procedure._replace(
+        why="; ".join(prediction.objections),
+        lines=(*prediction.way_forward, *lines),
+        rollouts=(),
+        unmet=prediction.unmet,
+    )
+
+
+def _with_check(procedure: Procedure, prediction: Prediction) -> Procedure:
+    """Warns the person who follows a procedure. Its rollouts stay, as they are judged with all nodes."""
+    why = "; ".join((procedure.why, *prediction.objections))
+    return procedure._replace(why=why, lines=_mark_unsafe(procedure, prediction).lines)
+
+
+def _is_cured(cures: tuple[CuredSymptom, ...], keys: Collection[object]) -> bool:
+    return bool(cures) and all(symptom.key in keys for symptom in cures)
+
+
+def _unique_jobs(jobs: Iterable[Job]) -> tuple[Job, ...]:
+    """Removes duplicate jobs: several nodes may plan the same change of the cluster."""
+    unique: dict[object, Job] = {}
+    for job in jobs:
+        steps = job.work.steps if isinstance(job.work, Repair) else (None,)
+        for_all = all(
+            isinstance(step, Run) and step.do[0] in _CLUSTER_WIDE_PROGRAMS for step in steps
+        )
+        unique.setdefault((_work(job), "" if for_all else job.node), job)
+    return tuple(unique.values())
+
+
+def _work(job: Job) -> object:
+    return job.work.steps if isinstance(job.work, Repair) else job.work

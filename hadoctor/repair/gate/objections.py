@@ -1,0 +1,191 @@
+"""Finds the gate's objections that a simulation does not show: those about watchdogs, files and members."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator
+
+from hadoctor.collect.probe.commands import run_checked
+from hadoctor.collect.probe.files.proxmox import ha_status
+from hadoctor.collect.probe.pacemaker import live_cib, reasons_not_ready
+from hadoctor.command import sh
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState, ResourceState
+from hadoctor.facts.node.proxmox_ve import PAUSE_HA
+from hadoctor.phrase import listed
+from hadoctor.repair.observe.cluster_context import COROSYNC_AGENTS
+from hadoctor.repair.observe.file_source import file_version, find_source
+from hadoctor.repair.observe.status import SBD, ClusterStatus, NodeAccess
+from hadoctor.repair.work.actions import (
+    COROSYNC,
+    DEVICE,
+    PACEMAKER,
+    Action,
+    Expect,
+    Install,
+    Need,
+    PeerCopy,
+    Require,
+    Start,
+    TextEdit,
+    WhileStopped,
+)
+from hadoctor.repair.work.tasks import Task, all_tasks
+from hadoctor.scheduler import cib_xml
+from hadoctor.scheduler.daemons import is_dlm
+
+SYSTEMD_FOLDER = "/run/systemd/system"
+PACEMAKER_SILENT = "Pacemaker does not answer on any node"
+
+
+def unmet_conditions(
+    conditions: Iterable[Action], tasks: Iterable[Task], access: NodeAccess, status: ClusterStatus
+) -> Iterator[str]:
+    """Yields why a rollout with these conditions and tasks does not apply to this cluster."""
+    for action in conditions:
+        if isinstance(action, Require):
+            yield from unmet_requirement(status, action)
+        elif isinstance(action, Expect):
+            for name in action.nodes:
+                result = run_checked(access.world(name), *action.command)
+                if isinstance(result, Unknown):
+                    yield f"{name}: {result.why}"
+                elif action.text not in result.out:
+                    yield f"{name}: {sh('{}', action.command)} does not show '{action.text}'"
+    first_installs: dict[tuple[tuple[str, ...], str], Install] = {}
+    for task in all_tasks(tasks):
+        if isinstance(task.action, Install):
+            first_installs.setdefault((task.action.nodes, task.action.path), task.action)
+    for step in first_installs.values():
+        content, path = step.content, step.path
+        if isinstance(content, PeerCopy) and not find_source(step, content.sources, access, status):
+            yield f"no node on which corosync runs has a different {path}"
+        elif isinstance(content, TextEdit):
+            texts = {name: file_version(access.world(name), path) for name in step.nodes}
+            if others := [name for name, text in texts.items() if text != content.before]:
+                yield f"{path} is different on {listed(others)}"
+
+
+def state_objections(
+    tasks: Iterable[Task], access: NodeAccess, status: ClusterStatus
+) -> Iterator[str]:
+    """Yields what only counts before a run begins. Later, a standby may be that of the run itself."""
+    actions = (task.action for task in all_tasks(tasks))
+    starts = [action for action in actions if isinstance(action, (Start, WhileStopped))]
+    for name in sorted({name for action in starts for name in action.nodes}):
+        if isinstance(access.world(name).stat(SYSTEMD_FOLDER), Unknown):
+            yield f"{name} does not run systemd"
+    for action in starts:
+        if isinstance(action, WhileStopped):
+            yield from _transient_attribute_objections(action, access, status)
+
+
+def unmet_requirement(status: ClusterStatus, action: Require) -> Iterator[str]:
+    nodes = action.nodes
+    if action.need is Need.DOWN:
+        yield from (
+            f"corosync runs on {name}" for name in status.running(COROSYNC) if name in nodes
+        )
+    elif action.need is Need.MEMBERS:
+        if not all(status.partition(name) >= set(nodes) for name in nodes):
+            yield f"{listed(nodes)} are not members of one cluster"
+    else:
+        for other in status.nodes.keys() - set(nodes):
+            for name in sorted(status.partition(other).intersection(nodes)):
+                yield f"{name} is in the cluster with {other}"
+
+
+def why_not_idle(status: ClusterStatus, nodes: Collection[str] = ()) -> Iterator[str]:
+    """Yields why Pacemaker is not idle. It is no obstacle if one of `nodes` is stuck joining or does not
+    answer. A node without quorum is skipped, as it fences nobody, unless no-quorum-policy is ignore."""
+    excused = {status.uname(name) for name in nodes}
+    for name in status.running(PACEMAKER):
+        state = status.nodes[name].pacemaker
+        if isinstance(state, Unknown):
+            if name not in nodes:
+                yield f"Pacemaker on {name} does not answer: {state.why}"
+            continue
+        cluster = state.cluster
+        acts = status.nodes[name].quorate or cluster.no_quorum_policy == "ignore"
+        stuck = not (cluster.starting or (cluster.dc and state.controller))
+        if not acts or (stuck and name in nodes):
+            continue
+        others = tuple(node for node in cluster.nodes if node.unclean or node.name not in excused)
+        yield from reasons_not_ready(cluster._replace(nodes=others, quorate=True), state.controller)
+        if cluster.dc and not state.controller:
+            yield f"the controller on {cluster.dc} does not answer"
+
+
+def stop_objections(
+    status: ClusterStatus, action: WhileStopped, *, maintenance: bool = False
+) -> Iterator[str]:
+    """Yields objections to a stop. `maintenance` says whether maintenance mode will be on by then."""
+    nodes, units = action.nodes, action.units
+    if COROSYNC in units:
+        for unit in (DEVICE, PACEMAKER):
+            for name in status.running(unit):
+                if name in nodes and unit not in units:
+                    yield f"{unit} runs on {name}, and would not be stopped before corosync"
+    answer = status.pacemaker(nodes)
+    cluster = answer[1].cluster if answer else ClusterState("")
+    for name in nodes:
+        daemons, uname = status.nodes[name].running, status.uname(name)
+        active = [resource for resource in cluster.resources if uname in resource.nodes]
+        if PACEMAKER not in units or PACEMAKER not in daemons:
+            continue
+        if answer is None:
+            yield f"cannot check which resources run on {name}: Pacemaker does not answer"
+        node_maintenance = any(node.maintenance for node in cluster.nodes if node.name == uname)
+        for resource in active:
+            stays = maintenance or cluster.maintenance or node_maintenance or not resource.managed
+            if resource.blocked:
+                yield f"resource '{resource.id}' is blocked on {name}"
+            elif stays and SBD in daemons:
+                yield f"'{resource.id}' would run on without Pacemaker, so SBD might reset {name}"
+            elif stays and COROSYNC in units and _needs_corosync(resource):
+                yield f"'{resource.id}' needs corosync, but Pacemaker would not stop it on {name}"
+
+
+def why_not_joined(status: ClusterStatus, nodes: Collection[str]) -> Iterator[str]:
+    together = status.partition(min(nodes))
+    others = together.difference(nodes)
+    missing = sorted(set(status.running(COROSYNC)) - together)
+    if not together.issuperset(nodes):
+        yield f"{listed(nodes)} did not form a cluster" if together else "corosync does not answer"
+    elif missing and not any(status.nodes[name].quorate for name in others):
+        yield f"{listed(nodes)} did not join {listed(missing)}"
+
+
+def why_offline(status: ClusterStatus, nodes: Collection[str]) -> Iterator[str]:
+    for name in nodes:
+        polled = status.nodes[name].pacemaker
+        if isinstance(polled, Unknown):
+            yield f"Pacemaker on {name} does not answer: {polled.why}"
+            continue
+        states = [node for node in polled.cluster.nodes if node.name == status.uname(name)]
+        if not (polled.cluster.dc and states and states[0].is_steady_member):
+            yield f"node '{name}' is {(states[0].fault if states else '') or 'not yet online'}"
+
+
+def _needs_corosync(resource: ResourceState) -> bool:
+    return is_dlm(resource) or resource.agent.lower().endswith(COROSYNC_AGENTS)
+
+
+def proxmox_objections(access: NodeAccess, status: ClusterStatus) -> Iterator[str]:
+    for name in status.nodes:
+        manager = ha_status(access.world(name))
+        if isinstance(manager, Unknown):
+            yield f"cannot check the HA manager of Proxmox VE on {name}: {manager.why}"
+        elif manager.services or any(part.state == "active" for part in manager.managers):
+            yield f"the HA manager of Proxmox VE is in use; do this by hand, and first {PAUSE_HA}"
+
+
+def _transient_attribute_objections(
+    action: WhileStopped, access: NodeAccess, status: ClusterStatus
+) -> Iterator[str]:
+    """Objects if a restart of Pacemaker would end a standby or maintenance that somebody else began."""
+    answer = status.pacemaker(action.nodes)
+    cib = live_cib(access.world(answer[0])) if answer and PACEMAKER in action.units else None
+    for name in action.nodes:
+        known = cib_xml.attributes(cib, status.uname(name)) if isinstance(cib, bytes) else {}
+        for attribute in known.keys() & {cib_xml.STANDBY, "maintenance"}:
+            yield f"{name} has a transient attribute '{attribute}', which a restart would remove"

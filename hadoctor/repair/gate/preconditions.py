@@ -1,0 +1,403 @@
+"""Checks the preconditions of each event in a cluster. Every kind of change uses the same functions.
+
+An event activates all that was waiting on any node, and not only hadoctor's own edit. So each function
+reads that, and a precondition that cannot be read is not met. A join is the one exception: see `_join`."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from typing import NamedTuple
+
+from hadoctor.collect.probe.clock.time_services import PROCESSES
+from hadoctor.collect.probe.corosync import running_map
+from hadoctor.collect.probe.pacemaker import live_cib
+from hadoctor.collect.probe.world import is_absent, running_programs
+from hadoctor.command import sh
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.files import AUTHKEY
+from hadoctor.host_name import short_name
+from hadoctor.model.distributions import CHRONY_UNITS
+from hadoctor.phrase import either, listed
+from hadoctor.repair.gate.objections import (
+    PACEMAKER_SILENT,
+    SYSTEMD_FOLDER,
+    proxmox_objections,
+    stop_objections,
+)
+from hadoctor.repair.gate.prediction import Unchecked
+from hadoctor.repair.gate.quorum_model import QuorumModel
+from hadoctor.repair.observe.cib_choice import (
+    PartitionCib,
+    WrongCib,
+    listed_nodes,
+    read_cibs,
+    right_cib,
+    wrong_cibs,
+)
+from hadoctor.repair.observe.conf_checks import parse_conf
+from hadoctor.repair.observe.health import ResourceHealth, resource_health, second_copies
+from hadoctor.repair.observe.status import ClusterStatus, NodeAccess, PacemakerStatus
+from hadoctor.repair.observe.strays import OwnPartition, find_strays, name_on_joining
+from hadoctor.repair.on_node.fallback import START_UNIT
+from hadoctor.repair.on_node.saved_cibs import PACEMAKER_FOLDER
+from hadoctor.repair.plan.planners.clock import NO_STEP
+from hadoctor.repair.plan.planners.time_sources import steps_at_start
+from hadoctor.repair.work.actions import (
+    CONF,
+    COROSYNC,
+    PACEMAKER,
+    Action,
+    Execute,
+    Reload,
+    Start,
+    WhileStopped,
+)
+from hadoctor.repair.work.refusal import Unmet
+from hadoctor.repair.work.step import Argv, ClusterEvent, Run, Step
+from hadoctor.scheduler.cib_xml import expected_members
+
+_FIX = "  hadoctor diagnose --fix"
+_WITH_SSH = ("With ssh, hadoctor can check this:", "  hadoctor diagnose --all --fix")
+_FIND_CAUSE = ("Find out why, as root:", "  hadoctor diagnose --all")
+_COMPARE_CIBS = (
+    "Compare the CIBs. The highest admin_epoch wins, and then the highest epoch. On each node:",
+    f"  grep -E '<(cib|primitive) ' {PACEMAKER_FOLDER}/cib.xml",
+    "If the right one would win, the nodes may join. Otherwise first run this where the wrong one is:",
+    f"  systemctl stop pacemaker && mv {PACEMAKER_FOLDER} /root/cib-aside",
+)
+_ON_A_TERMINAL = (
+    "On a terminal, hadoctor offers to set that CIB aside:",
+    "  hadoctor diagnose --all --fix",
+)
+
+
+class Occasion(NamedTuple):
+    """A step that can cause an event, and the cluster around it."""
+
+    access: NodeAccess
+    status: ClusterStatus
+    """The cluster as it is now."""
+    model: QuorumModel
+    """Its members and files as they will be after the step."""
+    step: Step | Action
+    nodes: tuple[str, ...]
+    """Where the step runs."""
+    commands: tuple[Argv, ...] = ()
+    """All commands of the repair that the step belongs to."""
+    in_maintenance: bool = False
+    """Whether an earlier step will have begun maintenance mode."""
+    firewalled: frozenset[str] = frozenset()
+    """The nodes whose firewall is known to block corosync."""
+
+    @property
+    def starts_pacemaker(self) -> bool:
+        if isinstance(self.step, (Start, WhileStopped)):
+            return PACEMAKER in self.step.units
+        return isinstance(self.step, Run) and self.step.do == ("systemctl", "start", PACEMAKER)
+
+    def all_nodes(self) -> tuple[str, ...]:
+        return listed_nodes(self.access.world(self.nodes[0]), self.access.targets[self.nodes[0]])
+
+    def unread_nodes(self) -> list[str]:
+        """Returns the nodes of the cluster that cannot be asked."""
+        asked, names = self.status.nodes, self.all_nodes()
+        if not names and len(asked) == 1:
+            return [*self.status.lost] or ["the other nodes"]
+        # The nodelist may have other names for the hosts, so the numbers decide.
+        short = {short_name(name) for name in asked}
+        others = [name for name in names if name not in asked and short_name(name) not in short]
+        return others[len(asked) - len(names) :] if len(names) > len(asked) else [*self.status.lost]
+
+
+class Risk(NamedTuple):
+    """A possible effect that no precaution can prevent. The user must accept it in so many words."""
+
+    text: str
+
+
+def _reload(occasion: Occasion) -> Iterator[Unmet]:
+    """Each member reads its own corosync.conf and its own key, and leaves the others if they differ."""
+    access, model, (node,) = occasion.access, occasion.model, occasion.nodes
+    yield from _each(proxmox_objections(access, occasion.status), _FIND_CAUSE)
+    if COROSYNC not in model.nodes[node].daemons:
+        return
+    members, settings = sorted(model.partitions[node]), running_map(access.world(node))
+    if isinstance(settings, Unknown) or not members:
+        why = f": {settings.why}" if isinstance(settings, Unknown) else ""
+        yield Unmet(f"cannot check the membership of {node}{why}", _FIND_CAUSE)
+        return
+    text = model.file(node, CONF)
+    conf = parse_conf(text, access.targets[node]) if isinstance(text, bytes) else None
+    key = conf.text("totem.keyfile") if conf else settings.keys.get("totem.keyfile")
+    encrypts = settings.encrypts or (conf and conf.crypto.is_enabled and conf.transport == "knet")
+    has_key_file = encrypts and not (conf and conf.entry("totem.key"))
+    paths = (CONF, key or AUTHKEY) if has_key_file else (CONF,)
+    by_hand = (
+        "Or check that this prints the same on all nodes:",
+        sh("  sha256sum -- {}", paths),
+        "Only then, on one node:",
+        "  corosync-cfgtool -R",
+    )
+    if len(members) != model.nodes[node].members:
+        why = "a reload activates the files of all members, and not all of them could be read"
+        yield Unmet(why, (*_WITH_SSH, *by_hand), needs_ssh=True)
+        return
+    for path in paths:
+        versions = {model.file(name, path) for name in members}
+        if len(versions) > 1 or None in versions:
+            copy = ("Give all nodes the same file first:", "  hadoctor diagnose --all --fix")
+            yield Unmet(f"{path} is not the same on {listed(members)}", copy)
+
+
+def _join(occasion: Occasion) -> Iterator[Unmet | Unchecked]:
+    """The right CIB must win, and the first Pacemaker must see all nodes, as it fences the others.
+
+    A node must be able to join without ssh. So a CIB that cannot be compared is only in the way if it shows
+    a sign of danger."""
+    status, unread = occasion.status, occasion.unread_nodes()
+    conf = occasion.access.world(occasion.nodes[0]).read(CONF)
+    if isinstance(conf, Unknown) and conf.kind is not Missing.NO_FILE:
+        yield Unmet(f"the nodes of the cluster are not known: {conf.why}", _FIND_CAUSE)
+    if occasion.starts_pacemaker:
+        yield from _startup_fencing(occasion)
+    joining = {*status.running(PACEMAKER), *_waiting_nodes(occasion)}
+    joining.update(occasion.nodes if occasion.starts_pacemaker else ())
+    if not joining or _share_one_cib(status, joining, len(status.nodes) + len(unread)):
+        return
+    cibs = read_cibs(occasion.access, status, joining)
+    if isinstance(cibs, Unknown):
+        yield Unmet(cibs.why, _COMPARE_CIBS)
+        return
+    wrong, right = [*wrong_cibs(cibs)], right_cib(cibs)
+    suspect = [*_suspect_cib(occasion, right, unread)] if right and unread and not wrong else []
+    for nodes, why, is_dispensable in (*wrong, *suspect):
+        offer = _ON_A_TERMINAL if is_dispensable else _WITH_SSH if suspect else ()
+        aside = nodes if is_dispensable else ()
+        yield Unmet(why, (*offer, *_COMPARE_CIBS), bool(suspect), aside)
+    if unread:
+        yield Unchecked(f"the CIB of {listed(unread)} was not compared")
+
+
+def _share_one_cib(status: ClusterStatus, joining: set[str], cluster_size: int) -> bool:
+    first = min(joining)
+    together = status.partition(first).intersection(status.running(PACEMAKER))
+    return joining <= together and len(status.nodes[first].members) >= cluster_size
+
+
+def _suspect_cib(occasion: Occasion, cib: PartitionCib, unread: list[str]) -> Iterator[WrongCib]:
+    sign = cib.sign_of_danger(len(occasion.status.nodes) + len(unread))
+    is_foreign = cib.node_names and not cib.resources and not {*unread} <= {*cib.node_names}
+    if not sign and is_foreign and isinstance(occasion.step, WhileStopped):
+        # Pacemaker raises its version when it learns the new names.
+        sign = "is empty, and belongs to another cluster"
+    if sign:
+        why = f"the CIB of {listed(cib.nodes)} {sign}, and could replace that of {listed(unread)}"
+        yield WrongCib(cib.nodes, why, is_dispensable=not cib.resources)
+
+
+def _waiting_nodes(occasion: Occasion) -> Iterator[str]:
+    """Yields the nodes that may start Pacemaker by themselves."""
+    for name, node in occasion.status.nodes.items():
+        world = occasion.access.world(name)
+        if PACEMAKER in node.running or is_absent(world, SYSTEMD_FOLDER):
+            continue
+        state = world.run("systemctl", "is-active", START_UNIT)
+        if isinstance(state, Unknown) or state.out.strip() not in ("inactive", "failed", "unknown"):
+            yield name
+
+
+def _startup_fencing(occasion: Occasion) -> Iterator[Unmet]:
+    status, step = occasion.status, occasion.step
+    if isinstance(step, Run):
+        if step.awaited_members < len(occasion.all_nodes()):
+            yield Unmet("Pacemaker would not wait for all nodes, and could fence them", _WITH_SSH)
+        return
+    assert isinstance(step, (Start, WhileStopped))
+    members = {name for name, node in occasion.model.nodes.items() if COROSYNC in node.daemons}
+    members.update(step.nodes if COROSYNC in step.units else ())
+    # A rollout names all nodes, except a share, whose Pacemaker waits for the others.
+    missing = sorted({*status.nodes, *status.lost} - members)
+    stay = set(status.running(PACEMAKER)).difference(step.nodes)
+    if missing and not any(status.nodes[name].quorate for name in stay):
+        why = f"Pacemaker would fence {listed(missing)}, where corosync is not running"
+        yield Unmet(why, (f"First run this on {listed(missing)}:", _FIX))
+
+
+def _quorum_gain(occasion: Occasion) -> Iterator[Unmet | Unchecked]:
+    """A partition that gains quorum starts the services, and fences the nodes that it does not see."""
+    status, model, node = occasion.status, occasion.model, occasion.nodes[0]
+    if status.nodes[node].quorate:
+        return
+    is_recounted = isinstance(occasion.step, (Reload, Execute)) and model.nodes[node].quorate
+    if is_recounted:
+        unread = occasion.unread_nodes()
+        is_complete = model.nodes[node].members >= len(status.nodes) + len(unread)
+        outside = sorted({*status.running(PACEMAKER), *unread} - model.partitions[node])
+        if outside and not is_complete:
+            why = f"{node} could get quorum while {listed(outside)} may run services"
+            connect = ("First connect the nodes:", "  hadoctor diagnose --all --fix")
+            yield Unmet(why, connect, needs_ssh=bool(unread))
+    elif not any(other.quorate for other in status.nodes.values()):
+        yield from _fencing_of_sound_nodes(occasion)
+        yield from _fencing_of_unread_nodes(occasion)
+
+
+def _fencing_of_unread_nodes(occasion: Occasion) -> Iterator[Unchecked]:
+    """One node cannot tell whether the others have quorum without it, or are each cut off too."""
+    unread, running = occasion.unread_nodes(), occasion.status.running(PACEMAKER)
+    exposed = sorted({node for name in running for node in _to_be_fenced(occasion, name, unread)})
+    if exposed[1:]:
+        text = (
+            f"if {either(exposed)} is cut off too, the new quorum fences it; if no node has quorum,"
+            " first stop Pacemaker on all nodes"
+        )
+        yield Unchecked(text, is_grave=True)
+
+
+def _fencing_of_sound_nodes(occasion: Occasion) -> Iterator[Unmet]:
+    """Objects if a majority forms while another node, which answers, is still stopped or shut out."""
+    status = occasion.status
+    stopped = status.nodes.keys() - status.running(COROSYNC)
+    absent = (stopped | occasion.firewalled).difference(occasion.nodes)
+    for name in sorted({*status.running(PACEMAKER)} - absent):
+        exposed = absent | _expected_without_pacemaker(occasion, name)
+        fenced = _to_be_fenced(occasion, name, exposed)
+        if fenced and occasion.model.may_have_quorum(name, status.nodes.keys() - absent):
+            way_forward = (
+                f"Run this on {listed(status.running(PACEMAKER))}, and then repair again. hadoctor"
+                " starts Pacemaker when all nodes are members:",
+                "  systemctl stop pacemaker",
+            )
+            yield Unmet(f"with quorum, {name} would fence {listed(sorted(fenced))}", way_forward)
+            return
+
+
+def _to_be_fenced(occasion: Occasion, node: str, candidates: Collection[str]) -> set[str]:
+    """Returns the candidates that the Pacemaker on `node` may fence as soon as it has quorum."""
+    polled = occasion.status.nodes[node].pacemaker
+    if not isinstance(polled, PacemakerStatus):
+        return {*candidates}
+    states = polled.cluster.nodes
+    if not (polled.cluster.fencing_enabled and any(state.unclean for state in states)):
+        return set()
+    # An unclean node may be any candidate that Pacemaker does not know by its name.
+    clean = {short_name(state.name) for state in states if not state.unclean}
+    return {name for name in candidates if short_name(name) not in clean}
+
+
+def _expected_without_pacemaker(occasion: Occasion, node: str) -> set[str]:
+    """Returns the nodes that would join without the Pacemaker that `node` still expects there."""
+    status = occasion.status
+    idle = {*status.running(COROSYNC)} - {*status.running(PACEMAKER)}
+    idle -= {*occasion.nodes} if occasion.starts_pacemaker else set()
+    cib = live_cib(occasion.access.world(node)) if idle else None
+    polled = status.nodes[node].pacemaker
+    if not (isinstance(cib, bytes) and isinstance(polled, PacemakerStatus)):
+        return idle
+    unames = {name: polled.cluster.name_of(status.nodes[name].nodeid) or name for name in idle}
+    return {name for name in idle if unames[name] in expected_members(cib)}
+
+
+def _end_of_maintenance(occasion: Occasion) -> Iterator[Unmet]:
+    """The cluster must know where each resource runs. `precautions` has it probe its members before this is
+    asked for the last time, but it cannot probe the other nodes."""
+    access, status = occasion.access, occasion.status
+    state = resource_health(access, status)
+    if not isinstance(state, ResourceHealth):
+        if status.running(PACEMAKER):
+            yield Unmet(state.why if state else PACEMAKER_SILENT, _FIND_CAUSE)
+        return
+    for loss in second_copies(state.cluster):
+        way_forward = (
+            "That record may be out of date. Have the cluster probe again:",
+            sh("  crm_resource --refresh --resource={}", loss.subject),
+            "If it still runs twice, stop one copy by hand, and probe once more.",
+        )
+        yield Unmet(loss.text, way_forward)
+    if all(item.managed for item in state.cluster.resources) and not state.cluster.maintenance:
+        return
+    asked = {name_on_joining(status, name, state): name for name in status.nodes}
+    services = {item.id for item in state.pacemaker.services if not item.clone}
+    to_start = sorted(
+        item.id
+        for item in state.cluster.resources
+        if item.id in services
+        and not (item.nodes or item.disabled or item.target_role == "Stopped")
+    )
+    for node in state.cluster.nodes:
+        if node.online or node.type != "member":
+            continue
+        first = (f"First let {node.name} join, so that the cluster can probe it. There:", _FIX)
+        if name := asked.get(node.name):
+            if PACEMAKER in occasion.model.nodes[name].daemons - status.nodes[name].running:
+                continue  # An earlier step starts Pacemaker there.
+            strays = find_strays(
+                access.world(name), node.name, state, OwnPartition(), restarts=True
+            )
+            if running := sorted(services.intersection(strays)):
+                yield Unmet(f"{listed(running)} runs on {name}, outside the cluster", first)
+        elif to_start:
+            why = f"{listed(to_start)} would start, but may still run on {node.name}"
+            off = f"If {node.name} is switched off, that reason does not apply."
+            yield Unmet(why, (*first, off), needs_ssh=True)
+
+
+def _stop(occasion: Occasion) -> Iterator[Unmet]:
+    """Nothing may be left behind that needs the daemons. The simulation judges quorum and the handover."""
+    access, status, step = occasion.access, occasion.status, occasion.step
+    if isinstance(step, Run):
+        step = WhileStopped(occasion.nodes, step.do[-1:])
+    assert isinstance(step, WhileStopped)
+    objections = (
+        *(proxmox_objections(access, status) if COROSYNC in step.units else ()),
+        *stop_objections(status, step, maintenance=occasion.in_maintenance),
+    )
+    ask = ("See what the stop needs:", sh("  hadoctor plan --stop {}", step.nodes[0]))
+    yield from _each(objections, ask)
+
+
+def _cib_change(occasion: Occasion) -> Iterator[Unmet]:
+    """Pacemaker must answer, so that the scheduler can predict the effect."""
+    status = occasion.status
+    is_started_first = any(
+        PACEMAKER in node.daemons - status.nodes[name].running
+        for name, node in occasion.model.nodes.items()
+    )
+    if status.pacemaker() is None and not is_started_first:
+        yield Unmet(PACEMAKER_SILENT, _FIND_CAUSE)
+
+
+def _time_source(occasion: Occasion) -> Iterator[Unmet | Risk]:
+    """The clock must not jump under corosync. A daemon that never had a source may still step it, and only
+    chronyd can be told not to."""
+    (node,), step = occasion.nodes, occasion.step
+    if COROSYNC not in occasion.status.nodes[node].running:
+        return
+    world = occasion.access.world(node)
+    if isinstance(step, Run) and step.do[0] == "systemctl":
+        is_chrony = step.do[-1].removesuffix(".service") in CHRONY_UNITS
+        can_forbid = is_chrony and not steps_at_start(world)
+    else:
+        daemons = running_programs(world, PROCESSES)
+        if isinstance(daemons, Unknown):
+            yield Unmet(f"the time service of {node} is not known: {daemons.why}", _FIND_CAUSE)
+        if isinstance(daemons, Unknown) or not daemons:
+            return
+        can_forbid = [*daemons] == ["chronyd"]
+    if not (can_forbid and NO_STEP.do in occasion.commands):
+        yield Risk(f"if the clock of {node} is wrong, it may jump while the cluster runs")
+
+
+def _each(objections: Iterable[str], way_forward: tuple[str, ...]) -> Iterator[Unmet]:
+    return (Unmet(why, way_forward) for why in objections)
+
+
+PRECONDITIONS: Mapping[ClusterEvent, Callable[[Occasion], Iterable[Unmet | Risk | Unchecked]]] = {
+    ClusterEvent.RELOAD: _reload,
+    ClusterEvent.JOIN: _join,
+    ClusterEvent.QUORUM_GAIN: _quorum_gain,
+    ClusterEvent.END_OF_MAINTENANCE: _end_of_maintenance,
+    ClusterEvent.STOP: _stop,
+    ClusterEvent.CIB_CHANGE: _cib_change,
+    ClusterEvent.TIME_SOURCE: _time_source,
+}

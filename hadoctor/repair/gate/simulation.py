@@ -1,0 +1,531 @@
+"""Simulates the steps of a change without making it, and predicts what the cluster would lose."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Mapping
+from functools import cached_property
+from itertools import pairwise
+
+from hadoctor.collect.inputs.node_subjects import pacemaker_of
+from hadoctor.collect.inputs.snapshot import NodeText
+from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import without_instance_number
+from hadoctor.facts.node.replication import score_attribute, why_not_rejoining
+from hadoctor.phrase import listed
+from hadoctor.repair.gate.connections import attribute_losses, connection_losses
+from hadoctor.repair.gate.handover import handover_objections
+from hadoctor.repair.gate.named_links import named_links
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.quorum_model import QuorumModel
+from hadoctor.repair.gate.restored_attributes import failing_probes, restored_attributes
+from hadoctor.repair.observe.dependent_units import managed_dependents, managed_units
+from hadoctor.repair.observe.file_source import file_version, find_source
+from hadoctor.repair.observe.health import (
+    VETO,
+    ClusterHealth,
+    LiveLoss,
+    LossKind,
+    ResourceHealth,
+    describe_losses,
+    losses,
+    resource_health,
+    resource_losses,
+)
+from hadoctor.repair.observe.interruptions import (
+    Instance,
+    affected_resources,
+    interruptions,
+    planned_stops,
+)
+from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
+from hadoctor.repair.observe.strays import (
+    find_strays,
+    name_on_joining,
+    own_partition,
+    services_before_start,
+    services_of_new_node,
+    unseen_partition,
+)
+from hadoctor.repair.on_node.store import backup_of
+from hadoctor.repair.plan.cib_aside import STOP_PACEMAKER
+from hadoctor.repair.work.actions import (
+    COROSYNC,
+    PACEMAKER,
+    Action,
+    Execute,
+    InMaintenance,
+    Install,
+    OnStandby,
+    PeerCopy,
+    Reload,
+    Start,
+    TextEdit,
+    WhileStopped,
+)
+from hadoctor.repair.work.step import Argv
+from hadoctor.repair.work.tasks import Task
+from hadoctor.scheduler import cib_xml
+from hadoctor.scheduler.history import with_probes
+from hadoctor.scheduler.moves import active_nodes
+from hadoctor.scheduler.objection import StopKind
+from hadoctor.scheduler.preview import settle
+from hadoctor.scheduler.simulate import Scheduler, SchedulerError
+from hadoctor.scheduler.transition import ClusterAction
+
+_LOSSES_OF_ANY_STANDBY = (LossKind.PAUSE, LossKind.INSTANCE, LossKind.REPLICA)
+"""The losses that every standby causes, so they need no consent of their own."""
+
+
+def starts_pacemaker(command: Argv) -> bool:
+    return command[:2] == ("systemctl", "start") and PACEMAKER in command
+
+
+class Simulation:
+    """Simulates tasks with the scheduler. Its methods raise SchedulerError or SyntaxError if the scheduler
+    cannot answer. `undoing` is the ID of the run that the tasks undo. `check` gets each action with the
+    members after it, and whether maintenance mode is on."""
+
+    def __init__(
+        self,
+        access: NodeAccess,
+        polled: ClusterStatus,
+        scheduler: Scheduler,
+        undoing: str,
+        diagnosis: Diagnosis | None,
+        check: Callable[[Action, QuorumModel, bool], None],
+    ) -> None:
+        self._check = check
+        self._access, self._status, self._scheduler = access, polled, scheduler
+        self._undoing, self._diagnosis = undoing, diagnosis
+        self.is_recovery = bool(undoing)
+        """Whether the tasks undo or complete a run, so that only a loss of data speaks against a handover."""
+        self._unsafe_stops: list[str] = []
+        self.membership = QuorumModel(access, polled)
+        answer = polled.pacemaker()
+        self._main_partition = polled.partition(answer[0]) | {answer[0]} if answer else frozenset()
+        self._resources_stay = bool(answer and answer[1].cluster.maintenance)
+        """Whether resources stay where they are when Pacemaker stops."""
+        self._stays_in_maintenance = self._resources_stay
+        self._latest: ResourceHealth | None = None  # the simulated state
+        self._lines: list[str] = []
+        self._losses: set[LiveLoss] = set()
+        self._objections: list[str] = []
+        self._isolated: set[str] = set()
+        self._joined: set[str] = set()
+        self._actions: list[ClusterAction] = []  # what the scheduler does because of the change
+        self._pending: tuple[ClusterAction, ...] = ()  # what it does without the change
+        self._stopped_outside: set[str] = set()  # the resources that stop in another partition
+        self._side_effects: list[LiveLoss] = []  # lasting losses that the scheduler cannot see
+
+    @property
+    def has_asked_scheduler(self) -> bool:
+        return self._latest is not None
+
+    def result(self) -> Prediction:
+        old, nodes = self.membership.before, self.membership.nodes
+        # `_state` sets `_baseline` together with `_latest`; both are missing if no resource was simulated.
+        lasting = list(
+            losses(
+                ClusterHealth(old, self._latest and self._baseline),
+                ClusterHealth(nodes, self._latest),
+            )
+        )
+        lasting += dict.fromkeys(self._side_effects)
+        unshown = describe_losses(loss for loss in lasting if loss not in self._losses)
+        return Prediction(
+            tuple(dict.fromkeys((*self._lines, *(f"afterwards: {text}" for text in unshown)))),
+            frozenset({*self._losses, *lasting}),
+            tuple(lasting),
+            tuple(dict.fromkeys((*self._unsafe_stops, *self._objections))),
+            unsafe_stops=tuple(dict.fromkeys(self._unsafe_stops)),
+            isolated_nodes=frozenset(self._isolated),
+            joining=frozenset(
+                name for name, node in nodes.items() if node.members > old[name].members
+            ),
+            affected=affected_resources(self._actions) | self._stopped_outside,
+        )
+
+    def tasks(self, tasks: Iterable[Task]) -> None:
+        for number, action, inner in tasks:
+            if isinstance(action, Install):
+                self._install(number, action)
+            elif isinstance(action, Execute):
+                for node in action.nodes:
+                    if self._undoing:
+                        self.undo_command(node, action.undo)
+                    else:
+                        self.command(node, action.do)
+            elif isinstance(action, Reload):
+                self._reload(action.node)
+            elif isinstance(action, Start):
+                self._start(action)
+            elif isinstance(action, WhileStopped):
+                self._restart(action, inner)
+            elif isinstance(action, OnStandby):
+                self._leave((action.node,), StopKind.STANDBY)
+                self.tasks(inner)
+                self._end_standby((action.node,))
+            elif isinstance(action, InMaintenance):
+                self._lines.append(
+                    "in maintenance mode, services keep running, but nothing monitors or recovers them"
+                )
+                earlier, self._resources_stay = self._resources_stay, True
+                self.tasks(inner)
+                self._resources_stay = earlier
+            done = action
+            if self._undoing and isinstance(action, Execute):
+                done = action._replace(do=action.undo or action.do)
+            self._check(done, self.membership, self._resources_stay)
+
+    def command(self, node: str, words: Argv) -> None:
+        """Simulates one command. Those that are not named here have no effect that can be simulated."""
+        options = dict(pairwise(words))
+        sets_attribute = options.get("--lifetime") == "reboot" and "--update" in options
+        if words[:2] == ("corosync-quorumtool", "-e"):
+            self.membership.set_expected_votes(node, int(words[2]))
+        elif words[:1] == ("ip",):
+            self.join_all()
+        elif starts_pacemaker(words) and node not in self._status.running(PACEMAKER):
+            self._refuse_fencing(self._join({node: self._strays(node, restarts=True)}))
+            self._show_restarts(services_before_start(self._status, self._access, node))
+        elif words == STOP_PACEMAKER.do:
+            self._stop_outside(node)
+            self._side_effects.append(
+                LiveLoss(LossKind.MEMBER, node, f"Pacemaker is stopped on {node}")
+            )
+            if self._status.running(PACEMAKER) == (node,):
+                self._side_effects.append(self._side_effects[-1]._replace(subject=""))
+        elif words[:2] == ("cibadmin", "--patch") and (state := self._state(managed=False)):
+            cib = cib_xml.patched(state.cib, words[-1])
+            model = pacemaker_of(NodeText("cib.xml", cib), self._access.targets[node])
+            self._advance("", state._replace(cib=cib, pacemaker=model or state.pacemaker))
+        elif sets_attribute and (state := self._state(managed=False)):
+            named = (options[option] for option in ("--node", "--name", "--update"))
+            self._advance("", state._replace(cib=cib_xml.with_attribute(state.cib, *named)))
+
+    def undo_command(self, node: str, words: Argv) -> None:
+        """Simulates a command of an undo. There, `ip` brings back a fault of the network."""
+        if words[:1] == ("ip",):
+            self.membership.cut_links(node, named_links(self._access.world(node), words))
+        else:
+            self.command(node, words)
+
+    def _reload(self, node: str) -> None:
+        had_quorum = self.membership.nodes[node].quorate
+        self._objections += self.membership.reload(node)
+        gains_quorum = self.membership.nodes[node].quorate and not had_quorum
+        names = self._unames(self.membership.partitions[node]) if gains_quorum else []
+        if names and not self._stays_in_maintenance and (state := self._state()):
+            when = f"with quorum on {listed(names)}"
+            self._lines.append(f"{when}, resources may start there")
+            self._advance(when, state._replace(cib=cib_xml.with_quorum(state.cib)))
+        self.join_all()
+
+    def join_all(self) -> None:
+        """Simulates that the network no longer keeps out any node on which Pacemaker runs."""
+        outside = sorted(set(self._status.running(PACEMAKER)) - self._main_partition - self._joined)
+        joining = {node: self._strays(node, restarts=False) for node in outside}
+        self._join(joining | unseen_partition(self._status, self._state_if_readable))
+        self._show_restarts(services_of_new_node(self._status, self._access))
+
+    def _show_restarts(self, services: Iterable[tuple[str, str]]) -> None:
+        for service, node in services:
+            self._stopped_outside.add(service)
+            text = f"{service} is restarted if the cluster runs it too; to avoid this, first stop it there"
+            self._show(f"once {node} has joined", [LiveLoss(LossKind.INTERRUPTION, service, text)])
+
+    def _strays(self, node: str, *, restarts: bool) -> dict[str, bool]:
+        state, own = self._state_if_readable(), own_partition(self._status.nodes[node])
+        if state is None:
+            return {}
+        world, name = self._access.world(node), name_on_joining(self._status, node, state)
+        return find_strays(world, name, state, own, restarts=restarts)
+
+    def _join(self, strays: Mapping[str, Mapping[str, bool]], *, quorate: bool = True) -> list[str]:
+        """Simulates that nodes join, each with the resources that run there and whether they are promoted.
+        Returns the nodes that the cluster then fences.
+
+        A join raises no objection, as it may be the only thing that saves a node from being fenced. Its
+        losses still need the user's consent."""
+        live = self._state_if_readable() if strays and not self._stays_in_maintenance else None
+        if live is None:
+            return []
+        when, objections = f"once {listed(list(strays))} has joined", list(self._objections)
+        named = {
+            name_on_joining(self._status, node, live): running for node, running in strays.items()
+        }
+        instances = {(without_instance_number(id_), name) for name in named for id_ in named[name]}
+        self._joined.update(strays)
+        try:
+            state = self._state() or live
+            events = [word for name in named for word in ("--node-up", name)]
+            cib = self._scheduler.plan(
+                state.cib, *events, *(["--quorum", "true"] if quorate else [])
+            )[0]
+            for name, running in named.items():
+                cib = with_probes(cib, name, running)
+            actions = self._advance(when, state._replace(cib=cib), instances)
+        except SchedulerError:
+            # By default, Pacemaker restarts what it finds on two nodes.
+            actions = tuple(ClusterAction("stop", *instance) for instance in sorted(instances))
+            self._record_actions(when, actions, live, live, instances)
+        self._objections = objections
+        for stop in dict.fromkeys(planned_stops(actions)):
+            if stop[:2] in instances and not stop.is_demotion:
+                self._lines.append(
+                    f"{stop.resource} may already run on {stop.node}; to avoid this, first stop it there"
+                )
+        fenced = [action.node for action in actions if action.task == "fence"]
+        self._show(
+            when, [LiveLoss(LossKind.FENCED, name, f"the cluster fences {name}") for name in fenced]
+        )
+        return fenced
+
+    def _refuse_fencing(self, fenced: Iterable[str]) -> None:
+        """Objects to a start of daemons that gets other nodes fenced. Pacemaker may know a node that is down
+        under another name, and the simulation then fences the very node that starts."""
+        known = {*self._status.nodes, *self._status.lost}
+        self._objections += (
+            f"the scheduler would fence '{name}'" for name in fenced if name in known
+        )
+
+    def end_maintenance(self) -> None:
+        if self._live_state and (state := self._state()):
+            when = "when maintenance mode ends"
+            self._record_losses(when, self._live_state, state)
+            if _has_masked_parameters(state):
+                # The scheduler takes them for changed, so its restarts are not those of the cluster.
+                self._actions += (action for action in self._pending if action.task != "restart")
+            else:
+                self._record_actions(when, self._pending, self._live_state, state)
+
+    def _state_if_readable(self) -> ResourceHealth | None:
+        try:
+            return self._live_state
+        except SchedulerError:
+            return None
+
+    @cached_property
+    def _live_state(self) -> ResourceHealth | None:
+        state = resource_health(self._access, self._status)
+        if isinstance(state, Unknown):
+            raise SchedulerError(state.why)
+        return state
+
+    def _state(self, *, managed: bool = True) -> ResourceHealth | None:
+        """Returns the latest simulated state. The first one is the state that the cluster would reach without
+        any change. With `managed`, maintenance mode counts as ended, since it only postpones the damage."""
+        if self._latest is None and self._live_state:
+            cib = self._live_state.cib
+            cib = cib_xml.without_maintenance(cib) if managed else cib
+            self._baseline, self._pending = self._settle(self._live_state._replace(cib=cib))
+            self._latest = self._baseline
+        return self._latest
+
+    def _settle(self, state: ResourceHealth) -> tuple[ResourceHealth, tuple[ClusterAction, ...]]:
+        transition = settle(self._scheduler, state.cib)
+        self._objections += (
+            f"the scheduler would fence '{name}'" for name in sorted(transition.fenced)
+        )
+        if not transition.finished:
+            self._objections.append("the cluster would not settle, according to the scheduler")
+        # The scheduler's output does not have the cluster's options.
+        cluster = transition.state._replace(maintenance=cib_xml.in_maintenance(state.cib))
+        return state._replace(cluster=cluster, cib=transition.cib), transition.actions
+
+    def _advance(
+        self, when: str, changed: ResourceHealth, strays: Collection[Instance] = ()
+    ) -> tuple[ClusterAction, ...]:
+        """Lets the cluster react to a changed state, and returns its actions."""
+        before = self._state()
+        assert before is not None
+        self._latest, actions = self._settle(changed)
+        self._record_losses(when, before, self._latest)
+        self._record_actions(when, actions, before, self._latest, strays)
+        # Any change may promote a replica, even if no node stops.
+        harm = handover_objections(before, self._latest, (), StopKind.RECOVERY, None)
+        self._objections += (objection.text for objection in harm)
+        return actions
+
+    def _record_losses(self, when: str, before: ResourceHealth, after: ResourceHealth) -> None:
+        new_losses = list(resource_losses(before, after))
+        is_standby = when and any(node.standby for node in after.cluster.nodes)
+        usual = [loss for loss in new_losses if is_standby and loss.kind in _LOSSES_OF_ANY_STANDBY]
+        self._show(when, [loss for loss in new_losses if loss not in usual])
+        self._lines += (f"{when}: {loss.text}" for loss in usual if loss.kind is LossKind.INSTANCE)
+
+    def _record_actions(
+        self,
+        when: str,
+        actions: Collection[ClusterAction],
+        before: ResourceHealth,
+        after: ResourceHealth,
+        strays: Collection[Instance] = (),
+    ) -> None:
+        self._actions += actions
+        stops = planned_stops(actions)
+        self._show(when, list(interruptions(stops, before.cluster, after.cluster, strays)))
+
+    def _show(self, when: str, new_losses: Collection[LiveLoss]) -> None:
+        self._losses.update(new_losses)
+        self._lines += (f"{when}: {text}" if when else text for text in describe_losses(new_losses))
+
+    def _unames(self, nodes: Iterable[str]) -> list[str]:
+        """Returns Pacemaker's names for those of the nodes that take part in running the resources."""
+        active = self._main_partition.intersection(self._status.running(PACEMAKER), nodes)
+        return [self._status.uname(node) for node in sorted(active)]
+
+    def _leave(self, nodes: tuple[str, ...], kind: StopKind) -> None:
+        """Simulates a stop of nodes: they lose their resources as on standby."""
+        names = self._unames(nodes)
+        if not names or self._resources_stay or not (before := self._state()):
+            return
+        earlier = len(self._actions)
+        cib = before.cib
+        for name in names:
+            cib = cib_xml.with_standby(cib, name)
+        self._advance(f"without {listed(nodes)}", before._replace(cib=cib))
+        # A stop of all nodes hands nothing over, and needs a consent of its own.
+        if names != self._unames(self._main_partition):
+            self._hand_over(before, names, StopKind.RECOVERY if self.is_recovery else kind)
+        restored = self._restored(before)
+        stopped = {stop.resource for stop in planned_stops(self._actions[earlier:])}
+        for node in before.cluster.nodes:
+            if node.type == "remote" and node.name in stopped:
+                cause = f"as its connection cannot migrate from {listed(nodes)}"
+                self._side_effects += attribute_losses(before, node.name, restored, cause)
+
+    def _hand_over(self, before: ResourceHealth, names: list[str], kind: StopKind) -> None:
+        assert self._latest is not None
+        harm = handover_objections(before, self._latest, names, kind, self._diagnosis)
+        self._unsafe_stops += (objection.text for objection in harm)
+        places = active_nodes(self._latest.cluster, before.pacemaker)
+        for resource, old_place in active_nodes(before.cluster, before.pacemaker).items():
+            is_replaced = resource in places and places[resource].promoted
+            for name in set(old_place.promoted).intersection(names):
+                if is_replaced and (why := why_not_rejoining(before.pacemaker.resources[resource])):
+                    text = f"{resource} does not come back on {name} automatically: {why}"
+                    self._lines.append(text)
+                    self._losses.add(LiveLoss(LossKind.REPLICA, resource, text))
+                    score = score_attribute(resource)
+                    cib = cib_xml.with_attribute(self._latest.cib, name, score, VETO)
+                    self._latest = self._latest._replace(cib=cib)
+
+    def _end_standby(self, nodes: tuple[str, ...]) -> None:
+        names = self._unames(nodes)
+        if names and (state := self._state()):
+            cib = cib_xml.without_attributes(state.cib, names, cib_xml.STANDBY.__eq__)
+            when = (
+                "when maintenance mode ends"
+                if self._resources_stay
+                else f"with {listed(nodes)} back"
+            )
+            self._advance(when, state._replace(cib=cib))
+
+    def _restart(self, action: WhileStopped, inner: tuple[Task, ...]) -> None:
+        with_pacemaker = PACEMAKER in action.units
+        if with_pacemaker:
+            self._leave(action.nodes, StopKind.RESTART)
+            self._stop_pacemaker(action)
+        self._unsafe_stops += self.membership.stop(action.nodes, action.units)
+        self.tasks(inner)
+        self._start(action)
+        if with_pacemaker and (state := self._state()):
+            self._latest = state._replace(cib=self._after_restart(state, action.nodes))
+            self._end_standby(action.nodes)
+
+    def _stop_outside(self, node: str) -> None:
+        own = own_partition(self._status.nodes[node])
+        if not own.maintenance:
+            self._stopped_outside.update(map(without_instance_number, own.running))
+            for id_ in own.running:
+                text = f"{id_} stops on {node}, which is outside the cluster"
+                self._show("", [LiveLoss(LossKind.INTERRUPTION, id_, text)])
+
+    def _stop_pacemaker(self, action: WhileStopped) -> None:
+        """Records what ends with the daemons, because it has not left their nodes."""
+        names = self._unames(action.nodes)
+        for node in action.nodes:
+            if not self._unames([node]):
+                self._stop_outside(node)
+        state = self._state() if names else None
+        if state is None:
+            return
+        self._side_effects += connection_losses(state, names, self._restored(state))
+        if not self._resources_stay:
+            return
+        for node in action.nodes:
+            units = managed_units(state, self._status.uname(node)).values()
+            stopping = managed_dependents(self._access.world(node), units, action.units)
+            if isinstance(stopping, Unknown):
+                self._unsafe_stops.append(
+                    f"it is not known which resources stop with the cluster on {node}: {stopping.why}"
+                )
+                continue
+            for unit in stopping:
+                text = f"{unit} stops with the cluster on {node}, even in maintenance mode"
+                self._side_effects.append(LiveLoss(LossKind.UNIT, unit, text))
+
+    def _start(self, action: Start | WhileStopped) -> None:
+        nodes = action.nodes
+        self._objections += self.membership.start(nodes, action.units)
+        if COROSYNC in action.units:
+            self._isolated |= {node for node in nodes if not self.membership.joined(node)}
+        outside = [node for node in nodes if not self._unames([node])]
+        if PACEMAKER in action.units and outside and self._main_partition:
+            self._lines.append(
+                f"once {listed(outside)} has joined, resources may start or move there"
+            )
+            # Pacemaker goes on running through a Start, and stays down on a node that does not join.
+            restarts = isinstance(action, WhileStopped)
+            joining = {
+                node: self._strays(
+                    node, restarts=restarts or node not in self._status.running(PACEMAKER)
+                )
+                for node in outside
+                if node not in self._isolated
+            }
+            quorate = self.membership.nodes[outside[0]].quorate
+            self._refuse_fencing(self._join(joining, quorate=quorate))
+
+    def _after_restart(self, state: ResourceHealth, nodes: tuple[str, ...]) -> bytes:
+        """Returns the CIB without the parts of its status that Pacemaker only has in memory."""
+        names, kept = self._unames(nodes), self._restored(state)
+        if self._resources_stay:
+            self._objections += (
+                f"{id_} would fail, as a restart of Pacemaker clears its node attribute"
+                for id_ in failing_probes(state, names)
+            )
+        cib = cib_xml.without_attributes(state.cib, names, lambda name: name not in kept)
+        return cib_xml.without_tickets(cib) if names == self._unames(self._main_partition) else cib
+
+    def _restored(self, state: ResourceHealth) -> set[str]:
+        return restored_attributes(state.pacemaker, in_maintenance=self._resources_stay)
+
+    def _install(self, number: int, action: Install) -> None:
+        content, path = action.content, action.path
+        for node in action.nodes:
+            new: object = content
+            if isinstance(content, TextEdit):
+                new = content.before if self._undoing else content.after
+            elif self._undoing:
+                new = file_version(self._access.world(node), path, backup_of(self._undoing, number))
+            elif isinstance(content, PeerCopy):
+                origin = find_source(action, content.sources, self._access, self._status) or node
+                new = file_version(self._access.world(origin), path)
+            self.membership.files[node, path] = new
+
+
+def _has_masked_parameters(state: ResourceHealth) -> bool:
+    """Returns whether the node has masked a secret on which the restart of a service depends."""
+    relevant = (
+        primitive
+        for primitive in state.pacemaker.primitives
+        if not primitive.is_fencing or primitive.meta("provides")
+    )
+    return any(
+        "**" in (pair.get("value") or "")
+        for primitive in relevant
+        for pair in primitive.element.walk()
+    )

@@ -1,0 +1,7 @@
+"""What runs on the nodes, with only the standard library of Python 3.6.
+
+* The `agent` answers with an `agent_result`. `signals` keeps a change from being interrupted.
+* `apply` runs a repair with `executor` and `disk`, and keeps its `records` in the `journal`. `install` puts
+  another node's file in place, and `unmask` puts the secrets back.
+* `rollback` and `rollback_timer` undo it, within its `reversibility`.
+* `store` has the files of rollouts, and `saved_cibs` the CIBs. `fallback` acts if hadoctor is gone."""

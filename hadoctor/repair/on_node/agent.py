@@ -1,0 +1,282 @@
+"""The only agent that changes a node. It is sent to the node and runs from memory, even on Python 3.6.
+
+It records repairs in the node's journal, and rolls each back unless hadoctor confirms it over the same
+connection. It also runs the steps of rollouts (changes of several nodes), and the probes' remote calls."""
+
+from __future__ import annotations
+
+import os
+import threading
+from collections.abc import Callable
+from contextlib import ExitStack
+from functools import wraps
+from queue import Queue
+from typing import Any
+
+from hadoctor.collect.probe.process_list import ProcessList
+from hadoctor.collect.probe.procfs import add_process_details
+from hadoctor.collect.probe.programs import find_program, run_program
+from hadoctor.collect.remote.agent import questions
+from hadoctor.facts import Unknown
+from hadoctor.facts.serialize import load
+from hadoctor.repair.on_node import disk
+from hadoctor.repair.on_node.agent_result import Result, Status
+from hadoctor.repair.on_node.apply import apply
+from hadoctor.repair.on_node.fallback import (
+    arm,
+    arm_start,
+    disarm,
+)
+from hadoctor.repair.on_node.install import FileOrigin, InstallOrder, download_key, install_repair
+from hadoctor.repair.on_node.journal import EntryState, Journal, JournalEntry, Unreadable
+from hadoctor.repair.on_node.records import FileRecord, RunRecord
+from hadoctor.repair.on_node.rollback import EntryInfo, list_entries, recover, undo
+from hadoctor.repair.on_node.saved_cibs import prepare_empty_cib, save_cib
+from hadoctor.repair.on_node.signals import StoppedError
+from hadoctor.repair.on_node.store import Store, staged_path
+from hadoctor.repair.on_node.unmask import unmask_step
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step import Argv, Repair
+from hadoctor.util.masks import KEY_MIN, Masks
+
+KEY_SIZE = 256
+TIMEOUT = 20.0
+LOCK_WAIT = 2.0
+"""Seconds to wait for the journal's lock, which an interrupted run holds until its rollback ends."""
+_STATUS = {EntryState.KEPT: Status.KEPT, EntryState.UNDONE: Status.UNDONE}
+
+
+class RepairRunner:
+    """Applies and undoes repairs. A repair runs in its own thread, as it spans several remote calls."""
+
+    def __init__(self, journal: Journal) -> None:
+        self.journal = journal
+        self._journal_lock: ExitStack | None = None
+        self._results: Queue[Result] = Queue()  # from the repair's thread
+        # For that thread: an objection rolls the repair back, "" keeps it, and None is an interruption.
+        self._decisions: Queue[str | None] = Queue()
+        self._waiting = False  # whether a repair waits for `decide`
+        self._busy = threading.Lock()
+
+    def lock(self) -> list[JournalEntry] | str:
+        """Locks the journal until the agent ends. Returns the recovered entries, or why it cannot lock."""
+        with self._busy, ExitStack() as held:
+            try:
+                held.enter_context(self.journal.lock(LOCK_WAIT))
+                recovered = recover(self.journal)
+            except RefusedError as error:
+                return str(error)
+            self._journal_lock = held.pop_all()
+        return list(map(_redacted, recovered))
+
+    def listing(self) -> list[EntryInfo | Unreadable]:
+        """Returns the entries of the journal, without the parts that could reveal a secret."""
+        return [
+            item._replace(entry=_redacted(item.entry)) if isinstance(item, EntryInfo) else item
+            for item in list_entries(self.journal)
+        ]
+
+    def begin(self, raw_repair: Any, *timer: Any) -> Result:
+        """Starts a repair. `timer` is empty, or the script of the rollback timer and its seconds."""
+        repair: Repair = load(Repair, raw_repair, "the repair")
+        try:
+            steps = tuple(map(unmask_step, repair.steps))
+        except RefusedError as error:
+            return Result(Status.UNCHANGED, str(error))
+        return self.run(repair._replace(steps=steps), *timer)
+
+    def install(self, raw_order: Any, data: bytes | None) -> Result:
+        """Installs the file of another node. `data` is None for a key, which this node fetches itself."""
+        order: InstallOrder = load(InstallOrder, raw_order)
+        try:
+            data = download_key(order.origin) if data is None else data
+        except RefusedError as error:
+            return Result(Status.NO_ROUTE, str(error))
+        try:
+            return self.run(install_repair(order, data))
+        except RefusedError as error:
+            return Result(Status.UNCHANGED, str(error))
+
+    def run(self, repair: Repair, *timer: Any) -> Result:
+        """Runs the steps of a repair. Returns WAITING if all succeeded; `decide` must follow."""
+        if self._journal_lock is None or self._waiting:
+            return Result(Status.UNCHANGED, "the node is not ready for a repair")
+        threading.Thread(target=self._work, args=(repair, *timer), daemon=True).start()
+        return self._next()
+
+    def decide(self, objection: str | None) -> Result:
+        """Keeps the repair, or rolls it back on an objection, or on None, which means an interruption."""
+        if not self._waiting:
+            return Result(Status.UNCHANGED, "no repair is waiting")
+        self._decisions.put(objection)
+        return self._next()
+
+    def undo_commands(self, identity: str) -> list[Argv]:
+        """Returns the commands that an undo would run, without secrets."""
+        entry = self.journal.get(identity)
+        records = reversed(entry.records) if entry else ()
+        commands = (record.undo for record in records if isinstance(record, RunRecord))
+        masks = Masks(())  # hides secrets by their names, without the passwords of a CIB
+        return [tuple(masks.text(word.encode()).decode() for word in words) for words in commands]
+
+    def undo(self, identity: str) -> Result:
+        if self._journal_lock is None or self._waiting:
+            return Result(Status.UNCHANGED, "the node is not ready for an undo")
+        with self._busy:
+            entry = self.journal.get(identity)
+            if entry is None:
+                return Result(Status.UNCHANGED, f"unknown repair {identity!r}")
+            if entry.state is EntryState.UNDONE:
+                return Result(Status.UNDONE, entry=identity)
+            try:
+                return self._result(undo(self.journal, entry))
+            except RefusedError as error:
+                return Result(Status.UNCHANGED, _masked(str(error)), identity)
+
+    def finish(self) -> None:
+        self._decisions.put(None)
+        # Waits for the rollback. Never released, so that no repair starts while the process ends.
+        self._busy.acquire()
+        if self._journal_lock is not None:
+            self._journal_lock.close()
+
+    def _next(self) -> Result:
+        result = self._results.get()
+        self._waiting = result.status is Status.WAITING
+        return result
+
+    def _work(self, repair: Repair, *timer: Any) -> None:
+        with self._busy:
+            try:
+                entry, why = apply(self.journal, repair, self._await_decision, *timer)
+                result = self._result(entry) if entry else Result(Status.UNCHANGED, why)
+            except Exception as error:  # a bug; `apply` has tried to roll back
+                result = Result(Status.STUCK, _masked(f"{type(error).__name__}: {error}"))
+        self._results.put(result)
+
+    def _await_decision(self) -> str:
+        self._results.put(Result(Status.WAITING))
+        objection = self._decisions.get()
+        if objection is None:
+            # Raised instead of returned, so that the repair is not marked as failed and may be tried again.
+            raise StoppedError("hadoctor was interrupted, or its connection was lost")
+        return objection
+
+    def _result(self, entry: JournalEntry) -> Result:
+        backups = (
+            os.path.join(self.journal.folder, entry.identity, record.before.copy)
+            for record in entry.records
+            if isinstance(record, FileRecord) and record.before
+        )
+        status = _STATUS.get(entry.state, Status.STUCK)
+        return Result(status, _masked(entry.why), entry.identity, next(backups, ""))
+
+
+def _redacted(entry: JournalEntry) -> JournalEntry:
+    """Returns an entry without its records, as a command may have a secret in its arguments."""
+    return entry._replace(records=(), why=_masked(entry.why))
+
+
+def _masked(text: str) -> str:
+    return Masks(()).line(text)  # finds secrets by their names; `()`: no known passwords
+
+
+_runner = RepairRunner(Journal())
+_store = Store()
+_writing = threading.Lock()
+
+
+def execute(command: list[str], limit: float) -> None:
+    """Runs a command or raises RefusedError. `rollout.allowlist` limits what hadoctor sends."""
+    program = find_program(command[0])
+    proc = program if isinstance(program, Unknown) else run_program((program, *command[1:]), limit)
+    if isinstance(proc, Unknown):
+        raise RefusedError(proc.why)
+    if not proc.ok:
+        lines = (proc.err.strip() or proc.out.strip()).splitlines() or [f"exit code {proc.code}"]
+        # The last line of systemctl only says where to read more.
+        line = lines[0 if command[0] == "systemctl" else -1].encode()
+        raise RefusedError(f"{command[0]}: {Masks(()).messages(line).decode('utf-8', 'replace')}")
+
+
+def holds(path: str, versions: list[bytes | None]) -> None:
+    """Raises RefusedError unless the file has one of these contents."""
+    file = disk.read_file(path)
+    if (file.data if file else None) not in versions:
+        raise RefusedError(f"{path}: has changed since the plan, or contains a secret")
+
+
+def text(path: str) -> bytes:
+    """Returns the content of a file for another node. Raises RefusedError if it contains a secret."""
+    file = disk.read_file(path)
+    if file is None or Masks(()).text(file.data) != file.data:
+        raise RefusedError(f"{path}: is missing, or contains a secret")
+    return file.data
+
+
+def make_key(identity: str, number: int) -> None:
+    """Creates the random key for task `number` of the run `identity`, unless it is already stored."""
+    if _store.staged(identity, number) is None:
+        _store.stage(identity, number, os.urandom(KEY_SIZE))
+
+
+def fetch_key(identity: str, number: int, origin: list[Any], digest: str) -> None:
+    data = download_key(FileOrigin(*origin))
+    if len(data) < KEY_MIN or not disk.digest(data).startswith(digest):
+        raise RefusedError(f"the key from {origin[0]} is not the one that was compared")
+    _store.stage(identity, number, data)
+
+
+def check(identity: str, number: int, command: list[str], placeholder: str) -> None:
+    """Runs a command on the staged version of a file, whose path replaces `placeholder`."""
+    execute([word.replace(placeholder, staged_path(identity, number)) for word in command], TIMEOUT)
+
+
+def processes(names: list[str]) -> Any:
+    """Lists these processes, bypassing the probes' cache. The daemons' arguments contain no secrets."""
+    return ProcessList(add_process_details).named(names)
+
+
+def finish() -> None:
+    # Never released: no file is changed while the process ends.
+    _writing.acquire()
+    questions.finish()
+    _runner.finish()
+
+
+def _with_refusal(function: Callable[..., Any]) -> Callable[..., Any]:
+    """Wraps a function so that it returns the reason for a refusal (or an empty string) and its result."""
+
+    @wraps(function)
+    def answer(*arguments: Any) -> tuple[str, Any]:
+        try:
+            return "", function(*arguments)
+        except RefusedError as error:
+            return str(error), None
+
+    return answer
+
+
+def _uninterrupted(function: Callable[..., None]) -> Callable[..., None]:
+    """Wraps a function so that `finish` waits for it, and no write is left half done."""
+
+    @wraps(function)
+    def write(*arguments: Any) -> None:
+        with _writing:
+            function(*arguments)
+
+    return write
+
+
+_WRITE_STEPS: list[Callable[..., None]] = [arm_start, arm, make_key, prepare_empty_cib]
+_WRITE_STEPS += [_store.save, _store.stage, _store.put, _store.put_back]
+_STEPS: list[Callable[..., Any]] = [execute, disarm, holds, text, fetch_key, check, save_cib]
+_STEPS += [_store.records, _store.untouched, *map(_uninterrupted, _WRITE_STEPS)]
+_REPAIRS: list[Callable[..., Any]] = [_runner.lock, _runner.listing, _runner.begin, _runner.install]
+_REPAIRS += [_runner.decide, _runner.undo_commands, _runner.undo]
+# The remote calls, by name. `sessions.py` makes them.
+QUESTIONS: dict[str, Any] = {
+    **questions.QUESTIONS,
+    **{function.__name__: function for function in (*_REPAIRS, processes)},
+    **{f"rollout {function.__name__}": _with_refusal(function) for function in _STEPS},
+}

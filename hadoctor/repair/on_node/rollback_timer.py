@@ -1,0 +1,123 @@
+"""Rolls a repair back if nobody confirms it in time. This module starts the timer, and is also the
+timer's program. It also runs on the nodes, under Python 3.6."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import select
+import subprocess
+import sys
+import time
+
+from hadoctor.collect.probe.programs import find_program, run_program
+from hadoctor.collect.probe.world import ENVIRONMENT
+from hadoctor.facts import Unknown
+from hadoctor.repair.on_node.journal import EntryState, Journal
+from hadoctor.repair.on_node.rollback import undo_or_stuck
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.util.processes import end_programs
+
+TIMER_MODULE = "hadoctor.repair.on_node.rollback_timer"
+TIMER_SCRIPT = "timer.py"
+"""The timer's program, in the folder of the entry: a node may not have hadoctor."""
+_UTF8_LOCALE = {"LC_ALL": "C.UTF-8"}
+"""Python 3.6 takes the encoding of file names from the locale."""
+WATCHED = "watched"  # the argument that makes the timer also watch the repairing process
+_UNIT = "hadoctor-undo-{}"
+_SYSTEMD = "/run/systemd/system"
+_SYSTEMD_PROGRAMS = frozenset(("systemd-run", "systemctl"))
+_SYSTEMD_TIMEOUT = 10.0
+
+
+class RollbackTimer:
+    """A dead man's timer: rolls a repair back unless it is stopped in time. It outlives the operator's
+    session, as a process and as a systemd timer. `script` is TIMER_MODULE as a single file."""
+
+    def __init__(self, identity: str, journal: Journal, script: bytes) -> None:
+        self.identity, self.journal, self._script = identity, journal, script
+        self._process: subprocess.Popen[bytes] | None = None
+        self._started = False
+
+    def start(self, seconds: int) -> None:
+        """Starts a process that watches this one, and a timer of systemd in case both are killed.
+        Raises RefusedError if that fails: then nothing may be changed."""
+        self.journal.save_file(self.identity, TIMER_SCRIPT, self._script)
+        self._started = True
+        if os.path.isdir(_SYSTEMD):
+            self._start_systemd_timer(seconds)
+        try:
+            self._process = subprocess.Popen(
+                [*self._command(seconds), WATCHED],
+                # Nothing is ever written to the pipe; it closes when this process ends.
+                stdin=subprocess.PIPE,
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.DEVNULL,
+                env={**ENVIRONMENT, **_UTF8_LOCALE},
+                cwd="/",
+                start_new_session=True,
+            )
+        except OSError as error:
+            raise RefusedError(f"cannot start the rollback timer: {error.strerror}") from error
+
+    def _start_systemd_timer(self, seconds: int) -> None:
+        options = (f"--on-active={seconds}", f"--unit={_UNIT.format(self.identity)}", "--collect")
+        variables = (f"--setenv={name}={value}" for name, value in _UTF8_LOCALE.items())
+        settings = (*variables, "--quiet", "--timer-property=AccuracySec=1s")
+        _try_run("systemd-run", *options, *settings, *self._command(0))
+
+    def stop(self) -> None:
+        if self._process is not None:
+            end_programs([self._process])
+            self._process.communicate()
+        if self._started:
+            remove_timer(self.identity, self.journal)
+
+    def _command(self, seconds: int) -> list[str]:
+        path = os.path.join(self.journal.folder, self.identity, TIMER_SCRIPT)
+        return [sys.executable, "-ISB", path, self.identity, str(seconds), self.journal.base]
+
+
+def remove_timer(identity: str, journal: Journal) -> None:
+    if os.path.isdir(_SYSTEMD):
+        _try_run("systemctl", "stop", f"{_UNIT.format(identity)}.timer")
+    journal.drop(identity, TIMER_SCRIPT)
+
+
+def _try_run(*command: str) -> None:
+    program = find_program(command[0], _SYSTEMD_PROGRAMS)
+    if not isinstance(program, Unknown):
+        run_program((program, *command[1:]), _SYSTEMD_TIMEOUT)
+
+
+LOCK_TIMEOUT = 30.0
+"""Seconds until the timer rolls back without the lock: a hung repair must not lock the operator out."""
+ORPHAN_WAIT = 2.0
+"""Seconds for the last command of the dead process to end, so that the rollback comes after it."""
+MAX_ATTEMPTS = 12
+RETRY_PAUSE = 5.0
+
+
+def main(identity: str, seconds: str, state_dir: str, *watched: str) -> None:
+    """Runs the timer: rolls a repair back if nobody has confirmed it in time. If `watched`, it also does so
+    when standard input closes, which happens when the repairing process ends."""
+    why = "nobody confirmed it in time"
+    if watched:
+        closed, _, _ = select.select([sys.stdin], [], [], float(seconds))
+        if closed:
+            why = "hadoctor ended unexpectedly"
+            time.sleep(ORPHAN_WAIT)
+    else:
+        time.sleep(float(seconds))
+    journal = Journal(state_dir)
+    with contextlib.ExitStack() as stack:
+        stack.callback(remove_timer, identity, journal)
+        with contextlib.suppress(RefusedError):
+            stack.enter_context(journal.lock(LOCK_TIMEOUT))
+        entry = journal.get(identity)
+        if entry is None or not entry.state.is_unfinished:
+            return
+        for _ in range(MAX_ATTEMPTS):
+            if undo_or_stuck(journal, entry, why).state is not EntryState.STUCK:
+                return
+            time.sleep(RETRY_PAUSE)

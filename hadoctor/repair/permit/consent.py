@@ -1,0 +1,96 @@
+"""What the user allows a repair to do: by options, or by answers to questions."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from hadoctor.command import sh
+from hadoctor.engine.registry import rule_of, split_codes
+from hadoctor.facts import Facts
+from hadoctor.model.corosync import CorosyncFile
+from hadoctor.repair.gate.jobs import Job
+from hadoctor.repair.permit.operator import DialogueOperator, Operator, RepairOperator, UsageError
+from hadoctor.repair.work.step import Disruption
+
+
+class Consent(NamedTuple):
+    """The options --dry-run, --yes, --allow, --select and --stop-cluster, which say what may be repaired."""
+
+    dry_run: bool = False
+    yes: bool = False
+    allowed: Disruption = Disruption.NONE
+    """The highest disruption that --allow permits."""
+    select: tuple[str, ...] = ()
+    stop_cluster: str | None = None
+    """The name of the cluster, if it may be stopped on all nodes at once."""
+
+    def dialogue_with(self, operator: RepairOperator) -> DialogueOperator | None:
+        """Returns the operator if its answers decide what the run does; None if the options do."""
+        if isinstance(operator, DialogueOperator) and not self.yes and operator.can_be_asked():
+            return operator
+        return None
+
+    def why_no_changes(self, operator: Operator, *, is_root: bool) -> str:
+        """Returns why nothing may be changed, or an empty string."""
+        if self.dry_run:
+            return "this is a dry run"
+        if not is_root:
+            return "repairs need root"
+        if not self.yes and not operator.can_be_asked():
+            return "there is no terminal to ask (--yes applies repairs that disrupt nothing)"
+        return ""
+
+    def refusal(self, job: Job, operator: RepairOperator) -> str:
+        """Returns why a job is not applied: it needs more than was allowed, or the answer was no. Returns
+        an empty string if it may be applied."""
+        if job.disruption is Disruption.FENCE_RISK:
+            return "not applied: a node could be fenced"
+        if missing := self._missing_permissions(job):
+            intent = f"; this may be intentional: {job.intent}" if job.intent else ""
+            return f"not applied: needs {' and '.join(missing)}{intent}"
+        return "" if self.yes or operator.confirm_job(job) else "skipped"
+
+    def _missing_permissions(self, job: Job) -> list[str]:
+        cost, missing = job.disruption, []
+        if cost > self.allowed and (self.yes or cost is Disruption.FAILOVER):
+            missing.append(f"--allow {cost.word}")
+        # --yes alone does not end something that a person may have set on purpose.
+        if job.intent and self.yes and not self._selects(job):
+            codes = job.selection
+            missing.append(f"--select {codes}" if codes else "a confirmation without --yes")
+        return missing
+
+    def _selects(self, job: Job) -> bool:
+        """Returns whether --select names a rule whose finding the job cures, or the group of that rule. A
+        prefix such as PCM is not specific enough."""
+        rules = filter(None, (rule_of(symptom.code) for symptom in job.cures))
+        return any({rule.code, rule.group} & {*split_codes(self.select)} for rule in rules)
+
+
+class StopConsent:
+    """The consent to stop all nodes at once, which the user gives with the name of the cluster.
+
+    `nodes` has the facts of each node by name. `cluster_name` is the value of --stop-cluster; a wrong one
+    raises UsageError."""
+
+    def __init__(self, nodes: Mapping[str, Facts], cluster_name: str | None) -> None:
+        confs = (facts.get(CorosyncFile) for facts in nodes.values())
+        names = (
+            conf.text("totem.cluster_name") for conf in confs if isinstance(conf, CorosyncFile)
+        )
+        # If the cluster has no name, the name of any of its nodes is accepted.
+        self._names = list(dict.fromkeys(filter(None, names))) or list(nodes)
+        self._confirmed_by_option = cluster_name is not None
+        if cluster_name is not None and cluster_name not in self._names:
+            known = " or ".join(map(repr, self._names))
+            raise UsageError(f"--stop-cluster names {cluster_name!r}, but this cluster is {known}")
+
+    def refusal(self, operator: Operator, *, yes: bool) -> str:
+        """Returns why the cluster must not be stopped; empty if it may be. With `yes`, nobody is asked."""
+        name = self._names[0]
+        if self._confirmed_by_option:
+            return ""
+        if yes:
+            return sh("it stops all nodes, which needs --stop-cluster {}", name)
+        return "" if operator.ask_cluster_name(name) in self._names else "its name was not typed"

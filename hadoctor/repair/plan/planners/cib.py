@@ -1,0 +1,392 @@
+"""Plans changes of the live CIB: the fixes of findings, and the end of forgotten standby and
+maintenance."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+
+from hadoctor.collect.probe.pacemaker import live_cib
+from hadoctor.command import sh
+from hadoctor.condition import Condition
+from hadoctor.defect import KeptFromRunning, TransientNodeState
+from hadoctor.diagnosis.graph import causal_role
+from hadoctor.diagnosis.urgency import may_be_deliberate
+from hadoctor.edit import apply
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.changes import Changes
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.instances import by_resource
+from hadoctor.finding import Applicability, Reported, Severity
+from hadoctor.phrase import INTENTIONAL, PREDICTION_HEADING, listed
+from hadoctor.repair.observe.cluster_context import ClusterContext
+from hadoctor.repair.observe.status import why_busy
+from hadoctor.repair.plan.cib_prediction import CibPrediction, predict_cib
+from hadoctor.repair.plan.context import Context, Repairs, repairs, symptoms_of
+from hadoctor.repair.plan.sound_peers import SoundPeers
+from hadoctor.repair.work import cib_patch
+from hadoctor.repair.work.cib_commands import patch_instructions
+from hadoctor.repair.work.procedure import PROBE_AGAIN, Procedure
+from hadoctor.repair.work.step import (
+    EDITS_CIB,
+    ClusterEvent,
+    Disruption,
+    Repair,
+    Run,
+    Step,
+)
+from hadoctor.scheduler.cib_xml import without_attributes
+from hadoctor.thing import ThingKind, option
+
+LIVE_SOURCE = "cibadmin"
+"""The prefix of the live CIB's source name; the CIB on disk gets no repairs."""
+MAX_FIXES = 8
+"""Maximum number of changes to suggest: the scheduler simulates each of them."""
+MAX_CIB = 512 * 1024
+"""With a CIB of more bytes, simulating the change is too slow for a suggestion."""
+IF_HEALTHY = "Only if the cluster is healthy and idle:"
+_CHECK_IDLE = "$ crm_simulate --live-check --simulate    # must show no pending actions"
+_IF_FENCING_IS_WANTED = "Only if the device works again, and the cluster may fence {} at once:"
+_IF_RESTART_IS_ACCEPTED = "Only if you accept that restart:"
+PAUSE_CODES = ("PCM004", "PCM005", "RES022", "FEN008")  # maintenance, standby and stops
+CIB_CODES = ("PCM", "CON", "RES", "OPS", "FEN", "RUN006", "RUN008")
+NO_EFFECT = "nothing moves, starts or stops"
+UNMONITORED = "resources may start or move, because their monitors were off or ignored"
+CHANGES_BEHAVIOUR = "it changes how the cluster behaves"
+_FENCING_CODES = ("FEN",)
+"""hadoctor does not change fencing itself: a mistake only shows when a node is fenced."""
+
+
+@repairs("CON002", *CIB_CODES)  # CON002: a constraint that a move has left behind
+def clear_moves(context: Context, state: ClusterState, cluster: ClusterContext) -> Repairs:
+    for reported in context.with_code("CON002"):
+        yield from plan_fix(context, reported, state, cluster, Disruption.NONE)
+
+
+@repairs(*PAUSE_CODES, *CIB_CODES)
+def end_forgotten_pauses(
+    context: Context,
+    state: ClusterState,
+    cluster: ClusterContext,
+    changes: Changes | Unknown,
+    peers: SoundPeers,
+) -> Repairs:
+    """Ends forgotten maintenance, standby and stops. These count as disruptive, so --yes is not enough."""
+    for cure in context.with_code(*PAUSE_CODES):
+        disruption = least_disruption(cure, changes)
+        restart = _unpredicted_restart(cure, state, (*context.related, *peers.cluster_findings))
+        yield from plan_fix(context, cure, state, cluster, disruption, INTENTIONAL, restart)
+
+
+def least_disruption(reported: Reported, changes: Changes | Unknown) -> Disruption:
+    """Returns FAILOVER if monitoring was recently off (`unwatched`): resources may have changed unnoticed."""
+    recent = any(
+        intent.unwatched and (isinstance(changes, Unknown) or not changes.is_forgotten(intent))
+        for intent in reported.finding.intents
+    )
+    return Disruption.FAILOVER if recent else Disruption.RESTART
+
+
+def _resumes_monitors(reported: Reported) -> bool:
+    return any(intent.unwatched for intent in reported.finding.intents)
+
+
+def preview_lines(reported: Reported, prediction: CibPrediction) -> tuple[str, ...]:
+    if _resumes_monitors(reported):
+        return *prediction.lines, UNMONITORED
+    return prediction.lines or (NO_EFFECT,)
+
+
+def plan_fix(
+    context: Context,
+    reported: Reported,
+    state: ClusterState,
+    cluster: ClusterContext,
+    min_disruption: Disruption,
+    risk: str = "",
+    unpredicted_restart: str = "",
+) -> Repairs:
+    """Yields the repair that applies a finding's fix to the live CIB, or a procedure if that is unsafe.
+
+    `unpredicted_restart` warns of a restart that the scheduler cannot see."""
+    steps, after = _fix_steps(reported)
+    if not steps:
+        return
+    source = reported.finding.at.source
+    prediction = why_busy(context.world, state) or predict_cib(source.data, after, context.world)
+    if isinstance(prediction, str):
+        # A cluster that waits for a fence device is not idle before that has started.
+        lost = [node.name for node in state.nodes if node.unclean and reported.code == "FEN008"]
+        condition = _IF_FENCING_IS_WANTED.format(listed(lost)) if lost else ""
+        yield _manual_procedure(context, reported, cluster, prediction, condition=condition)
+        return
+    # These findings name the resources that the fix lets start, so their errors count too.
+    named = _resource_names(reported) if reported.code in ("RES022", "FEN008") else frozenset()
+    if why := _objection(
+        context, reported, prediction._replace(touched=prediction.touched | named)
+    ):
+        yield _manual_procedure(context, reported, cluster, why)
+    elif unpredicted_restart:
+        yield _manual_procedure(
+            context, reported, cluster, unpredicted_restart, condition=_IF_RESTART_IS_ACCEPTED
+        )
+    else:
+        yield _repair(context, reported, steps, prediction, min_disruption, risk)
+
+
+def _repair(
+    context: Context,
+    reported: Reported,
+    steps: tuple[Step, ...],
+    prediction: CibPrediction,
+    min_disruption: Disruption,
+    risk: str,
+) -> Repair:
+    if _resumes_monitors(reported):
+        edit, *others = steps
+        assert isinstance(edit, Run)
+        steps = edit._replace(events=(*edit.events, ClusterEvent.END_OF_MAINTENANCE)), *others
+    return context.repair(
+        _title(reported),
+        *steps,
+        cures=_cured_findings(context, reported),
+        disruption=max(min_disruption, prediction.disruption),
+        preview=preview_lines(reported, prediction),
+        affected=prediction.affected,
+        risk=risk,
+        settle_seconds=20.0,
+    )
+
+
+def _cured_findings(context: Context, reported: Reported) -> tuple[Reported, ...]:
+    """Returns all findings about the same setting, such as the role of a group of fence devices."""
+    keys = {intent.key for intent in reported.finding.intents}
+    return reported, *(
+        other
+        for other in context.related
+        if other is not reported
+        and other.finding.intents
+        and all(intent.key and intent.key in keys for intent in other.finding.intents)
+    )
+
+
+def _fix_steps(reported: Reported) -> tuple[tuple[Run, ...], bytes]:
+    fix, source = reported.finding.fix, reported.finding.at.source
+    if fix is None or not fix.edits or not source.name.startswith(LIVE_SOURCE):
+        return (), b""
+    after = apply(source.data, list(fix.edits))
+    return cib_patch.patch_steps(source.data, after), after
+
+
+def find_error(context: Context, cure: Reported, resources: frozenset[str]) -> Reported | None:
+    """Returns an error of a resource that would start or move: it would fail, and could cause fencing."""
+    for other in context.related:
+        affected = bool(resources & _resource_names(other))
+        is_only_kept_from_running = isinstance(other.finding.data, KeptFromRunning)
+        if (
+            affected
+            and other != cure
+            and other.severity is Severity.ERROR
+            and not is_only_kept_from_running
+        ):
+            return other
+    return None
+
+
+def _resource_names(reported: Reported) -> frozenset[str]:
+    return frozenset(
+        part.name for part in reported.finding.about if part.kind is ThingKind.RESOURCE
+    )
+
+
+@repairs(*CIB_CODES)
+def apply_safe_fixes(context: Context, state: ClusterState, cluster: ClusterContext) -> Repairs:
+    """Applies the safe fixes of `check --fix`, if the scheduler confirms that they change nothing."""
+    for reported in context.findings:
+        fix = reported.finding.fix
+        if fix is not None and fix.applicability is Applicability.SAFE:
+            for work in plan_fix(context, reported, state, cluster, Disruption.NONE):
+                if not isinstance(work, Procedure) and work.disruption is Disruption.NONE:
+                    yield work
+
+
+@repairs(*CIB_CODES)
+def suggest_fixes(context: Context, state: ClusterState, cluster: ClusterContext) -> Repairs:
+    """Suggests fixes that change the behaviour of the cluster: a human must decide, or allow it."""
+    count = 0
+    for cure in context.findings:
+        fix = cure.finding.fix
+        unsafe = fix is not None and fix.applicability is Applicability.UNSAFE
+        skip = cure.code in ("CON002", *PAUSE_CODES) or cure.severity < Severity.WARNING
+        steps, after = _fix_steps(cure) if unsafe and not skip and count < MAX_FIXES else ((), b"")
+        if steps:
+            count += 1
+            before = cure.finding.at.source.data
+            prediction = predict_cib(before, after, context.world) if len(before) < MAX_CIB else ""
+            if isinstance(prediction, str):
+                yield _manual_procedure(
+                    context, cure, cluster, CHANGES_BEHAVIOUR, (prediction,) if prediction else ()
+                )
+                continue
+            procedure = _manual_procedure(
+                context, cure, cluster, CHANGES_BEHAVIOUR, prediction.lines or (NO_EFFECT,)
+            )
+            # A service must not stop just to follow advice about the configuration.
+            risky = prediction.disruption > Disruption.RESTART or cure.within(_FENCING_CODES)
+            blocked = may_be_deliberate(cure) or find_error(context, cure, prediction.touched)
+            if not (risky or blocked or why_busy(context.world, state)):
+                repair = _repair(
+                    context, cure, steps, prediction, Disruption.RESTART, CHANGES_BEHAVIOUR
+                )
+                procedure = procedure._replace(repair=repair)
+            yield procedure
+
+
+@repairs(*CIB_CODES, upgrade=True)
+def prepare_upgrade(context: Context, state: ClusterState, cluster: ClusterContext) -> Repairs:
+    """Plans the fixes for an upgrade. They may restart a resource, as it would not run afterwards."""
+    for reported in context.findings:
+        for work in plan_fix(
+            context, reported, state, cluster, Disruption.RESTART, CHANGES_BEHAVIOUR
+        ):
+            if isinstance(work, Procedure):
+                yield work
+                continue
+            procedure = _manual_procedure(
+                context, reported, cluster, CHANGES_BEHAVIOUR, work.preview
+            )
+            yield (
+                procedure if reported.within(_FENCING_CODES) else procedure._replace(repair=work)
+            )
+
+
+def _title(reported: Reported) -> str:
+    fix, about = reported.finding.fix, reported.finding.about
+    if reported.code == "PCM004" and about[0].kind is ThingKind.OPTION:
+        in_maintenance = about[0] == option("maintenance-mode")
+        return "end maintenance mode" if in_maintenance else f"remove {about[0].name}"
+    title = fix.title if fix else reported.name
+    names = [part.name for part in about[:4]] or [reported.name]
+    subject = ", ".join(name for name in names if name not in title.replace("'", "").split())
+    return f"{title} ({subject})" if subject else title
+
+
+def _manual_procedure(
+    context: Context,
+    cure: Reported,
+    cluster: ClusterContext,
+    why: str,
+    lines: tuple[str, ...] = (),
+    condition: str = "",
+) -> Procedure:
+    (patch, _), after = _fix_steps(cure)
+    return context.procedure(
+        _title(cure),
+        why,
+        *((PREDICTION_HEADING, *(f"  {line}" for line in lines)) if lines else ()),
+        *([PROBE_AGAIN] if _resumes_monitors(cure) else []),
+        "$ crm_mon --one-shot --inactive",
+        *((condition,) if condition else (_CHECK_IDLE, IF_HEALTHY)),
+        *patch_instructions(patch, cure.finding.at.source.data, after, cluster.shell),
+        cures=(cure,),
+    )
+
+
+_TITLES = {"standby": "end the standby of '{}'", "maintenance": "end the maintenance of '{}'"}
+
+
+@repairs("RUN014", *CIB_CODES)
+def end_transient_pauses(
+    context: Context, state: ClusterState, cluster: ClusterContext, changes: Changes | Unknown
+) -> Repairs:
+    """Ends a transient standby or maintenance. --yes is not enough, as somebody may be at work there."""
+    paused = context.with_data(TransientNodeState)
+    cib = live_cib(context.world) if paused else Unknown("")
+    if isinstance(cib, Unknown):
+        return
+    for (node, name), (cure,) in paused:
+        after = without_attributes(cib, [node], name.__eq__)
+        steps = tuple(_unset_steps(context, cib, after, node, name))
+        prediction = why_busy(context.world, state) or predict_cib(cib, after, context.world)
+        why = prediction if isinstance(prediction, str) else _objection(context, cure, prediction)
+        if not steps:
+            continue
+        if why or isinstance(prediction, str):
+            yield context.procedure(
+                _TITLES[name].format(node),
+                why,
+                *([PROBE_AGAIN] if _resumes_monitors(cure) else []),
+                "$ crm_mon --one-shot --inactive",
+                IF_HEALTHY,
+                f"  {cluster.shell.end_transient(node, name)}",
+                cures=(cure,),
+            )
+        else:
+            repair = _repair(
+                context, cure, steps, prediction, least_disruption(cure, changes), INTENTIONAL
+            )
+            yield repair._replace(title=_TITLES[name].format(node), cures=symptoms_of((cure,)))
+
+
+@repairs("RUN014")
+def clear_health_attributes(context: Context) -> Repairs:
+    for reported in context.findings:
+        if isinstance(reported.finding.data, TransientNodeState):
+            continue
+        node = reported.finding.about[0].name
+        yield context.procedure(
+            f"let the cluster use '{node}' again",
+            "hadoctor cannot know whether the node is healthy",
+            "See which attributes that begin with #health mark it as unhealthy:",
+            "$ crm_mon --one-shot --show-node-attributes",
+            "Delete those that a person has set (temporary ones also need --lifetime reboot):",
+            sh("  crm_attribute --node {} --name '#health-NAME' --delete", node),
+            cures=(reported,),
+        )
+
+
+def _objection(context: Context, reported: Reported, prediction: CibPrediction) -> str:
+    if prediction.disruption is Disruption.FENCE_RISK:
+        return f"it would {prediction.lines[0]}"
+    other = find_error(context, reported, prediction.touched)
+    return f"fix this first: {other}" if other else ""
+
+
+def _unpredicted_restart(cure: Reported, state: ClusterState, findings: Iterable[Reported]) -> str:
+    """Returns a warning if the fix resumes the monitors of a resource that has failed meanwhile. The
+    scheduler cannot predict its recovery, as the cluster still takes it for working."""
+    if not _resumes_monitors(cure):
+        return ""
+    unwatched = {
+        rsc.id
+        for rsc in by_resource(state)
+        if rsc.nodes and not rsc.failures and (state.maintenance or not rsc.first.managed)
+    }
+    for other in findings:
+        failed = sorted(unwatched & _resource_names(other))
+        is_error = other.severity is Severity.ERROR
+        if failed and is_error and causal_role(other).shows & Condition.RESOURCE_FAULTY:
+            return f"the cluster may then restart {listed(failed)}, and what depends on it: {other}"
+    return ""
+
+
+def _unset_steps(
+    context: Context, before: bytes, after: bytes, node: str, name: str
+) -> Iterator[Step]:
+    """Yields steps that delete a transient attribute: through pacemaker-attrd if that daemon knows it, as it
+    would restore the value otherwise, and with a patch if crmsh wrote it directly to the CIB."""
+    words = ("--node", node, "--name", name)
+    query = context.world.run("attrd_updater", "--query", *words)
+    value = None if isinstance(query, Unknown) else re.search(r'value="([^"]*)"', query.out)
+    if value is None or not value[1]:
+        yield from cib_patch.patch_steps(before, after, cib_patch.STATUS)
+        return
+    command = ("crm_attribute", *words, "--lifetime", "reboot")
+    yield Run(
+        (*command, "--delete"),
+        EDITS_CIB,
+        (*command, "--update", value[1]),
+        limit=30.0,
+        undo_is_harmless=True,
+    )
+    yield cib_patch.wait_step()

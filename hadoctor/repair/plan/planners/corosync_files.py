@@ -1,0 +1,524 @@
+"""Plans corosync.conf and the key from the view of one node, with the commands for a person.
+
+One node cannot tell whether the others have the same mistake. So a procedure has a part for each case, and
+the commands of each part first check that it applies."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from hadoctor.collect.probe.tasks.digests import key_summary
+from hadoctor.collect.probe.world import CommandResult, World
+from hadoctor.command import Command, sh
+from hadoctor.defect import Drift, RefusedReload
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.config_drift import Difference
+from hadoctor.facts.node.processes import Stack
+from hadoctor.facts.node.proxmox_ve import PROXMOX_CONF
+from hadoctor.finding import Reported, Severity
+from hadoctor.model.corosync import Corosync, CorosyncFile
+from hadoctor.model.outline import outline
+from hadoctor.model.reload import Requires
+from hadoctor.phrase import SAME_FILE
+from hadoctor.repair.choose.correction import (
+    CONF_CODES,
+    Correction,
+    correct,
+    has_automatic_fix,
+    is_drift,
+    place_of,
+    with_next_version,
+)
+from hadoctor.repair.choose.lost_peers import intended_cluster
+from hadoctor.repair.choose.wanted import NO_KEY_CODES, Wanted
+from hadoctor.repair.observe.cluster_context import ClusterContext
+from hadoctor.repair.observe.conf_checks import (
+    TWO_NODE,
+    check_conf,
+    check_conf_quietly,
+    conf_test,
+    may_differ,
+    parse_conf,
+)
+from hadoctor.repair.observe.hosts import LiveHost, Observed, assume_alike, is_editable
+from hadoctor.repair.plan.activation import (
+    KEY_MODE,
+    converge,
+    installs,
+    key_path,
+    need_for_key,
+    needs_of,
+)
+from hadoctor.repair.plan.context import Context, Repairs, repairs
+from hadoctor.repair.plan.planners.quorum_device import certificate_lines
+from hadoctor.repair.plan.script import diff_lines, script
+from hadoctor.repair.plan.sed import sed
+from hadoctor.repair.plan.shell_writer import SET_PATH, ShellWriter
+from hadoctor.repair.plan.sound_peers import SoundPeers
+from hadoctor.repair.work.actions import (
+    CONF,
+    Action,
+    Expect,
+    Install,
+    Need,
+    PeerCopy,
+    Require,
+    Start,
+    TextEdit,
+)
+from hadoctor.repair.work.procedure import ProcedurePart, Script
+from hadoctor.repair.work.remote_shell import fail_fast, fetch, on_all, on_each, scp_host
+from hadoctor.repair.work.step import FILE_ARG, check_command
+from hadoctor.source import Span
+from hadoctor.syntax.corosync_tree import Section
+from hadoctor.target import Target
+
+_DRIFT = "RUN003"  # the rule for a file that differs from the running configuration
+_RUNTIME_CODES = ("RUN", "FW")
+_NEW_CONF = f"{CONF}.new"
+
+
+@repairs(*CONF_CODES, _DRIFT)
+def reload_conf(
+    context: Context, host: LiveHost, corosync: Corosync, cluster: ClusterContext, peers: SoundPeers
+) -> Repairs:
+    """Makes the running corosync and its file agree. A reload needs all nodes, as each reads its own file."""
+    cures = tuple(
+        item for item in context.findings if isinstance(item.finding.data, (Drift, RefusedReload))
+    )
+    text, drift = corosync.source.data, host.drift(corosync)
+    if (
+        not (cures and cluster.all_are_members and is_editable(host, context.world))
+        or drift is None
+    ):
+        return
+    # Only another node may see that the file is wrong, such as the one whose address it has.
+    errors = (
+        item
+        for item in (*context.related, *peers.cluster_findings)
+        if item.severity is Severity.ERROR and item.within((*CONF_CODES, _DRIFT))
+    )
+    if (
+        any(item.finding.at.source.name.endswith(CONF) for item in errors)
+        or _correct(context, host, cluster, ()).matches_running
+    ):
+        return
+    warning, wanted = (
+        _warning_about_drift(context, corosync, drift),
+        _everywhere(cluster, corosync, text),
+    )
+    if warning or not all(may_differ(item) and item.key != TWO_NODE for item in drift):
+        yield context.procedure(
+            f"decide which is right: {CONF} or the running configuration",
+            "hadoctor cannot know whether this change is wanted",
+            *(f"  {item}" for item in drift[:5]),
+            *([f"First see {warning.code}."] if warning else []),
+            *_choice_parts(assume_alike(host, cluster), wanted, doubted=bool(warning)),
+            cures=cures,
+        )._replace(job_title=f"make {CONF} and the running configuration agree")
+    elif (
+        host.quorate
+        and isinstance(test := check_conf_quietly(context.world, host.release), CommandResult)
+        and test.ok
+    ):
+        observed, same_file = (
+            assume_alike(host, cluster),
+            Install(cluster.nodes, CONF, TextEdit(text, text)),
+        )
+        yield context.procedure(
+            "reload corosync.conf on all nodes at once",
+            "each node reads its own corosync.conf and key, which must be compared first",
+            script(
+                cluster,
+                *converge(observed, dict.fromkeys(cluster.nodes, Requires.RELOAD), [same_file]),
+            ),
+            cures=cures,
+        )
+
+
+@repairs(*CONF_CODES, _DRIFT)
+def correct_errors(context: Context, host: LiveHost, cluster: ClusterContext) -> Repairs:
+    if not is_editable(host, context.world):
+        return
+    errors = _in_text(context, host, Severity.ERROR)
+    if host.is_down and (fatal := tuple(error for error in errors if error.finding.blocks)):
+        cluster = cluster if cluster.peers else intended_cluster(host.facts)
+        yield context.procedure(
+            f"restore a valid {CONF}",
+            SAME_FILE,
+            *_start_parts(context, host, cluster, fatal),
+            cures=fatal,
+        )
+    elif cluster.all_are_members:
+        correction = _correct(context, host, cluster, errors)
+        if correction.cures(context.findings):
+            yield from _change(context, host, cluster, correction)
+        elif errors:
+            yield context.procedure(
+                f"correct {CONF}",
+                "hadoctor cannot know the right values",
+                *_copy_parts(cluster, host.release),
+                f"If all nodes have this error, correct {cluster.conf_hint} by hand.",
+                cures=errors,
+            )
+
+
+@repairs(*NO_KEY_CODES)
+def get_key(
+    context: Context, host: LiveHost, corosync: Corosync, cluster: ClusterContext
+) -> Repairs:
+    """Replaces a missing or truncated key with that of a node on which corosync runs."""
+    if (
+        not cluster.peers
+        or key_path(corosync).endswith("/")
+        or isinstance(host.facts.get(Stack), Unknown)
+    ):
+        return
+    copy = Install((cluster.local,), key_path(corosync), PeerCopy(cluster.peers), access=KEY_MODE)
+    parts: list[ProcedurePart] = [script(cluster, copy)]
+    if host.is_down:
+        create = _script(assume_alike(host, cluster), Wanted(corosync, new_key=True))
+        parts = [
+            _start_with(cluster, copy),
+            "If no other node has a usable key, create one for all:",
+            create,
+        ]
+    yield context.procedure(
+        "copy the key from another node", "the key must come from another node", *parts
+    )
+
+
+@repairs("SEC007")
+def replace_weak_key(
+    context: Context, host: LiveHost, corosync: Corosync, cluster: ClusterContext
+) -> Repairs:
+    """Creates a new key for all nodes. This can wait until all are online."""
+    if cluster.all_are_members:
+        observed, needs = (
+            assume_alike(host, cluster),
+            dict.fromkeys(cluster.nodes, need_for_key(corosync)),
+        )
+        actions = converge(observed, needs, installs(observed, Wanted(corosync, new_key=True)))
+        yield context.procedure(
+            "create a new key for all nodes",
+            "all nodes need it at the same time",
+            script(cluster, *actions),
+        )
+
+
+@repairs(*CONF_CODES, *_RUNTIME_CODES)
+def improve_conf(context: Context, host: LiveHost, cluster: ClusterContext) -> Repairs:
+    if _can_improve(context, host, cluster) and (
+        findings := _in_text(context, host, Severity.INFO)
+    ):
+        yield from _change(
+            context, host, cluster, _correct(context, host, cluster, findings, restores=False)
+        )
+
+
+@repairs(*CONF_CODES, *_RUNTIME_CODES, upgrade=True)
+def prepare_upgrade(
+    context: Context, host: LiveHost, conf: CorosyncFile, cluster: ClusterContext
+) -> Repairs:
+    """Makes all edits for an upgrade in one change, as each change may need a restart."""
+    if _can_improve(context, host, cluster):
+        places = {
+            place_of(item)
+            for item in context.findings
+            if item.finding.fix and not item.finding.fix.evidence
+        }
+        correction = correct(
+            conf,
+            lambda item: place_of(item) in places,
+            diagnosed=context.findings,
+            path=cluster.conf_path,
+        )
+        yield from _change(context, host, cluster, correction)
+
+
+def copy_and_start(cluster: ClusterContext, release: Target) -> tuple[str, Script]:
+    return "If corosync runs on another node, copy the file from there:", _start_with(
+        cluster, _peer_copy(cluster, release)
+    )
+
+
+def _can_improve(context: Context, host: LiveHost, cluster: ClusterContext) -> bool:
+    """Returns whether the cluster is healthy enough for a change that can wait."""
+    is_broken = any(
+        item.severity is Severity.ERROR
+        if item.finding.at.source.name == CONF
+        else item.severity >= Severity.WARNING and item.code.startswith(_RUNTIME_CODES)
+        for item in context.related
+    )
+    return not is_broken and cluster.all_are_members and is_editable(host, context.world)
+
+
+def _in_text(context: Context, host: LiveHost, lowest: Severity) -> tuple[Reported, ...]:
+    """Returns the findings that follow from the file's text alone."""
+    in_file = [
+        item
+        for item in context.findings
+        if item.finding.at.source.name == CONF and item.severity >= lowest
+    ]
+    known = check_conf(host.conf.source.data, host.release) if in_file and host.conf else ()
+    return tuple(item for item in in_file if item.code in {other.code for other in known})
+
+
+def _correct(
+    context: Context,
+    host: LiveHost,
+    cluster: ClusterContext,
+    findings: Sequence[Reported],
+    *,
+    restores: bool = True,
+) -> Correction:
+    """Returns the correction that needs no guess: the running values, or the fixes of `check --fix`."""
+    assert host.conf is not None
+    kinds = {(item.code, item.severity) for item in findings}
+    return correct(
+        host.conf,
+        lambda item: has_automatic_fix(item) and (item.code, item.severity) in kinds,
+        diagnosed=[
+            item for item in context.related if restores and item.severity is Severity.ERROR
+        ],
+        running=host.running if restores else None,
+        path=cluster.conf_path,
+    )
+
+
+def _everywhere(cluster: ClusterContext, conf: Corosync, old: bytes) -> Wanted:
+    return Wanted(conf, dict.fromkeys(cluster.nodes, TextEdit(old, conf.source.data)))
+
+
+def _change(
+    context: Context, host: LiveHost, cluster: ClusterContext, correction: Correction
+) -> Repairs:
+    """Yields the procedure for a correction while all nodes are members."""
+    conf = parse_conf(with_next_version(correction, host.release), context.targets)
+    if conf is None or not (cures := correction.cures(context.findings)):
+        return
+    first: list[ProcedurePart] = []
+    if correction.matches_running:
+        first = [
+            *_copy_parts(cluster, host.release),
+            "If all nodes have this error, correct it on all nodes:",
+        ]
+    stack, tls = host.facts.get(Stack), "quorum.device.net.tls"
+    has_none = (
+        cluster.has_quorum_device
+        and isinstance(stack, Stack)
+        and not stack.has_qdevice_certificates
+    )
+    needs_certificates = has_none and host.conf and conf.text(tls) != host.conf.text(tls)
+    procedure = context.procedure(
+        f"{'correct' if first else 'change'} {cluster.conf_path}{'' if cluster.proxmox else ' on all nodes'}",
+        SAME_FILE,
+        *first,
+        *(certificate_lines(conf, cluster) if needs_certificates else ()),
+        *_with_key(
+            context.world, assume_alike(host, cluster), _everywhere(cluster, conf, correction.old)
+        ),
+        cures=cures,
+    )
+    # If only the host's facts speak against the file, the host may be wrong instead.
+    is_proven = not first or any(
+        is_drift(cure) or cure in _in_text(context, host, Severity.INFO) for cure in cures
+    )
+    procedure = procedure._replace(is_proposed=not is_proven)
+    # Another host must sign the certificates.
+    yield procedure._replace(rollouts=()) if needs_certificates else procedure
+
+
+def _script(
+    observed: Observed, wanted: Wanted, *checks: Action, start: tuple[str, ...] = ()
+) -> Script:
+    if observed.cluster.proxmox and wanted.edits:
+        return Script(tuple(_proxmox_lines(observed, wanted)), None)
+    needs = needs_of(observed.hosts, wanted.conf, Requires.RELOAD)
+    membership, *actions = converge(
+        observed, needs, installs(observed, wanted), start or observed.down
+    )
+    return script(observed.cluster, membership, *checks, *actions)
+
+
+def _with_key(world: World, observed: Observed, wanted: Wanted) -> Iterator[ProcedurePart]:
+    """Yields the change. If only the new file needs a key, the nodes must share one, or get one."""
+    if not _needs_key(observed.hosts[0].conf, wanted.conf):
+        yield _script(observed, wanted)
+        return
+    path, create = key_path(wanted.conf), _script(observed, wanted._replace(new_key=True))
+    key = world.on_node(key_summary, path)
+    if isinstance(key, Unknown) or not key.digest or key.printable or observed.cluster.proxmox:
+        yield create
+        return
+    yield _script(observed, wanted, Expect(observed.cluster.nodes, ("sha256sum", path), key.digest))
+    yield "This stops if another node lacks the key of this one. Then copy the key there first."
+    yield Script((), create.rollout)
+
+
+def _needs_key(before: CorosyncFile | None, new: Corosync) -> bool:
+    """Returns whether only the new file makes corosync read a key: corosync 3 does so only with knet."""
+    if not (isinstance(before, Corosync) and new.crypto.is_enabled):
+        return False
+    return not (
+        before.crypto.is_enabled and (before.transport == "knet" or before.target.before("3.0"))
+    )
+
+
+def _start_parts(
+    context: Context, host: LiveHost, cluster: ClusterContext, fatal: tuple[Reported, ...]
+) -> Iterator[ProcedurePart]:
+    """Yields the steps for a file that corosync rejects. A node on which it runs has a valid file."""
+    assert host.conf is not None
+    if cluster.proxmox:
+        yield f"$ diff {PROXMOX_CONF} {CONF}"
+        yield "If they differ, use the one from Proxmox VE:"
+        yield f"  cp {PROXMOX_CONF} {CONF} && {cluster.start}"
+        yield f"If not, correct {cluster.conf_hint} on a node that has quorum. Then copy it here as above."
+        return
+    if not cluster.all_nodes:
+        yield "This file names no node. Copy the file from one where corosync runs, or from a backup:"
+        yield sh("  {} && {}", _fetch_line(host.release), cluster.start)
+        yield "If there is none, write a new one: hadoctor generate"
+        return
+    if cluster.peers:
+        yield from copy_and_start(cluster, host.release)
+    is_certain, codes = all(map(has_automatic_fix, fatal)), {item.code for item in fatal}
+    correction = (
+        _correct(context, host, cluster, fatal)
+        if is_certain
+        else correct(host.conf, lambda item: item.code in codes)
+    )
+    conf = parse_conf(with_next_version(correction, host.release), context.targets)
+    if conf is None or not correction.cures(fatal):
+        yield f"If it runs on no node, correct {CONF} here:"
+        yield from dict.fromkeys(
+            f"  line {item.finding.at.line}: {item.finding.fix.title}"
+            for item in fatal
+            if item.finding.fix
+        )
+        yield "Then copy it to all nodes and start them:"
+        yield _copy_to_all(cluster, host.release)
+        return
+    observed, wanted = assume_alike(host, cluster), _everywhere(cluster, conf, correction.old)
+    parts = _with_key(context.world, observed, wanted)
+    if not is_certain:
+        yield "If it runs on no node, this change is probably right. Check it, then change all nodes:"
+        yield from (part.for_human_only() for part in parts if isinstance(part, Script))
+        return
+    yield "If it runs on no node, change the file on all nodes:"
+    yield from parts
+    if cluster.peers and not _needs_key(host.conf, conf):
+        # Nodes that started before the file was damaged keep running, if the gate finds that it fits them.
+        yield Script((), _script(observed, wanted, start=(cluster.local,)).rollout)
+
+
+def _choice_parts(observed: Observed, wanted: Wanted, *, doubted: bool) -> Iterator[ProcedurePart]:
+    """Yields the steps for both cases: the file is wrong, or it is right. If a rule warns about the file
+    (`doubted`), hadoctor may only restore it from another node; otherwise it may only activate it."""
+    cluster, activation = observed.cluster, _script(observed, wanted)
+    if cluster.proxmox:
+        yield sh("If it differs from {0}, only run: cp {0} {1}", cluster.conf_path, CONF)
+        yield "If they are the same, reload it: corosync-cfgtool -R"
+    elif cluster.peers:
+        restore = script(cluster, _peer_copy(cluster, wanted.conf.target))
+        yield "If the file is wrong, only copy it from another node."
+        yield restore.after_human_check() if doubted else restore.for_human_only()
+        yield "If the file is right, copy it to all nodes and continue below:"
+        yield "  " + on_each(cluster.peers, sh("scp {0} {1}:{0}", CONF, scp_host(cluster.peers)))
+    yield activation._replace(rollout=None) if doubted else activation
+
+
+def _copy_parts(cluster: ClusterContext, release: Target) -> Iterator[ProcedurePart]:
+    if cluster.proxmox:
+        yield f"If {PROXMOX_CONF} does not have this error, only run:"
+        yield f"  cp {PROXMOX_CONF} {CONF}"
+    elif cluster.peers:
+        yield f"If another node has a {CONF} without this error, copy it from there:"
+        yield script(cluster, _peer_copy(cluster, release))
+    else:
+        yield "If this node belongs to a larger cluster, copy the file of another node and restart:"
+        yield sh("  {} && systemctl stop corosync && {}", _fetch_line(release), cluster.start)
+
+
+def _peer_copy(cluster: ClusterContext, release: Target) -> Install:
+    return Install((cluster.local,), CONF, PeerCopy(cluster.peers), conf_test(FILE_ARG, release))
+
+
+def _start_with(cluster: ClusterContext, file: Install) -> Script:
+    return script(cluster, Require(Need.DOWN, file.nodes), file, Start(file.nodes, cluster.units))
+
+
+def _fetch_line(release: Target) -> Command:
+    return sh(
+        "{} && {} && mv {} {}",
+        fetch((), CONF, _NEW_CONF, "NODE"),
+        _test_line(_NEW_CONF, release),
+        _NEW_CONF,
+        CONF,
+    )
+
+
+def _test_line(path: str, release: Target) -> Command:
+    return check_command(conf_test(FILE_ARG, release), path)
+
+
+def _copy_to_all(cluster: ClusterContext, corosync: Target) -> str:
+    """Returns a command that copies this file to all stopped nodes and starts them. It lacks the prompt `$ `,
+    which marks a command as safe to paste, because the user must first edit the file."""
+    copy = (
+        [on_each(cluster.peers, sh("scp $f {}:$f", scp_host(cluster.peers)))]
+        if cluster.peers
+        else []
+    )
+    return "  " + fail_fast(
+        SET_PATH,
+        ShellWriter(cluster).requirement_check(Require(Need.DOWN, cluster.nodes)),
+        _test_line(sh("$f"), corosync),
+        *copy,
+        on_all(cluster.local, cluster.all_nodes, cluster.start),
+    )
+
+
+def _proxmox_lines(observed: Observed, wanted: Wanted) -> Iterator[str]:
+    cluster, (*keys, file) = observed.cluster, installs(observed, wanted)
+    edit, new, writer = wanted.edits[file.nodes[0]], f"{PROXMOX_CONF}.new", ShellWriter(cluster)
+    yield from script(cluster, *keys).lines if keys else ()
+    yield from diff_lines(PROXMOX_CONF, edit)
+    members = writer.requirement_check(Require(Need.MEMBERS, cluster.nodes))
+    if not file.keeps_text:
+        if cluster.quorum and not cluster.quorum.quorate:
+            yield "Without quorum, /etc/pve is read-only. Expect only the votes that all nodes have:"
+            yield sh("$ {} && corosync-quorumtool -e {} && sleep 2", members, cluster.quorum.total)
+        yield f"Edit {PROXMOX_CONF}. Proxmox VE copies it to all nodes:"
+        yield "$ " + fail_fast(
+            SET_PATH,
+            members,
+            *writer.unchanged_check(file),
+            sh("cmp {} $f", PROXMOX_CONF),
+            sh("{} > {}", sed(edit.before or b"", edit.after, PROXMOX_CONF), new),
+            _test_line(new, wanted.conf.target),
+            sh("mv {} {}", new, PROXMOX_CONF),
+        )
+    if max(needs_of(observed.hosts, wanted.conf).values()) >= Requires.ROLLING_RESTART:
+        yield "For the change to take effect, restart corosync on all nodes."
+
+
+def _warning_about_drift(
+    context: Context, corosync: Corosync, diff: tuple[Difference, ...]
+) -> Reported | None:
+    """Returns a warning about a section that the reload would change."""
+    sections = {difference.key.partition(".")[0] for difference in diff}
+    for item in context.related:
+        at = item.finding.at
+        relevant = item.severity >= Severity.WARNING and item.code.startswith(("COR", "TOT", "QUO"))
+        if relevant and at.source is corosync.source and sections & {*_section(corosync, at)}:
+            return item
+    return None
+
+
+def _section(corosync: Corosync, at: Span) -> Iterator[str]:
+    for place in outline(corosync.document):
+        node = place.node
+        if isinstance(node, Section) and not place.path and node.start <= at.start < node.close_end:
+            yield node.name

@@ -1,0 +1,150 @@
+"""Plans to find out why nodes are missing, and how to continue without them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hadoctor.command import sh
+from hadoctor.defect import WrongHosts
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.files import AUTHKEY
+from hadoctor.facts.node.links import KnetLinks
+from hadoctor.facts.node.routing import Route, Routes
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.finding import Severity
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.links import DEFAULT_PORT
+from hadoctor.repair.observe.cluster_context import ClusterContext
+from hadoctor.repair.plan.context import Context, Repairs, repairs
+from hadoctor.repair.work.actions import CONF
+from hadoctor.repair.work.remote_shell import remote
+from hadoctor.thing import node
+
+MISSING_CODES = ("RUN002", "RUN010", "RUN028", "RUN029")
+_LOCAL_CAUSE_CODES = ("COR", "FW", "NET", "SEC", "TOT")
+"""Errors of these rules on this node may be the cause."""
+_SSH_TIMEOUT = 5
+"""The ssh timeout in seconds. Without it, ssh would wait two minutes for an unreachable node."""
+
+
+@repairs("RUN002", "RUN004", "RUN010", *_LOCAL_CAUSE_CODES)
+def find_missing_nodes(
+    context: Context,
+    corosync: Corosync,
+    running: RunningMap,
+    cluster: ClusterContext,
+    quorum: QuorumState | Unknown,
+    links: KnetLinks | Unknown,
+    routes: Routes | Unknown,
+) -> Repairs:
+    cures = context.with_code(*MISSING_CODES)
+    local_cause = any(
+        item.severity is Severity.ERROR and item.code.startswith(_LOCAL_CAUSE_CODES)
+        for item in context.related
+    )
+    if not cures or local_cause or not cluster.missing:
+        return
+    rejected = {part for cure in cures if cure.code == "RUN010" for part in cure.finding.about}
+    if {node(name) for name in cluster.missing} <= rejected:  # RUN010: their packets are rejected
+        yield context.procedure(
+            f"use the same key and crypto settings as {' and '.join(cluster.missing)}",
+            "hadoctor cannot know which node has the right ones",
+            *(line for name in cluster.missing for line in _compare_lines(name, corosync)),
+            cures=cures,
+        )
+        return
+    peer_routes = [] if isinstance(routes, Unknown) else [*_peer_routes(running, cluster, routes)]
+    misresolved = {
+        name
+        for reported in context.related
+        if isinstance(reported.finding.data, WrongHosts)
+        for name in reported.finding.data.names
+    }
+    dead = [
+        name
+        for name in _dead_nodes(running, cluster, links, peer_routes)
+        if name not in misresolved
+    ]
+    yield context.procedure(
+        f"find out why {' and '.join(cluster.missing)}"
+        f" {'is' if len(cluster.missing) == 1 else 'are'} missing",
+        "the cause is not on this node, or cannot be seen from here",
+        # Only one node and one link are shown, so that the procedure fits on a screen.
+        *_inspect_lines(cluster.missing[0], corosync),
+        *(_link_test_lines(peer_routes[0], corosync) if peer_routes else ()),
+        *([f"Do the same for {', '.join(cluster.missing[1:])}."] if cluster.missing[1:] else []),
+        *(_go_without(dead, cluster, quorum) if dead and not isinstance(quorum, Unknown) else ()),
+        cures=cures,
+    )
+
+
+def _compare_lines(name: str, corosync: Corosync) -> Iterator[str]:
+    key = corosync.text("totem.keyfile") or AUTHKEY
+    yield "Compare the files. These commands print nothing if they are the same:"
+    yield sh("$ {} | diff {} -", remote(sh("cat {}", CONF), name, timeout=_SSH_TIMEOUT), CONF)
+    if corosync.crypto.is_enabled:
+        yield sh(
+            "$ {} | cmp -- {} -", remote(sh("cat -- {}", key), name, timeout=_SSH_TIMEOUT), key
+        )
+    yield "If they differ, correct the wrong file and restart corosync only on that node."
+
+
+def _inspect_lines(name: str, corosync: Corosync) -> Iterator[str]:
+    yield f"Also run 'hadoctor diagnose --fix' on {name}. Does corosync run there?"
+    yield "$ " + remote(
+        sh("systemctl --no-pager --lines 5 status corosync"), name, timeout=_SSH_TIMEOUT
+    )
+    yield from _compare_lines(name, corosync)
+    yield "Compare everything else:"
+    yield "$ hadoctor diagnose --all"
+
+
+def _peer_routes(running: RunningMap, cluster: ClusterContext, routes: Routes) -> Iterator[Route]:
+    for route in routes.routes:
+        owner = running.owner(route.peer_in_nodelist)
+        if owner is not None and owner.name in cluster.missing and route.interface:
+            yield route
+
+
+def _link_test_lines(route: Route, corosync: Corosync) -> Iterator[str]:
+    device = route.interface
+    port = {link.number: link.port for link in corosync.links}.get(route.link) or DEFAULT_PORT
+    yield f"Test link {route.link} for latency, large packets, duplicate addresses and corosync's packets:"
+    yield sh("$ ping -c 5 -- {}", route.peer)
+    yield sh("$ ping -c 3 -M do -s 1400 -- {}", route.peer)
+    if not route.gateway and ":" not in route.source:
+        yield sh("$ arping -D -c 3 -I {} -- {}", device, route.source)
+    yield sh(
+        "$ timeout 5 tcpdump -c 10 -n -i {} -- host {} and udp port {}", device, route.peer, port
+    )
+
+
+def _dead_nodes(
+    running: RunningMap, cluster: ClusterContext, links: KnetLinks | Unknown, routes: list[Route]
+) -> list[str]:
+    """Returns the missing nodes without any sign of life: only these could really be powered off."""
+    connected = () if isinstance(links, Unknown) else links.links
+    alive = {running.name(link.nodeid) for link in connected if link.connected}
+    for route in routes:
+        owner = running.owner(route.peer_in_nodelist)
+        if owner is not None and not route.gateway and route.neighbour_state == "REACHABLE":
+            alive.add(owner.name)
+    return [name for name in cluster.missing if name not in alive]
+
+
+def _go_without(dead: list[str], cluster: ClusterContext, quorum: QuorumState) -> Iterator[str]:
+    """Yields how to continue without these nodes. No command is safe to paste: a human must first check
+    that they are off, or both sides run the same services on the same data."""
+    if quorum.quorate:
+        return
+    names = " and ".join(dead)
+    yield f"Only if somebody has checked at the machine that {names} is switched off and will stay off:"
+    if quorum.total >= quorum.quorum > 0 and "WaitForAll" in quorum.flags:  # enough votes
+        yield "  corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
+    elif cluster.proxmox:
+        yield "  pvecm expected 1"
+    else:
+        yield f"  remove it from {CONF} on all remaining nodes; then, on one: corosync-cfgtool -R"
+    if cluster.pacemaker:
+        yield from (sh("  stonith_admin --confirm {}", name) for name in map(cluster.uname, dead))

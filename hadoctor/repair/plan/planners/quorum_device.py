@@ -1,0 +1,77 @@
+"""Plans to restore the connection and the certificates of the quorum device."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hadoctor.command import is_plain, sh
+from hadoctor.facts.node.votequorum import QdeviceState
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.firewall.obstacles import FirewallObstacle
+from hadoctor.repair.observe.cluster_context import ClusterContext
+from hadoctor.repair.plan.context import Context, Repairs, repairs
+from hadoctor.repair.work.remote_shell import on_all, on_each, scp_host
+from hadoctor.thing import daemon
+
+QDEVICE_DIR = "/etc/corosync/qdevice/net"
+CHECK_CONNECTED = "$ corosync-qdevice-tool -s    # must show: State: Connected"
+
+
+@repairs("RUN004", "FW007")
+def reconnect_qnetd(context: Context, device: QdeviceState) -> Repairs:
+    """Plans to restore the connection to qnetd, unless the firewall of this node blocks it."""
+    cures = context.about(daemon("corosync-qnetd"))
+    blocks = (reported.finding.data for reported in context.findings if reported.code == "FW007")
+    if not cures or any(
+        isinstance(item, FirewallObstacle) and item.service == "qnetd" for item in blocks
+    ):
+        return
+    host, _, port = device.host.rpartition(":")
+    yield context.procedure(
+        "restore the vote of the quorum device",
+        "its server is another host",
+        f"On {host}:",
+        "  systemctl status corosync-qnetd; corosync-qnetd-tool -l",
+        f"Its firewall and any others on the way must allow tcp/{port} from every cluster node.",
+        "If it rejects a node, that node has the wrong certificates or a different cluster_name.",
+        "On this node:",
+        "$ journalctl --no-pager --lines 10 --unit corosync-qdevice",
+        CHECK_CONNECTED,
+        cures=cures,
+    )
+
+
+@repairs("RUN001")
+def get_certificates(context: Context, corosync: Corosync, cluster: ClusterContext) -> Repairs:
+    cures = context.with_code("RUN022")
+    if cures:
+        yield context.procedure(
+            "get the certificates for the quorum device",
+            "its server, which is another host, must sign them",
+            *certificate_lines(corosync, cluster),
+            "$ "
+            + on_all(
+                cluster.local, cluster.all_nodes, sh("systemctl reset-failed corosync-qdevice")
+            ),
+            "$ " + on_all(cluster.local, cluster.all_nodes, sh("systemctl start corosync-qdevice")),
+            CHECK_CONNECTED,
+            cures=cures,
+        )
+
+
+def certificate_lines(corosync: Corosync, cluster: ClusterContext) -> Iterator[str]:
+    """Yields instructions to copy the quorum device's certificates from another node, or to create them."""
+    host, label = (corosync.text("quorum.device.net.host"), corosync.text("totem.cluster_name"))
+    if cluster.proxmox:
+        yield "Proxmox VE creates them when it sets up the quorum device. All nodes must be online:"
+        yield sh("  pvecm qdevice remove && pvecm qdevice setup -- {}", host or "ADDRESS")
+        return
+    # The script hands these names to ssh and other shells without quotes.
+    raw_names = (label or "", host or "", *cluster.all_nodes)
+    names = [name if is_plain(name) or not name else "NAME" for name in raw_names]
+    if cluster.peers:
+        copy = sh("scp -rp {0}:{1}/nssdb {1}/ && break", scp_host(cluster.peers), QDEVICE_DIR)
+        yield "If another node has the certificates, copy them from there:"
+        yield sh("$ mkdir -p {}; {}", QDEVICE_DIR, on_each(cluster.peers, copy))
+    yield "If no node has them, create them for all. This needs SSH access to the server:"
+    yield sh("$ corosync-qdevice-net-certutil -Q -n {}", names)

@@ -1,0 +1,41 @@
+"""The result of one job, and when it counts as verified."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from hadoctor.repair.gate.jobs import Job
+from hadoctor.repair.observe.run_record import RunState
+from hadoctor.repair.on_node.agent_result import Status
+
+
+class JobResult(NamedTuple):
+    """The outcome of one job."""
+
+    job: Job
+    identity: str
+    """The ID of the repair or rollout, for `hadoctor undo`."""
+    state: Status | RunState
+    why: str = ""
+    """Why the job was not verified."""
+    worse: tuple[str, ...] = ()
+    """How the cluster differs from before, beyond what the user has accepted."""
+    backup: str = ""
+    """The path of the journal's copy of the first file that was replaced, if any."""
+    interrupted: bool = False
+    """Whether a signal has interrupted the job."""
+    resumed: bool = False
+    """Whether the job has continued an interrupted run, and has reached its end."""
+    awaited: tuple[str, ...] = ()
+    """The nodes that this node waits for after its start, as their shares are not done yet."""
+    can_start_without: bool = False
+    """Whether it has quorum without them, so that a person could start Pacemaker."""
+
+    @property
+    def succeeded(self) -> bool:
+        """Returns whether the job is kept and has cured its findings. It may still have done harm."""
+        return self.state in (Status.KEPT, RunState.DONE) and not self.why
+
+    @property
+    def verified(self) -> bool:
+        return (self.succeeded or self.resumed) and not self.worse

@@ -1,0 +1,241 @@
+"""Verifies a change: its findings must be gone, and the cluster must be no worse than before."""
+
+from __future__ import annotations
+
+import time
+from collections import Counter
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+
+from hadoctor.collect.probe.local_cluster import LocalCluster
+from hadoctor.engine import Report
+from hadoctor.engine.fix import new_errors
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.requests import Requests
+from hadoctor.repair.apply.precautions import SavedCib, save_cibs
+from hadoctor.repair.apply.sessions import Sessions
+from hadoctor.repair.observe.dependent_units import running_dependents, stopped_units
+from hadoctor.repair.observe.health import (
+    SYNC_TIME,
+    Approval,
+    ClusterHealth,
+    LiveLoss,
+    LossKind,
+    ResourceHealth,
+    losses,
+    read_health,
+)
+from hadoctor.repair.observe.status import ClusterStatus, NodeAccess, in_parallel, poll
+from hadoctor.repair.observe.waiting import Notify, wait
+from hadoctor.repair.plan.context import symptoms_of
+from hadoctor.repair.verify.client_requests import ask_services, lost_answers
+from hadoctor.repair.verify.recorded_actions import ActionRecord
+from hadoctor.repair.work.actions import COROSYNC, PACEMAKER
+from hadoctor.repair.work.step import CuredSymptom
+from hadoctor.scheduler.stopped import find_stopped
+
+RECOVERY_TIMEOUT = 20.0
+"""Seconds for an idle cluster to be as good as before, e.g. for links to connect again."""
+_LOSSES_THAT_STAY = (LossKind.MOVE, LossKind.UNCHECKED)  # waiting does not end these losses
+_NO_TIME = ("TIM007", "TIM005")
+_REACTING = "the cluster is still reacting"
+
+
+class Baseline:
+    """Records the health of the cluster before a change, to judge the change and its rollback."""
+
+    def __init__(self, access: NodeAccess, notify: Notify) -> None:
+        self._access, self._notify = access, notify
+        polled = self._status = poll(access, access.routes)
+        self._saved: SavedCib | None = None
+        self._health = read_health(access, polled)
+        resources = self._health.resources
+        self._record = ActionRecord(
+            access, polled, resources if isinstance(resources, ResourceHealth) else None
+        )
+        self._units = in_parallel(
+            lambda name: running_dependents(access.world(name)), polled.running(COROSYNC)
+        )
+        answer = polled.pacemaker()
+        self._client = answer[0] if answer else ""
+        """The node that makes the requests. Another one may lack the client, or be refused."""
+        self._requests = Requests()
+        if isinstance(resources, ResourceHealth):
+            local = LocalCluster(resources.pacemaker, resources.cluster, polled.uname(self._client))
+            self._requests = ask_services(access.world(self._client), local)
+
+    def save_cibs(self, sessions: Sessions) -> None:
+        """Prepares for a join. From now on, a resource that vanishes is a loss. Raises RefusedError."""
+        self._saved = save_cibs(sessions, self._status)
+
+    def losses(self, accepted: Approval) -> list[LiveLoss]:
+        """Waits for the cluster to recover, and returns the losses that the user has not accepted: what is
+        worse than before, and what the nodes have stopped or fenced meanwhile."""
+        new_losses: list[LiveLoss] = []
+        polled, health, start = ClusterStatus({}, {}), self._health, time.monotonic()
+
+        def obstacle() -> str:
+            nonlocal polled, health
+            polled = poll(self._access, self._health.nodes)
+            health = read_health(self._access, polled)
+            new_losses[:] = [
+                loss for loss in losses(self._health, health) if not accepted.covers(loss)
+            ]
+            return next(
+                (loss.text for loss in new_losses if loss.kind not in _LOSSES_THAT_STAY),
+                "the cluster is busy" if is_reacting() else "",
+            )
+
+        def is_reacting() -> bool:
+            if _has_grown(self._health, health):
+                return polled.in_transition or _is_joining(polled)
+            return polled.in_transition and bool(accepted.disruption)
+
+        def progressing() -> bool:
+            catching_up = {loss.kind for loss in new_losses} - {LossKind.MOVE} == {LossKind.REPLICA}
+            matters = bool(new_losses) or _has_grown(self._health, health)
+            is_busy = polled.in_transition or catching_up
+            return matters and is_busy and time.monotonic() < start + SYNC_TIME
+
+        wait(obstacle, RECOVERY_TIMEOUT, self._notify, progressing=progressing)
+        if _has_grown(self._health, health) and not new_losses:
+            # The controller is idle for a moment between a join and the probes that follow it.
+            wait(obstacle, RECOVERY_TIMEOUT, self._notify, times=3, progressing=progressing)
+        units = {name: self._units[name] for name in self._units.keys() & polled.running(COROSYNC)}
+        further = [*unit_losses(self._access, units)]
+        if isinstance(health.resources, ResourceHealth):
+            further += self._record.losses(polled, health.resources)
+            further += self._request_losses(polled, health.resources)
+        if self._saved:
+            further += self._saved.losses(self._access, polled)
+        return new_losses + [loss for loss in further if not accepted.covers(loss)]
+
+    def _request_losses(self, polled: ClusterStatus, state: ResourceHealth) -> Iterator[LiveLoss]:
+        """Yields a loss for each request that was answered before, and fares worse now."""
+        before, earlier = self._requests, self._health.resources
+        if not (before.results and isinstance(earlier, ResourceHealth)):
+            return
+        client = self._client if self._client in polled.nodes else next(iter(polled.nodes))
+        now = ask_services(
+            self._access.world(client),
+            LocalCluster(state.pacemaker, state.cluster, polled.uname(client)),
+            lambda requests: any(worse.is_certain for worse in lost_answers(before, requests)),
+        )
+        old, new = (
+            {(item.resource, item.node) for item in asked.of_clients} for asked in (before, now)
+        )
+        moved = {resource for resource, _ in new - old}
+        # An outage is a loss of its own, which the user may have accepted.
+        has_outage = bool(find_stopped(earlier.cluster, state.cluster, earlier.pacemaker))
+        for resource, text, is_certain in lost_answers(before, now):
+            if is_certain:
+                kind = LossKind.REQUEST_AFTER_MOVE if resource in moved else LossKind.REQUEST
+                yield LiveLoss(kind, resource, text)
+            elif not has_outage:
+                yield LiveLoss(LossKind.UNCHECKED, resource, text)
+
+
+def unit_losses(
+    access: NodeAccess, units: Mapping[str, tuple[str, ...] | Unknown]
+) -> Iterator[LiveLoss]:
+    """Yields a loss for each of these units that is not active, and for each node where that is unknown."""
+    for node, names in sorted(units.items()):
+        stopped = names if isinstance(names, Unknown) else stopped_units(access.world(node), names)
+        if isinstance(stopped, Unknown):
+            text = f"the units that stop with the cluster on {node} were not checked: {stopped.why}"
+            yield LiveLoss(LossKind.UNCHECKED, node, text)
+        else:
+            for unit in stopped:
+                yield LiveLoss(LossKind.UNIT, unit, f"{unit} is not running on {node}")
+
+
+def _has_grown(before: ClusterHealth, after: ClusterHealth) -> bool:
+    """Returns whether a node with Pacemaker has gained a member, or has only started it meanwhile."""
+    return any(
+        PACEMAKER in node.daemons
+        and (
+            node.members > before.nodes[name].members or PACEMAKER not in before.nodes[name].daemons
+        )
+        for name, node in after.nodes.items()
+    )
+
+
+def _is_joining(polled: ClusterStatus) -> bool:
+    """Returns whether Pacemaker has yet to admit a member of corosync. One that cannot be asked may not run
+    Pacemaker at all, so the wait for it must have a limit."""
+    answer = polled.pacemaker()
+    if answer is None:
+        return bool(polled.running(PACEMAKER))
+    cluster, members = answer[1].cluster, polled.nodes[answer[0]].members
+    without = {node.nodeid for node in polled.nodes.values() if PACEMAKER not in node.running}
+    steady = {node.id for node in cluster.nodes if node.is_steady_member}
+    return not cluster.dc or any(str(nodeid) not in steady for nodeid in members - without)
+
+
+def why_unresolved(
+    cures: Collection[CuredSymptom],
+    before: Report,
+    diagnose: Callable[[], Report],
+    limit: float,
+    reacting: Callable[[], bool] = lambda: False,
+    notify: Notify = lambda _: None,
+) -> str:
+    """Returns why a change has not helped, or nothing if the findings `cures` are gone and no error is new.
+
+    Daemons need a while to react, so this diagnoses for up to `limit` seconds. All must be well twice in a
+    row, as something may undo the change at once. A result while the cluster is `reacting` does not count."""
+    # Preparations are the findings that must be fixed before a planned upgrade.
+    preparations = symptoms_of(before.upgrade.preparations) if before.upgrade else ()
+    prepared = {symptom.key for symptom in cures if symptom in preparations}
+    before, deadline = _with_future_findings(before, prepared), time.monotonic() + limit
+
+    def obstacle() -> str:
+        why = _remaining_problem(cures, before, _with_future_findings(diagnose(), prepared))
+        if why:
+            return why
+        return _REACTING if reacting() and time.monotonic() < deadline else ""
+
+    why = wait(obstacle, limit, notify, times=2)
+    return "" if why == _REACTING else why
+
+
+def added_errors(before: Report, after: Report) -> Iterable[str]:
+    codes = new_errors(before, after)
+    return (f"new error: {finding}" for finding in after.findings if finding.code in codes)
+
+
+def _remaining_problem(cures: Collection[CuredSymptom], before: Report, after: Report) -> str:
+    # Findings are counted, because an equal finding in another file may rightly remain.
+    old, new = (
+        Counter((reported.code, reported.finding.about) for reported in report.findings)
+        for report in (before, after)
+    )
+    cured = Counter(symptom.key for symptom in cures)
+    for finding in after.findings:
+        key = finding.code, finding.finding.about
+        if key in cured and new[key] > max(old[key] - cured[key], 0):
+            return f"still found: {finding}"
+    if any(symptom.code == _NO_TIME[0] for symptom in cures):
+        # A time service that is down, silent or just restarted has not shown that it finds a source.
+        for finding in (item for item in after.findings if item.code in _NO_TIME):
+            return f"still found: {finding}"
+        for gap in (item for item in after.skipped if item.code == _NO_TIME[0]):
+            return f"{gap.code} could not be checked afterwards: {gap.why}"
+    # A rule that could not run proves nothing.
+    unchecked = {skipped.code: skipped.why for skipped in after.skipped if skipped.at is None}
+    crashed = {broken.code: broken.error for broken in after.broken}
+    for symptom in cures:
+        if symptom.code in crashed:
+            return f"{symptom.code} could not be checked afterwards: {crashed[symptom.code]}"
+        if symptom.code in unchecked and symptom.code not in after.checked:
+            return f"{symptom.code} could not be checked afterwards: {unchecked[symptom.code]}"
+    return next(iter(added_errors(before, after)), "")
+
+
+def _with_future_findings(report: Report, keys: Collection[object]) -> Report:
+    """Replaces the findings with these keys by those for the release that an upgrade will install."""
+    if not report.upgrade:
+        return report
+    future = (change.reported for change in report.upgrade.changes)
+    findings = [item for item in report.findings if (item.code, item.finding.about) not in keys]
+    findings += (new for new in future if (new.code, new.finding.about) in keys)
+    return report._replace(findings=tuple(findings))

@@ -1,0 +1,141 @@
+"""A procedure is a list of instructions for a human. This module defines it, and writes one for a
+repair."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from enum import Enum
+from typing import NamedTuple
+
+from hadoctor.command import sh
+from hadoctor.engine.diff import masked_diff
+from hadoctor.repair.work import cib_patch
+from hadoctor.repair.work.actions import Action, Rollout
+from hadoctor.repair.work.refusal import Unmet
+from hadoctor.repair.work.step import (
+    NO_OP,
+    ClusterEvent,
+    CuredSymptom,
+    MakeFolder,
+    NftRule,
+    Repair,
+    Run,
+    SetAccess,
+    Step,
+    WriteFile,
+    check_command,
+)
+
+PROBE_AGAIN = (
+    "First, for each resource that was started or stopped by hand: crm_resource --refresh -r NAME"
+)
+
+
+class Urgency(Enum):
+    """When a human should follow a procedure."""
+
+    FIRST = "before the repairs"
+    AFTER = "after the repairs"
+    LATER = "when nothing is broken"
+
+
+class Procedure(NamedTuple):
+    """Instructions for a human. Only `--fix-cluster` carries some of them out."""
+
+    title: str
+    cures: tuple[CuredSymptom, ...]  # the findings that it fixes
+    why: str
+    """Why it is not done automatically."""
+    lines: tuple[str, ...]
+    """The steps; a line that begins with `$ ` is a command."""
+    urgency: Urgency = Urgency.AFTER
+    rollouts: tuple[Rollout, ...] = ()
+    """The same steps as data, in alternatives. hadoctor carries out the first one whose requirements hold."""
+    job_title: str = ""
+    """The title when hadoctor carries it out, if `title` asks a human to decide."""
+    repair: Repair | None = None
+    """The same change as an ordinary repair, for changes that `--fix` leaves to a human."""
+    lines_with_standby: tuple[str, ...] = ()
+    """The steps to print instead, if the gate only allows the restarts with a standby of each node."""
+    is_proposed: bool = False
+    """Whether it rests on a choice to which a person must agree."""
+    actions: tuple[Action, ...] = ()
+    """What its commands do, for the gate, also if hadoctor must not carry them out."""
+    unmet: tuple[Unmet, ...] = ()
+    """The preconditions for which the gate has refused it."""
+    evidence: tuple[str, ...] = ()
+    """What speaks for a proposed change."""
+
+
+def without_prompt(lines: Iterable[str]) -> list[str]:
+    """Removes the `$` from commands, to show that a human must first check the condition above them."""
+    return [f"  {line[2:]}" if line.startswith("$ ") else line for line in lines]
+
+
+def repair_lines(repair: Repair) -> Iterator[str]:
+    for step in repair.steps:
+        if isinstance(step, Run) and ClusterEvent.END_OF_MAINTENANCE in step.events:
+            yield PROBE_AGAIN
+        elif isinstance(step, Run) and step.awaited_members > 1:
+            yield "Wait until corosync sees all nodes. Pacemaker may fence the others."
+        yield from _step_lines(step)
+
+
+def _step_lines(step: Step) -> Iterator[str]:
+    if isinstance(step, WriteFile):
+        yield f"Change {step.path}:"
+        before, after = step.before or b"", step.after or b""
+        if _is_text(before + after):
+            yield from masked_diff(before, after, step.path, step.path, 1)
+        if step.check:
+            yield "$ " + check_command(step.check, step.path)
+    elif isinstance(step, SetAccess):
+        path, access = step.path, step.after
+        yield sh(
+            "$ chown -- {0}:{1} -- {2}; chmod {3} {2}",
+            access.owner,
+            access.group,
+            path,
+            f"{access.mode:04o}",
+        )
+    elif isinstance(step, MakeFolder):
+        yield sh("$ mkdir -- {}    # {}", step.path, str(step.access))
+    elif isinstance(step, Run) and (changes := cib_patch.patch_diff(step)):
+        yield "Change the CIB:"
+        yield from (f"  {line}" for line in changes)
+    elif isinstance(step, NftRule) or step.do != NO_OP:
+        yield sh("$ {}", step.command if isinstance(step, NftRule) else step.do)
+
+
+def _is_text(data: bytes) -> bool:
+    """Returns whether data may be shown. A key is random bytes, and a secret."""
+    try:
+        return "\0" not in data.decode()
+    except UnicodeDecodeError:
+        return False
+
+
+class Script(NamedTuple):
+    """A part of a procedure: lines, and the rollout from which they were written."""
+
+    lines: tuple[str, ...]
+    rollout: Rollout | None
+    """None if hadoctor must not carry it out."""
+    lines_with_standby: tuple[str, ...] = ()
+    """The lines for the same restarts with a standby of each node; empty if there is no such variant."""
+    actions: tuple[Action, ...] = ()
+
+    def after_human_check(self) -> Script:
+        """Returns the script without the `$` that marks commands as safe to paste, as a human must check a
+        condition first. The rollout stays, because hadoctor can check that condition itself."""
+        return self._replace(
+            lines=tuple(without_prompt(self.lines)),
+            lines_with_standby=tuple(without_prompt(self.lines_with_standby)),
+        )
+
+    def for_human_only(self) -> Script:
+        """Returns the script without its rollout, for a change that only a human can decide on."""
+        return self.after_human_check()._replace(rollout=None)
+
+
+ProcedurePart = str | Script

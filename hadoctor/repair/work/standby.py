@@ -1,0 +1,46 @@
+"""Builds the commands that begin and end the standby of a drill or a rollout. They only set the
+transient attribute `standby`, which disappears when the node restarts."""
+
+from __future__ import annotations
+
+from hadoctor.repair.work.step import (
+    EDITS_CIB,
+    Argv,
+    Disruption,
+    Repair,
+    Run,
+)
+from hadoctor.scheduler.cib_xml import STANDBY
+
+STANDBY_TIMEOUT = 20.0
+
+
+def _standby_attribute(node: str, *options: str) -> Argv:
+    return ("crm_attribute", "--node", node, "--name", STANDBY, "--lifetime", "reboot", *options)
+
+
+def standby_command(node: str) -> Argv:
+    return _standby_attribute(node, "--update", "on")
+
+
+def online_command(node: str) -> Argv:
+    """Returns the command that ends a standby; it does nothing if the node is not on standby."""
+    return _standby_attribute(node, "--delete")
+
+
+def standby_repair(node: str) -> Repair:
+    step = Run(
+        standby_command(node),
+        EDITS_CIB,
+        online_command(node),
+        _standby_attribute(node, "--query"),
+        limit=STANDBY_TIMEOUT,
+        undo_is_harmless=True,
+    )
+    return Repair(
+        f"put '{node}' on standby for a drill",
+        (),
+        (step,),
+        disruption=Disruption.FAILOVER,
+        may_disconnect=True,  # starts the rollback timer, which ends the standby if hadoctor is gone
+    )
