@@ -53,7 +53,7 @@ from hadoctor.facts.node.packet_paths import PacketPaths
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.phrase import listed
+from hadoctor.phrase import WITH_FIX, listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
@@ -190,7 +190,7 @@ def _reason_and_advice(peers: Peers, failure: PathFailure, link: int) -> tuple[s
     if group and (strangers := _hosts_outside_nodelist(peers, running)):
         return (
             f"hosts outside the nodelist have used the multicast address {group}: {listed(strangers)}",
-            "if they belong to another cluster, give one of the two another mcastaddr, and restart it",
+            f"if they belong to another cluster, give one of the two another mcastaddr {WITH_FIX}",
         )
     if answers and group:
         return (
