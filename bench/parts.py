@@ -18,6 +18,7 @@ from bench import (
     nodes,
     plan,
     released,
+    repair,
     resources,
     service_checks,
     tasks,
@@ -329,6 +330,16 @@ def all_nodes(_folder: Path, rounds: int) -> list[Aim]:
     ]
 
 
+def key_repair(_folder: Path, rounds: int) -> list[Aim]:
+    found = repair.wrong_key(min(rounds, 3))
+    if isinstance(found, str):
+        print(f"\nthe repair of a wrong key: not measured ({found})")
+        return []
+    table("the repair of a wrong key", found, released.BEFORE_ONE_PLANNER)
+    new, old = found.values()
+    return [Aim("the repair of a wrong key / 0.4", new / old, 0.5)]
+
+
 def standby(_folder: Path, rounds: int) -> list[Aim]:
     found = cluster.takeover(rounds)
     if isinstance(found, str):
@@ -412,6 +423,7 @@ PARTS = {
     "diagnose": diagnose,
     "diagnose-release": diagnose_release,
     "all-nodes": all_nodes,
+    "repair": key_repair,
     "standby": standby,
     "service-checks": checks_of_services,
     "bundle": support_bundle,

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import subprocess
 import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 from bench import inputs, resources
 from bench.measure import cpu, in_turn
@@ -12,6 +15,7 @@ from bench.measure import cpu, in_turn
 RELEASE = "9e0c8af"
 BEFORE_CRM_GRAMMAR = "e9fa5d6a"
 """The last release that parsed crm statements by hand."""
+BEFORE_ONE_PLANNER = "c16e403a"
 ROOT = Path(__file__).parent.parent
 
 
@@ -22,6 +26,19 @@ def unpack(release: str, folder: Path) -> str:
         return archive.stderr.decode().strip()
     subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
     return ""
+
+
+@contextmanager
+def on_lab_nodes(release: str) -> Iterator[Path]:
+    """Yields a folder with a release. It is in the checkout, which the lab's nodes see."""
+    (ROOT / "build").mkdir(exist_ok=True)
+    with TemporaryDirectory(dir=ROOT / "build") as folder:
+        if error := unpack(release, Path(folder)):
+            raise LookupError(error)
+        subprocess.run(
+            [sys.executable, "-m", "compileall", "-q", "hadoctor", "rules"], cwd=folder, check=True
+        )
+        yield Path(folder)
 
 
 def compare(folder: Path, rounds: int) -> dict[str, dict[str, float]] | str:

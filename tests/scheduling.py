@@ -31,7 +31,7 @@ LONGEST = """
     test_architecture
     test_hostile syntax/test_corosync generate/test_against generate/test_values cli/test_pre_commit
     shell/test_oracle pcs/test_config test_readme docs/ scheduler/plan/test_changes
-    engine/test_fix.py
+    repair/states/ engine/test_fix.py
     collect/probe/test_no_answer diagnosis/history/test_corpus generate/ cli/ model/firewall/
     """.split()
 """Prefixes of the files that take longest. They come first, so that none of them runs alone in the

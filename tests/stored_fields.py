@@ -1,6 +1,6 @@
 """Lists the fields of saved facts, repair journals and rollout records, as their JSON names them.
 
-It runs with hadoctor 0.3 and later:
+Run it in the checkout of a release:
 
 PYTHONPATH=CHECKOUT_OF_A_RELEASE python -P tests/stored_fields.py > fixtures/released/COMMIT/stored-fields.txt
 """
@@ -8,20 +8,11 @@ PYTHONPATH=CHECKOUT_OF_A_RELEASE python -P tests/stored_fields.py > fixtures/rel
 import typing
 from enum import Enum
 
+from hadoctor.collect.inputs.saved_facts import saved_kinds
 from hadoctor.facts import Unknown
+from hadoctor.facts.stored_names import stored_name
+from hadoctor.repair.observe.run_record import RolloutRun
 from hadoctor.repair.on_node.journal import JournalEntry
-
-try:
-    from hadoctor.collect.inputs.saved_facts import saved_kinds
-    from hadoctor.facts.stored_names import stored_name
-    from hadoctor.repair.observe.run_record import RolloutRun
-except ImportError:
-    from hadoctor.collect.inputs.snapshot import saved_kinds
-    from hadoctor.repair.work.actions import RolloutRun
-
-    def stored_name(_kind, field):
-        return field
-
 
 COMPUTED = {"DataCopy", "Difference", "Flapping", "OnPath", "Replication", "PacketPath"}
 """These kinds are computed from saved facts, and are not saved themselves."""

@@ -11,6 +11,8 @@ from collections.abc import Callable
 
 import pytest
 
+from bench.released import BEFORE_ONE_PLANNER, on_lab_nodes
+
 from . import available
 from .cluster import CHECKOUT, Cluster
 from .cluster_files import corosync_conf
@@ -78,3 +80,34 @@ def test_a_dry_run_shows_the_rest() -> None:
         print(done.out)
         assert "in maintenance mode, services keep running" in done.out
         cluster.wait_sound(60)
+
+
+@pytest.mark.exhaustive
+@pytest.mark.parametrize("is_finished", [True, False], ids=["finish and undo", "undo"])
+def test_the_work_of_the_last_release(is_finished: bool) -> None:
+    available.require(True)
+    plan = Plan(pacemaker=True, full=True, ssh=True, desk=True, token=3000)
+    kind = next(one for one in KINDS if one.name == "rolling")
+    with (
+        on_lab_nodes(BEFORE_ONE_PLANNER) as old,
+        Cluster(plan._replace(files=kind.files(plan)), limit=300) as cluster,
+    ):
+        one, desk, released = cluster.nodes[0], cluster.desk, ["env", f"PYTHONPATH={old}"]
+        before, boots = one.read(CONF), [node.pid for node in cluster.nodes]
+        one.run("chmod", "644", KEY, check=True)
+        one.run(*released, one.python, "-Bm", "hadoctor", "diagnose", "--fix", "--yes", timeout=300)
+        assert one.run("stat", "-c", "%a", KEY).out == "400\n"
+        assert one.hadoctor("undo").code == 0
+        assert one.run("stat", "-c", "%a", KEY).out == "644\n"
+        first = [*released, *kind.first(cluster)[2:]]
+        assert struck(cluster, kind._replace(first=lambda _: first), (3, 0.0), KILL, one)[1]
+        healed(cluster, one)
+        if is_finished:
+            assert desk.run(*kind.again(cluster), timeout=300).code == 0
+            assert all("netmtu" in node.read(CONF) for node in cluster.nodes)
+        undone = desk.hadoctor("undo", "--on", "n1", "--yes", timeout=300)
+        assert undone.code == 0, undone
+        cluster.wait_sound(60)
+        assert [(node.read(CONF), node.pid) for node in cluster.nodes] == [
+            (before, pid) for pid in boots
+        ]

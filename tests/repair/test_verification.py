@@ -31,6 +31,7 @@ FAULTY, WELL = report(OPEN), report()
 UNCHECKED = WELL._replace(checked=frozenset())
 SKIPPED = Skipped("SEC003", "", "the key cannot be read", "n1")
 CRASH = Broken("SEC003", "", "KeyError", "n1")
+NO_TIME = CuredSymptom("TIM007", "")
 STILL = "still found: SEC003"
 
 
@@ -57,6 +58,11 @@ STILL = "still found: SEC003"
         (FAULTY, [CURE], UNCHECKED._replace(skipped=(SKIPPED._replace(at=AT),)), ""),
     "another rule was skipped":
         (FAULTY, [CURE], UNCHECKED._replace(skipped=(SKIPPED._replace(code="RUN002"),)), ""),
+    "a time source works": (WELL, [NO_TIME], WELL, ""),
+    "the time service has died":
+        (WELL, [NO_TIME], report(found("TIM005", severity=Severity.WARNING)), "still found: TIM005"),
+    "it has only just started":
+        (WELL, [NO_TIME], WELL._replace(skipped=(SKIPPED._replace(code="TIM007", at=AT),)), "TIM007 could"),
     "the rule no longer applies": (FAULTY, [CURE], UNCHECKED, ""),
     "the rule has crashed":
         (FAULTY, [CURE], WELL._replace(broken=(CRASH,)), "SEC003 could not be checked afterwards: KeyError"),
