@@ -23,6 +23,7 @@ from hadoctor.facts.node.config_drift import differences
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.next_boot import NextBoot
+from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.finding import Applicability, Fix, Reported, Severity
 from hadoctor.model.corosync import Corosync, CorosyncFile
@@ -34,7 +35,7 @@ from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS, Target, Targets
 
 CONF_CODES = ("COR", "TOT", "NET", "QUO", "SEC")
-_HOST_FACTS = (Interfaces, Identity, Names, NextBoot, Hosts, Pacemaker)
+_HOST_FACTS = (Interfaces, Identity, Names, NextBoot, Hosts, Stack, Pacemaker)
 """These stay true if the file changes."""
 _PLAIN_VALUE = re.compile(r"[\w.:/-]+", re.ASCII)
 IsWanted = Callable[[Reported], object]
@@ -74,7 +75,12 @@ def correct(
     )
     check = on_hosts if hosts else in_text
     before = {place_of(item) for item in check(old).findings}
-    extra = [item for item in diagnosed if place_of(item) not in before]
+    with_edits = {place_of(item) for item in check(old).findings if _edits_text(item, old)}
+    extra = [
+        item
+        for item in diagnosed
+        if place_of(item) not in (with_edits if _edits_text(item, old) else before)
+    ]
     extra = [item for item in extra if item.finding.at.source.data == old or _edits_text(item, old)]
 
     def with_diagnosed(text: bytes) -> Report:
@@ -219,9 +225,10 @@ def _towards(
 ) -> Iterator[Fix | None]:
     """Yields only the fixes that leave the fewest differences from the running settings."""
     conf, drift = parse_conf(text, targets), _drift(text, running, targets)
+    changed = differences(conf, running) if conf else ()
     running_values = {
         item.entry.span.line: Fix("", (set_value(item.entry.pair, item.running),))
-        for item in (differences(conf, running) if conf else ())
+        for item in changed
         if item.entry and item.running and _PLAIN_VALUE.fullmatch(item.running)
     }
 
