@@ -65,6 +65,11 @@ def converge(
     """Returns the changes with what each running node `needs`, and the start of other nodes. They begin
     with a check of the membership that they are planned for."""
     cluster, changes, members = observed.cluster, tuple(changes), names_of(observed.members)
+    if changes[1:] and isinstance(changes[0], Install) and isinstance(changes[0].content, NewKey):
+        # With its key in place, corosync can test the new file before anything stops.
+        rest = converge(observed, needs, changes[1:], start)
+        checks = [action for action in rest if isinstance(action, Require)]
+        return *checks, changes[0], *rest[len(checks) :]
     restart = tuple(sorted(name for name, need in needs.items() if need > Requires.DEVICE_RESTART))
     nodes = tuple(sorted((*restart, *start)))
     if cluster.all_are_members and not observed.unreached:
