@@ -14,14 +14,16 @@ from hadoctor.facts.node.shell import Shell
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
+from hadoctor.repair.choose.wanted import Wanted
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.conf_checks import parse_conf
-from hadoctor.repair.observe.hosts import LiveHost, Observed
+from hadoctor.repair.observe.hosts import LiveHost, Observed, assume_alike
 from hadoctor.repair.plan.activation import converge, drain_restart, restart_all
 from hadoctor.repair.plan.context import Context
+from hadoctor.repair.plan.planners import corosync_files
 from hadoctor.repair.plan.planners.corosync_files import get_key, replace_weak_key
 from hadoctor.repair.plan.script import script
-from hadoctor.repair.work.actions import Need, Require
+from hadoctor.repair.work.actions import Need, Require, TextEdit
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.target import COROSYNC_TARGETS, DEFAULT_COROSYNC, DEFAULT_TARGETS
 from tests.collect.probe.frozen import Frozen
@@ -246,7 +248,11 @@ def test_corosync_2_has_no_option_for_a_file() -> None:
 
 
 def test_proxmox_has_its_own_file() -> None:
-    lines = printed(SITE._replace(proxmox=True), Requires.RELOAD)
+    site, conf = SITE._replace(proxmox=True), parse_conf(TEXTS[1], DEFAULT_TARGETS)
+    observed = assume_alike(LiveHost("", Facts({}), DEFAULT_COROSYNC), site)
+    lines = corosync_files._script(
+        observed, Wanted(conf, dict.fromkeys(site.nodes, TextEdit(*TEXTS)))
+    ).lines
     (command,) = [line for line in lines if line.startswith("$ ")]
     assert command.endswith("mv /etc/pve/corosync.conf.new /etc/pve/corosync.conf)")
     assert "> /etc/corosync" not in command

@@ -124,10 +124,8 @@ def _reach(observed: Observed, wanted: Wanted, problems: Sequence[Reported]) -> 
     if wanted.strangers:
         # As long as the ring works, nodes without iptables can do without the filter.
         is_disrupted = any(cure.severity is Severity.ERROR for cure in wanted.cures)
-        variants = [
-            _without_strangers(observed, wanted.strangers, actions),
-            *variants[is_disrupted:],
-        ]
+        filtered = _without_strangers(observed, wanted.strangers, actions)
+        variants = [filtered] if is_disrupted else [filtered, actions]
     rollouts = (make_rollout(observed.cluster, *variant) for variant in variants)
     yield rollout_procedure(wanted.title, cures, observed.cluster, *actions)._replace(
         rollouts=tuple(filter(None, rollouts)), evidence=wanted.evidence, is_proposed=True
@@ -165,6 +163,7 @@ class _Activation(NamedTuple):
             title = f"make corosync on {listed(sorted(needs))} use its file"
             cures = [item for item in self.problems if is_drift(item)]
             yield self._procedure(title, cures, needs, is_proposed=True)
+            return
         yield from self._outsiders(blocked)
         if observed.cluster.all_are_members and any(
             needs.get(copy.node) for copy in self.transfers if not copy.is_key

@@ -60,7 +60,8 @@ def with_own_share(
         # The restart also starts Pacemaker.
         others = (repair for repair in plan.repairs if PACEMAKER not in started_units(repair))
         plan = plan._replace(repairs=tuple(others))
-    shares += () if host.uses_sbd else _start_shares(observed, plan)
+    if not host.uses_sbd:
+        shares += _start_shares(observed, plan)
     cured = {symptom.key for share in shares if share.rollouts for symptom in share.cures}
 
     def stays(item: Repair | Procedure) -> bool:
@@ -109,7 +110,9 @@ def _conf_share(
     verb = (
         "restart the cluster" if is_restart else f"reload {'the new key' if has_new_key else CONF}"
     )
-    title = " and ".join([f"correct {CONF}"] * bool(wanted.edits) + [verb] * bool(need))
+    title = " and ".join(
+        text for text, applies in ((f"correct {CONF}", wanted.edits), (verb, need)) if applies
+    )
     # A node that gains members may start or move resources.
     moves = is_restart or (need and (has_new_key or not host.quorate))
     share = _share(
@@ -189,8 +192,8 @@ def _start_shares(observed: Observed, plan: Plan) -> Iterator[Procedure]:
                 repair.disruption,
                 Start(here, units),
             )
-    for procedure in plan.procedures:
-        for rollout in () if procedure.urgency is Urgency.LATER else procedure.rollouts:
+    for procedure in (item for item in plan.procedures if item.urgency is not Urgency.LATER):
+        for rollout in procedure.rollouts:
             steps = rollout.actions[1:]  # The first action requires that the others run.
             own = [
                 step._replace(nodes=here)

@@ -46,6 +46,7 @@ from hadoctor.repair.on_node.rollback import EntryInfo
 from hadoctor.repair.on_node.signals import StoppedError
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.permit.consent import Consent
+from hadoctor.repair.permit.permissions import permission_for
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.work import actions
@@ -417,9 +418,8 @@ class FakePlanner:
 
     def plan(self, access, scope=None):
         self.accesses.append(access)
-        return RepairPlan((), tuple(self._jobs), {"n1": self.plan_here()}).within(
-            scope or self.scope
-        )
+        plan = RepairPlan((), tuple(self._jobs), {"n1": self.plan_here()})
+        return permission_for(scope or self.scope, can_ask=False).jobs(plan)
 
     def plan_here(self, *_):
         works = (job.work for job in self._jobs if job.node == "n1")

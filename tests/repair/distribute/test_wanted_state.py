@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.collect.remote.nodelist import read_nodelist
 from hadoctor.engine.apply_rule import apply_rule
 from hadoctor.engine.registry import rule_of
@@ -21,8 +22,10 @@ from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.traffic import Flow
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Reported, Severity
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair.choose.copies import Certainty, proposals
 from hadoctor.repair.choose.lost_peers import lost_peers
+from hadoctor.repair.choose.new_file import new_file
 from hadoctor.repair.observe.conf_checks import check_conf, parse_conf, why_rejected
 from hadoctor.repair.permit.permissions import Scope, permission_for
 from hadoctor.repair.plan.cluster import cluster_procedures
@@ -322,6 +325,25 @@ def test_a_whole_new_file(key, new_keys):
     assert (files["n1"].text("totem.cluster_name"), files["n1"].votes.two_node) == ("shop", True)
     contents = [type(step.content) for step in steps if isinstance(step, Install)]
     assert (contents.count(NewKey), type(steps[-1])) == (new_keys, Start)
+
+
+@pytest.mark.parametrize(("nodes", "is_written"), [("n1 n2", True), ("n1 n2 n3", False)])
+def test_a_new_file_keeps_the_name_and_the_nodes_of_the_cib(nodes, is_written):
+    lines = [f"node {number}: {name}" for number, name in enumerate(nodes.split(), 7)]
+    text = "\n".join([*lines, "property cluster-name=gfs", ""]).encode()
+    cib = from_bytes("cluster.crm", text, DEFAULT_TARGETS).facts.get(Pacemaker)
+    written = new_file([node(number, None, runs=None, also=[cib]) for number in (1, 2)])
+    assert bool(written) is is_written
+    if written:
+        assert all(line in written[0] for line in (b"cluster_name: gfs", b"nodeid: 8"))
+        assert b"/var/log" not in written[0]
+
+
+def test_the_member_with_the_old_cipher_reloads():
+    new = PAIR.replace(b"secauth: on", b"crypto_cipher: aes128\ncrypto_hash: sha256")
+    old = new.replace(b"aes128", b"aes256")
+    hosts = [alone(1, new, runs=old, quorate=True), alone(2, new, runs=new)]
+    assert actions(procedures(REJECTED, hosts)) == [(Require(Need.MEMBERS, ("n1",)), Reload("n1"))]
 
 
 def test_a_running_cluster_gets_its_own_settings_back():

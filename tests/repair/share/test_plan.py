@@ -165,9 +165,11 @@ def test_every_node_writes_the_same_text_and_keeps_the_version():
     assert b"config_version: 7" in text
 
 
-def test_an_address_is_only_corrected_if_the_host_has_one_in_that_network():
+def test_an_address_is_only_corrected_if_the_host_has_one_that_can_be_meant():
     assert written(planned(with_file(stopped(), WRONG_ADDRESS))) == SOUND
-    assert planned(with_file(stopped(), SOUND.replace(b"10.0.0.1", b"10.9.0.1"))) == NO_PLAN
+    assert written(planned(with_file(stopped(), SOUND.replace(b"10.0.0.1", b"10.9.0.1")))) == SOUND
+    two_networks = stopped().on("1", loaded=conf(2, links=2))
+    assert planned(with_file(two_networks, SOUND.replace(b"10.0.0.", b"10.9.0."))) == NO_PLAN
 
 
 @table("cluster, expected", {

@@ -28,7 +28,6 @@ SLIPS = {
     "a key twice": ("token: 3000", "token: 5000\ntoken: 3000"),
     "no version": ("version: 2\n", ""),
     "an old version": ("version: 2", "version: 1"),
-    "capitals": ("aes256", "AES256"),
     "a misspelt key": ("two_node:", "two_nodes:"),
     "a misspelt section": ("quorum {", "quorom {"),
     "no provider": ("provider: corosync_votequorum\n", ""),

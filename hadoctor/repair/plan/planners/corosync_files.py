@@ -151,8 +151,12 @@ def correct_errors(context: Context, host: LiveHost, cluster: ClusterContext) ->
         )
     elif cluster.all_are_members:
         correction = _correct(context, host, cluster, errors)
-        if correction.cures(context.findings):
-            yield from _change(context, host, cluster, correction)
+        # Where only the host speaks against the file, the host may be wrong instead.
+        in_text = _in_text(context, host, Severity.INFO)
+        if cures := correction.cures(
+            item for item in context.findings if is_drift(item) or item in in_text
+        ):
+            yield from _change(context._replace(findings=cures), host, cluster, correction)
         elif errors:
             yield context.procedure(
                 f"correct {CONF}",
@@ -320,11 +324,6 @@ def _change(
         ),
         cures=cures,
     )
-    # If only the host's facts speak against the file, the host may be wrong instead.
-    is_proven = not first or any(
-        is_drift(cure) or cure in _in_text(context, host, Severity.INFO) for cure in cures
-    )
-    procedure = procedure._replace(is_proposed=not is_proven)
     # Another host must sign the certificates.
     yield procedure._replace(rollouts=()) if needs_certificates else procedure
 
@@ -483,7 +482,8 @@ def _copy_to_all(cluster: ClusterContext, corosync: Target) -> str:
 def _proxmox_lines(observed: Observed, wanted: Wanted) -> Iterator[str]:
     cluster, (*keys, file) = observed.cluster, installs(observed, wanted)
     edit, new, writer = wanted.edits[file.nodes[0]], f"{PROXMOX_CONF}.new", ShellWriter(cluster)
-    yield from script(cluster, *keys).lines if keys else ()
+    if keys:
+        yield from script(cluster, *keys).lines
     yield from diff_lines(PROXMOX_CONF, edit)
     members = writer.requirement_check(Require(Need.MEMBERS, cluster.nodes))
     if not file.keeps_text:
