@@ -472,7 +472,7 @@ class Simulation:
         self._objections += self.membership.start(nodes, action.units)
         if COROSYNC in action.units:
             self._isolated |= {node for node in nodes if not self.membership.joined(node)}
-        outside = [node for node in nodes if not self._unames([node])]
+        outside = [node for node in nodes if not self._unames([node]) or self._is_unprobed(node)]
         if PACEMAKER in action.units and outside and self._main_partition:
             self._lines.append(
                 f"once {listed(outside)} has joined, resources may start or move there"
@@ -488,6 +488,13 @@ class Simulation:
             }
             quorate = self.membership.nodes[outside[0]].quorate
             self._refuse_fencing(self._join(joining, quorate=quorate))
+
+    def _is_unprobed(self, node: str) -> bool:
+        """Returns whether the node's Pacemaker runs, but the cluster has not admitted it."""
+        answer = self._status.pacemaker([node])
+        states = answer[1].cluster.nodes if answer and answer[1].cluster.dc else ()
+        name = self._status.uname(node)
+        return any(state.name == name and (state.pending or not state.online) for state in states)
 
     def _after_restart(self, state: ResourceHealth, nodes: tuple[str, ...]) -> bytes:
         """Returns the CIB without the parts of its status that Pacemaker only has in memory."""

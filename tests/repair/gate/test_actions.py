@@ -106,10 +106,12 @@ def test_maintenance_mode_is_not_trusted_if_systemd_does_not_answer():
 
 def test_every_way_of_joining_is_predicted():
     down = Cluster("12", down="3").running(WEB).on("3", also="nginx").gate
+    stuck = Cluster().running(WEB).on("3", also="nginx", flags="pending", hangs="crm_mon").gate
     apart = new_node(WEB).on("3", also="nginx").gate
     for prediction in (
         down.repair("n3", repair(("systemctl", "start", "pacemaker"))),
         down.rollout(rollout(start("3"))),
+        stuck.rollout(rollout(restart("3"))),
         apart.rollout(rollout(restart("3"))),
         apart.rollout(rollout(execute("3", "ip link set dev eth0 up"))),
     ):
