@@ -22,6 +22,7 @@ from hadoctor.repair.apply.sessions import local_access, read_only_access
 from hadoctor.repair.choose.copies import Proposal, proposals
 from hadoctor.repair.choose.lost_peers import has_sample_file, lost_peers
 from hadoctor.repair.choose.transfer import Transfer
+from hadoctor.repair.choose.wanted import PACKET_CODES
 from hadoctor.repair.gate.gate import Gate, local_gate, opens_firewall_links
 from hadoctor.repair.gate.jobs import SELECTED_WITH, Job, RepairPlan, repair_plan
 from hadoctor.repair.gate.prediction import Prediction
@@ -101,6 +102,7 @@ class RepairPlanner:
         """The codes of the selected rules."""
         self.installed: list[Transfer] = []
         """The files that this run has copied to nodes so far."""
+        self._proposals: dict[object, tuple[Reported, ...]] = {}
         self._set_diagnosis(diagnosis)
         if self.scope is Scope.CLUSTER and (destinations := self._destinations_without_nodelist()):
             self._diagnoser.on = destinations
@@ -219,7 +221,7 @@ class RepairPlanner:
             }
             findings = [
                 reported
-                for reported in self.full_diagnosis.report.findings
+                for reported in self._steady_findings()
                 if (reported.code, reported.finding.about) not in cured_by_opening
             ]
             procedures = cluster_procedures(
@@ -247,12 +249,29 @@ class RepairPlanner:
 
     def _with_own_share(self, plan: Plan, access: NodeAccess) -> Plan:
         (node,) = self.full_diagnosis.snapshots.members
-        findings = self.full_diagnosis.report.findings
+        findings = self._steady_findings()
         shown = tuple(filter(self._is_shown, findings))
         context = Context(shown, findings, access.world(node.name), node.targets)
         return with_own_share(
             plan, LiveHost(node.name, node.facts, node.targets.corosync), context, self._selected
         )
+
+    def _steady_findings(self) -> tuple[Reported, ...]:
+        """Returns the findings, with the earlier proposals that rest on packets. A short capture can miss
+        those, so they hold until a file or the membership changes."""
+        findings, state = self.full_diagnosis.report.findings, []
+        for node in self.full_diagnosis.snapshots.members:
+            host = LiveHost(node.name, node.facts, node.targets.corosync)
+            state.append((host.conf and host.conf.source.data, host.running.member_ids))
+        seen = tuple(
+            item
+            for item in findings
+            if item.code in PACKET_CODES and item.finding.fix and item.finding.fix.evidence
+        )
+        if seen:
+            self._proposals = {tuple(state): seen}
+            return findings
+        return *findings, *self._proposals.get(tuple(state), ())
 
     def _is_shown(self, finding: Reported) -> bool:
         return self._is_selected(finding) and (

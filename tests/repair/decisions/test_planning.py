@@ -17,7 +17,7 @@ from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Cause, Report
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import SCOPES
-from hadoctor.finding import Severity
+from hadoctor.finding import Severity, proposed
 from hadoctor.repair import offer, planning, remote_plan
 from hadoctor.repair.choose.copies import Certainty, Proposal
 from hadoctor.repair.choose.versions import ChosenVersion, FileVersion
@@ -407,3 +407,16 @@ def test_a_node_keeps_its_name_for_the_run_that_renames_it(scene):
     planner = planning.RepairPlanner(request, before, collector, collector, None)
     planner.diagnose_again()
     assert [node.name for node in planner.diagnosis.snapshots.members] == ["other"]
+
+
+@table("code, is_kept", {"from packets": ("NET353", True), "from the host": ("NET031", False)})
+def test_a_proposal_outlasts_a_capture_that_misses_its_packets(scene, monkeypatch, code, is_kept):
+    monkeypatch.setitem(globals(), "CODES", (*CODES, code))
+    seen = finding(code)
+    scene.findings = [seen._replace(finding=seen.finding._replace(fix=proposed("", (), "seen")))]
+    planner = scene.planner(Scope.CLUSTER)
+    planner.plan(ACCESS)
+    scene.findings = []
+    planner.diagnose_again()
+    planner.plan(ACCESS)
+    assert (code in scene.asked["findings"]) is is_kept
