@@ -15,6 +15,7 @@ from hadoctor.repair.achievements import has_quorum
 from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.planners.missing_nodes import MISSING_CODES
+from hadoctor.repair.work.actions import Install, PeerCopy
 from hadoctor.repair.work.procedure import Procedure, Urgency
 
 _DISAGREEMENT_CODES = ("RUN350",)
@@ -166,7 +167,12 @@ def _steps_to_follow(
     procedure = urgent[0].procedure
     # The steps for a missing node only search for the cause, which a run on that node does better.
     is_search = procedure.cures and all(cure.code in MISSING_CODES for cure in procedure.cures)
-    if (referral and is_search) or (scope.is_local and procedure.rollouts):
+    # No run on another node can bring a file here.
+    lacks_file = referral and any(
+        isinstance(step, Install) and isinstance(step.content, PeerCopy)
+        for step in procedure.actions
+    )
+    if (referral and is_search) or (scope.is_local and procedure.rollouts and not lacks_file):
         return ()
     return (urgent[0],)
 
