@@ -5,6 +5,8 @@ from __future__ import annotations
 
 import pytest
 
+from tests.lab.from_outside import START
+
 from .cluster import Cluster
 from .everyday import KNET
 from .faults import CONF, KEY
@@ -27,6 +29,26 @@ def sample_file(cluster: Cluster) -> None:
 
 def files_deleted(cluster: Cluster) -> None:
     everywhere(cluster, f"rm {CONF}")
+
+
+SHARED_MISTAKES = {
+    "no-break spaces": edit(r"s/^ \+/\xc2\xa0/"),
+    "address": edit("s/10.10.0.2$/10.10.0.202/"),
+    "names on loopback": edit("s/addr: 10.10.0./addr: n/")
+    + '; sed -i "s/.* $(hostname)$/127.0.1.1 $(hostname)/" /etc/hosts',
+}
+
+
+@pytest.mark.parametrize("script", SHARED_MISTAKES.values(), ids=SHARED_MISTAKES)
+def test_one_run_corrects_a_mistake_of_all_nodes(lab: Lab, script: str) -> None:
+    with lab.cluster(**KNET) as cluster:
+        for command in (STOP, script, START):
+            for node in cluster.nodes:
+                node.sh(command, timeout=LIMIT)
+        repaired = observe(cluster, cluster["n1"], "diagnose", "--fix", policy=always_yes)
+        assert (harm_on_a_terminal(repaired), cluster.sound()) == ([], [])
+        assert "FAILED" not in repaired.said
+        assert "cluster_name: lab" in cluster["n2"].read(CONF)
 
 
 @pytest.mark.parametrize("fault", [sample_file, files_deleted])

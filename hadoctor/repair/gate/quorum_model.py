@@ -12,6 +12,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.config_drift import running_configuration
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.votequorum import QuorumState, running_votes
+from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.encryption import Crypto
 from hadoctor.model.reload import NODE_PATH, Requires, find_changes, intact_links
@@ -291,6 +292,8 @@ class QuorumModel:
             # If `name` had quorum apart from `other` and its settings stay, a restart does not unite them.
             if not were_together and self.before[name].quorate and self._runs_with(name, new):
                 return False
+            if not were_together and self._is_on_loopback(other):
+                return False
             old = self._running_conf(other, new)
         # A reload changes the cipher on all members at once, but a restart only on one.
         if old is None or new.crypto != self._crypto.get(other, old.crypto):
@@ -307,6 +310,14 @@ class QuorumModel:
         known = [links[peer, link] for link in intact_links(old, new) if (peer, link) in links]
         # They join, unless `other` keeps running and all links that they still share are known to be down.
         return any(known) or not (were_together and known) or other in self._started_with
+
+    def _is_on_loopback(self, name: str) -> bool:
+        running = running_map(self._access.world(name))
+        member = None if isinstance(running, Unknown) else running.member(running.local_nodeid)
+        addresses = [*map(parse, member.addresses.values())] if member else []
+        return bool(addresses) and all(
+            isinstance(item, IpLiteral) and item.loopback for item in addresses
+        )
 
     def _connect(self, name: str, other: str) -> None:
         """Reconnects the links that worked before, unless their ends now use other addresses or ports."""

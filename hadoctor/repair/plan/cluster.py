@@ -51,7 +51,9 @@ from hadoctor.rule import Condition
 
 _DOWN_CODES = ("RUN017", "RUN018", "RUN020", "RUN021")  # a daemon is not running
 _REJECTED_CODES = ("CLU025", "CLU029")  # a node uses another port or key than its peers
-_OUTDATED_CODES = ("RUN016", "RUN061", "RUN062", "RUN294", *_REJECTED_CODES)  # outdated settings
+DEAD_ADDRESS = "RUN016"
+STALE_BINDING_CODES = (DEAD_ADDRESS, "RUN294")
+_OUTDATED_CODES = (*STALE_BINDING_CODES, "RUN061", "RUN062", *_REJECTED_CODES)  # outdated settings
 RUNS_SAMPLE = ", where corosync still runs with the package's sample file"
 _CHECK_FIRST = "First check that the other nodes run, and that its CIB is not newer than theirs."
 _SEPARATES = Condition.CUT_OFF | Condition.COROSYNC_DOWN
@@ -96,7 +98,7 @@ def _reach(observed: Observed, wanted: Wanted, problems: Sequence[Reported]) -> 
     """Yields the proposal that installs the wanted files, and makes the nodes use them."""
     least = need_for_key(wanted.conf) if wanted.new_key else Requires.NOTHING
     needs = needs_of(observed.hosts, wanted.conf, least)
-    for cure in filter(binds_to_loopback, wanted.cures):
+    for cure in filter(is_bound_wrongly, wanted.cures):
         needs |= dict.fromkeys(needs.keys() & cure.on & wanted.edits.keys(), Requires.FULL_STOP)
     restarts = any(need > Requires.DEVICE_RESTART for need in needs.values())
     # A node that is down for another reason may have been stopped on purpose.
@@ -202,11 +204,14 @@ class _Activation(NamedTuple):
             self._needs(self.observed.outside),
         )
         copied = {copy.node for copy in self.transfers}
+        # If several nodes run with an address that they do not have, none can join after its restart alone.
+        deaf = {name for name in needs if _on(self.problems, (DEAD_ADDRESS,), [name])}
+        deaf = deaf if len(deaf) > 1 else set()
         restart = [
             host
             for host in observed.outside
             if host.name not in blocked and self._is_requested(_OUTDATED_CODES, host.name)
-            if host.name in copied
+            if host.name in copied | deaf
             or needs[host.name] >= Requires.ROLLING_RESTART
             or _on(self.problems, _REJECTED_CODES, [host.name])
         ]
@@ -234,6 +239,7 @@ class _Activation(NamedTuple):
                 dict.fromkeys(names_of(restart), Requires.FULL_STOP),
                 along,
                 is_proposed=is_doubtful
+                or any(needs[name] < Requires.ROLLING_RESTART for name in deaf - copied)
                 or any(host.quorate and not needs[host.name] for host in restart),
             )
         if start and cluster.peers:
@@ -373,9 +379,9 @@ def _keys_differ(hosts: Sequence[LiveHost]) -> bool:
     return used and (len(key_versions(hosts)) > 1 or any(host.key is None for host in hosts))
 
 
-def binds_to_loopback(reported: Reported) -> bool:
+def is_bound_wrongly(reported: Reported) -> bool:
     # A bindnetaddr that the nodelist overrides is not an error.
-    return reported.code == "RUN294" or (
+    return reported.code in STALE_BINDING_CODES or (
         reported.code == "NET006" and reported.severity is Severity.ERROR
     )
 

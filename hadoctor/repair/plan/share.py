@@ -21,7 +21,13 @@ from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.conf_checks import TWO_NODE, may_differ, why_rejected
 from hadoctor.repair.observe.hosts import LiveHost, Observed, is_editable, names_of, observe_alone
 from hadoctor.repair.plan.activation import converge, installs, need_for_key
-from hadoctor.repair.plan.cluster import RUNS_SAMPLE, binds_to_loopback, separates
+from hadoctor.repair.plan.cluster import (
+    DEAD_ADDRESS,
+    RUNS_SAMPLE,
+    STALE_BINDING_CODES,
+    is_bound_wrongly,
+    separates,
+)
 from hadoctor.repair.plan.context import Context, symptoms_of
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.actions import (
@@ -139,7 +145,9 @@ def _need(
 ) -> tuple[Requires, tuple[Reported, ...]]:
     """Returns as much of the activation as one node can do, and the findings that are gone after it."""
     (host,) = observed.hosts
-    outdated = [item for item in findings if is_drift(item) or item.code == "RUN294"]
+    outdated = [item for item in findings if is_drift(item)]
+    if not observed.members:
+        outdated += (item for item in findings if item.code in STALE_BINDING_CODES)
     drift = (host.drift(wanted.conf) or ()) if wanted.edits or outdated else ()
     cures, can_reload = (*wanted.cures, *outdated), all(map(may_differ, drift))
     if host.is_down or (observed.members and wanted.edits):
@@ -153,7 +161,7 @@ def _need(
     # Unlike a start, a reload that turns two_node on may not wait for the other node.
     if (
         not can_reload
-        or any(map(binds_to_loopback, cures))
+        or any(map(is_bound_wrongly, cures))
         or ("1" in two_node and not host.quorate)
     ):
         return Requires.FULL_STOP, (*cures, *rejections)
@@ -168,7 +176,9 @@ def _why_no_restart(observed: Observed, findings: Sequence[Reported]) -> str:
     (host,), others = observed.hosts, listed(observed.unreached)
     if host.uses_sbd:
         return f"SBD could reset {host.name} while it waits for {others}"
-    if host.serves and not (any(map(binds_to_loopback, findings)) or _rejections(findings)):
+    # A dead address may concern only one of several links.
+    is_on_loopback = any(is_bound_wrongly(item) and item.code != DEAD_ADDRESS for item in findings)
+    if host.serves and not (is_on_loopback or _rejections(findings)):
         return f"its services would be down until {others} is back, and nothing shows that it runs"
     return ""
 

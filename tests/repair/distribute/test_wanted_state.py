@@ -346,6 +346,11 @@ def test_the_member_with_the_old_cipher_reloads():
     assert actions(procedures(REJECTED, hosts)) == [(Require(Need.MEMBERS, ("n1",)), Reload("n1"))]
 
 
+def test_nodes_that_all_run_with_a_dead_address_restart_together():
+    steps, _ = proposed([finding("RUN016", *BOTH)], [alone(1), alone(2)])
+    assert [(type(step), step.nodes) for step in steps] == [(WhileStopped, BOTH)]
+
+
 def test_a_running_cluster_gets_its_own_settings_back():
     hosts = [node(number, None, runs=PORT) for number in (1, 2)]
     steps, files = proposed([finding("RUN027", *BOTH)], hosts)

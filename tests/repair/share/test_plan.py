@@ -142,6 +142,8 @@ def waiting():
         (with_file(serving_alone(), OTHER_TRANSPORT), (REJECTED_PACKETS,), "WhileStopped"),
     "a node without quorum has an old file": (with_file(waiting(), OTHER_TRANSPORT), (), "WhileStopped"),
     "it also has SBD": (with_file(waiting().on("1", also="sbd"), OTHER_TRANSPORT), (), ""),
+    "it runs with a dead address": (Cluster("1|23"), (finding("RUN016"),), "WhileStopped"),
+    "and it serves": (serving_alone(), (finding("RUN016"),), ""),
     "the key is newer": (with_new_key(serving_alone()), (), ""),
     "and it rejects packets": (with_new_key(serving_alone()), (REJECTED_PACKETS,), "Reload"),
     "a member's reload would read a new key": (with_new_key(members("")), (), "Install"),

@@ -418,4 +418,4 @@ def restart_corosync(context: Context, stack: Stack, cluster: ClusterContext) ->
         "First correct the addresses of this node in /etc/hosts or corosync.conf. Then:",
         script(cluster, *actions).after_human_check(),
         "$ corosync-cfgtool -s",
-    )
+    )._replace(job_title=f"restart corosync on {cluster.local}")
