@@ -68,7 +68,7 @@ class TerminalDialogue(RepairDialogue):
         return ask_yes_or_no(printable(f"{effect} Accept this outage?"))
 
     def confirm_intent(self, job: Job) -> bool:
-        is_risk = job.intent == job.prediction.risk
+        is_risk = bool(job.prediction.risk)
         effect = "needs your judgement" if is_risk else "ends something that may be intentional"
         return ask_yes_or_no(printable(f"Change {self.number(job)} {effect}: {job.intent}. Go on?"))
 

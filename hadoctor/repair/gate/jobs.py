@@ -266,7 +266,7 @@ def _node_job(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Proced
     )
     prediction = prediction._replace(affected=prediction.affected.union(repair.affected))
     notes = (plan.intents.get(symptom.key) for symptom in repair.cures)
-    intent = next(filter(None, notes), prediction.risk)
+    intent = _with_risk(notes, prediction)
     return Job(repair.title, repair, node, repair.cures, prediction, intent, repair.is_proposed)
 
 
@@ -288,7 +288,7 @@ def _cluster_job(
             prediction = Prediction((NOT_PREDICTED_YET,))
         if not prediction.objections:
             rollout = rollout._replace(disruption=max(rollout.disruption, prediction.disruption))
-            stopped = next(filter(None, _orderly_stops(rollout, facts)), prediction.risk)
+            stopped = _with_risk(_orderly_stops(rollout, facts), prediction)
             title = procedure.job_title or procedure.title
             cures = procedure.cures
             return Job(
@@ -304,6 +304,11 @@ def _cluster_job(
         if prediction.applies or not procedure.lines:
             return _mark_unsafe(procedure, prediction)
     return procedure
+
+
+def _with_risk(intents: Iterable[str | None], prediction: Prediction) -> str:
+    """Returns what a job's own question is about."""
+    return "; ".join(filter(None, (prediction.risk, next(filter(None, intents), ""))))
 
 
 def _as_planned(procedure: Procedure, job: Job) -> Procedure:

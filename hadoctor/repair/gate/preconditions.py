@@ -149,7 +149,7 @@ def _reload(occasion: Occasion) -> Iterator[Unmet]:
             yield Unmet(f"{path} is not the same on {listed(members)}", copy)
 
 
-def _join(occasion: Occasion) -> Iterator[Unmet | Unchecked]:
+def _join(occasion: Occasion) -> Iterator[Unmet | Risk | Unchecked]:
     """The right CIB must win, and the first Pacemaker must see all nodes, as it fences the others.
 
     A node must be able to join without ssh. So a CIB that cannot be compared is only in the way if it shows
@@ -174,8 +174,22 @@ def _join(occasion: Occasion) -> Iterator[Unmet | Unchecked]:
         offer = _ON_A_TERMINAL if is_dispensable else _WITH_SSH if suspect else ()
         aside = nodes if is_dispensable else ()
         yield Unmet(why, (*offer, *_COMPARE_CIBS), bool(suspect), aside)
+    if right and not (wrong or right.serving_members):
+        yield from _unseen_edits(right, cibs)
     if unread:
         yield Unchecked(f"the CIB of {listed(unread)} was not compared")
+
+
+def _unseen_edits(winner: PartitionCib, cibs: Iterable[PartitionCib]) -> Iterator[Risk]:
+    """Edits without quorum may be an attempt at a repair, or long forgotten. Only a person knows."""
+    for other in cibs:
+        edits = winner.edits_beyond(other) if other.resources and winner.differs_from(other) else []
+        if edits and winner.was_edited_without_quorum:
+            yield Risk(
+                f"the CIB of {listed(winner.nodes)} was edited while cut off, and replaces the"
+                f" others: {listed(edits, 3)}"
+            )
+            return
 
 
 def _share_one_cib(status: ClusterStatus, joining: set[str], cluster_size: int) -> bool:

@@ -91,7 +91,7 @@ class PlanConsent:
     def _grave_refusal(self, job: Job) -> str:
         """Asks about the effects that need an answer of their own. Returns why the job is not applied."""
         operator, earlier = self._operator, self._earlier(job)
-        is_new_intent = job.intent and not any(known.intent for known in earlier)
+        is_new_intent = job.intent and not any(_covers_intent(known, job) for known in earlier)
         if is_new_intent and not operator.confirm_intent(job):
             return "skipped"
         if (services := self._new_outage(job)) and not operator.confirm_outage(job, services):
@@ -113,7 +113,7 @@ def interrupted_by(job: Job) -> frozenset[str]:
 
 def covers(accepted: Job, job: Job) -> bool:
     """Returns whether a job does no more than one that was accepted."""
-    if not _same_work(accepted, job) or (job.intent and not accepted.intent):
+    if not _same_work(accepted, job) or (job.intent and not _covers_intent(accepted, job)):
         return False
     if job.stops_cluster:
         # Whatever stops meanwhile is part of a stop of all nodes. What stays down is not.
@@ -127,6 +127,10 @@ def covers(accepted: Job, job: Job) -> bool:
         and new.affected <= old.affected
         and {*lines} <= {*accepted.preview, NOTHING_MOVES, NO_EFFECT}
     )
+
+
+def _covers_intent(accepted: Job, job: Job) -> bool:
+    return bool(accepted.intent) and job.prediction.risk in ("", accepted.prediction.risk)
 
 
 def _same_work(first: Job, second: Job) -> bool:

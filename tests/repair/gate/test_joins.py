@@ -9,16 +9,17 @@ from hadoctor.collect.probe.tasks.cib_backups import SCHEDULER_INPUTS
 from hadoctor.finding import Reported, Severity
 from hadoctor.repair.apply.precautions import losses_after_waiting, save_cibs
 from hadoctor.repair.gate.gate import Gate
-from hadoctor.repair.gate.jobs import repair_plan
+from hadoctor.repair.gate.jobs import Job, repair_plan
 from hadoctor.repair.observe.cib_choice import LAST_UNIT_MESSAGE
 from hadoctor.repair.observe.health import LossKind
 from hadoctor.repair.on_node.saved_cibs import LOST_CIB, PACEMAKER_FOLDER
 from hadoctor.repair.permit.needs import need_for_other_nodes
 from hadoctor.repair.permit.permissions import Scope, for_scripts
+from hadoctor.repair.permit.plan_consent import covers
 from hadoctor.repair.plan.cib_aside import STOP_PACEMAKER, sets_cib_aside
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.actions import COROSYNC
-from tests.repair.changes import repair, restart, start
+from tests.repair.changes import repair, restart, restart_corosync, rollout, start
 from tests.repair.decisions.fakes import FakeCluster
 from tests.repair.fake_cluster import APP, POWER, TWO_NODE, Cluster
 from tests.repair.fake_sessions import FakeSessions
@@ -124,6 +125,28 @@ def test_without_ssh_only_a_sign_of_danger_prevents_a_start(history, objection, 
     assert_objects(prediction.objections, objection)
     assert set_aside(prediction) == aside
     assert all(unmet.needs_ssh for unmet in prediction.unmet)
+
+
+@table("quorum, is_asked", {"with quorum": (1, False), "while cut off": (0, True)})
+def test_an_edit_that_wins_in_a_stopped_cluster(quorum, is_asked):
+    cluster = stopped([cib(9)], [cib(9), cib(10, option="batch-limit", quorum=quorum)])
+    prediction = cluster.gate.preconditions(start("12"))
+    assert (prediction.objections, "batch-limit" in prediction.risk) == ((), is_asked)
+    accepted = Job("start", START, intent="it was stopped")
+    assert covers(accepted, accepted._replace(prediction=prediction)) is not is_asked
+
+
+@table(
+    "address, objection", {"its own": ("10.0.0.2", ""), "loopback": ("127.0.1.1", "would not join")}
+)
+def test_no_node_joins_a_corosync_on_loopback(address, objection):
+    cluster = Cluster("1|2", daemons=COROSYNC)
+    keys = cluster.nodes["n2"].run("corosync-cmapctl").out + (
+        f"\nnodelist.local_node_pos (u32) = 1\nruntime.members.2.ip (str) = r(0) ip({address})"
+        "\nruntime.members.2.status (str) = joined"
+    )
+    gate = cluster.on("2", answers={"corosync-cmapctl": keys}).gate
+    assert_objects(gate.rollout(rollout(restart_corosync("1"), nodes="12")).objections, objection)
 
 
 @table("stop, objection", {"after the stop": (1.5, "cut off"), "before it": (2.5, "")})
