@@ -96,6 +96,10 @@ def cluster_procedures(
 
 def _reach(observed: Observed, wanted: Wanted, problems: Sequence[Reported]) -> Iterator[Procedure]:
     """Yields the proposal that installs the wanted files, and makes the nodes use them."""
+    if not any(map(separates, wanted.cures)) and any(
+        _has_waiting_edit(host, wanted.conf) for host in observed.members
+    ):
+        return
     least = need_for_key(wanted.conf) if wanted.new_key else Requires.NOTHING
     needs = needs_of(observed.hosts, wanted.conf, least)
     for cure in filter(is_bound_wrongly, wanted.cures):
@@ -132,6 +136,12 @@ def _reach(observed: Observed, wanted: Wanted, problems: Sequence[Reported]) -> 
     yield rollout_procedure(wanted.title, cures, observed.cluster, *actions)._replace(
         rollouts=tuple(filter(None, rollouts)), evidence=wanted.evidence, is_proposed=True
     )
+
+
+def _has_waiting_edit(host: LiveHost, conf: Corosync) -> bool:
+    """Returns whether the new file would also activate a grave edit that somebody else has made."""
+    waiting = {str(item) for item in host.drift(host.conf) or () if not may_differ(item)}
+    return any(str(item) in waiting for item in host.drift(conf) or ())
 
 
 class _Activation(NamedTuple):

@@ -26,6 +26,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair.choose.copies import Certainty, proposals
 from hadoctor.repair.choose.lost_peers import lost_peers
 from hadoctor.repair.choose.new_file import new_file
+from hadoctor.repair.choose.wanted import choose
 from hadoctor.repair.observe.conf_checks import check_conf, parse_conf, why_rejected
 from hadoctor.repair.permit.permissions import Scope, permission_for
 from hadoctor.repair.plan.cluster import cluster_procedures
@@ -349,6 +350,20 @@ def test_the_member_with_the_old_cipher_reloads():
 def test_nodes_that_all_run_with_a_dead_address_restart_together():
     steps, _ = proposed([finding("RUN016", *BOTH)], [alone(1), alone(2)])
     assert [(type(step), step.nodes) for step in steps] == [(WhileStopped, BOTH)]
+
+
+@pytest.mark.parametrize(("line", "count"), [("", 1), ("mcastport: 5600", 0)])
+def test_a_correction_that_can_wait_activates_no_other_edit(line, count):
+    text = with_link(PAIR, line).replace(b"totem {", b"totem {\ntokn: 9000")
+    hosts = [node(number, text, runs=with_link(PAIR, "mcastport: 5405")) for number in (1, 2)]
+    assert len(procedures(in_file(text, "COR005"), hosts)) == count
+
+
+@pytest.mark.parametrize(("reached", "is_chosen"), [((1, 2, 3), True), ((1, 2), False)])
+def test_without_a_nodelist_the_members_show_whether_all_were_reached(reached, is_chosen):
+    text = NO_NODELIST.replace(b"}", b"secauth: on\n}")
+    hosts = [node(number, text, runs=text, members=(1, 2, 3), key=None) for number in reached]
+    assert bool(choose(hosts, [finding("SEC005")], ["SEC005"])) is is_chosen
 
 
 def test_a_running_cluster_gets_its_own_settings_back():
