@@ -88,7 +88,11 @@ def choose(
         if all(host.is_down for host in hosts):
             return None
         wanted = Wanted(conf, title="create a new key for all nodes")
-    if len(wanted.conf.nodes) not in (0, len(hosts)):
+    # Corosync 2 needs no nodelist. Its votes and members then show whether a node was not reached.
+    seen = (len(host.running.member_ids) for host in hosts)
+    if len(hosts) != (
+        len(wanted.conf.nodes) or max(2, wanted.conf.votes.expected_votes or 0, len(hosts), *seen)
+    ):
         return None
     key_cures = tuple(item for item in findings if item.code in NO_KEY_CODES)
     is_moved = any(cure.code in NO_KEY_CODES for cure in wanted.cures)
@@ -137,7 +141,11 @@ def corrected(
 
         return _correct_all(hosts, findings, is_wanted)
 
-    urgent, thorough = attempt(_is_fault), attempt(_is_mistake)
+    urgent = None if all(host.is_down for host in hosts) else attempt(_is_fault)
+    if urgent is None and (is_unreadable or all(host.is_down for host in hosts)):
+        # Even a safe fix can need a restart, so it only counts if that costs nothing, or nothing else helps.
+        urgent = attempt(lambda item: _is_fault(item) or _has_safe_fix(item))
+    thorough = attempt(_is_mistake)
     base = urgent.conf if urgent else hosts[0].conf
     is_harmless = (
         thorough
@@ -202,10 +210,15 @@ def _is_fault(reported: Reported) -> bool:
 
 
 def _is_mistake(reported: Reported) -> bool:
-    """Returns whether a finding is more than an improvement, or plain `check --fix` would correct it."""
+    return _is_fault(reported) or reported.kind is FindingKind.MISTAKE or _has_safe_fix(reported)
+
+
+def _has_safe_fix(reported: Reported) -> bool:
+    """Returns whether plain `check --fix` would correct a finding."""
     fix = reported.finding.fix
-    is_safe = fix and fix.applicability is Applicability.SAFE and reported.severity > Severity.INFO
-    return _is_fault(reported) or reported.kind is FindingKind.MISTAKE or bool(is_safe)
+    return bool(
+        fix and fix.applicability is Applicability.SAFE and reported.severity > Severity.INFO
+    )
 
 
 def _is_complete(reported: Reported) -> bool:

@@ -1,12 +1,17 @@
 """`diagnose --fix` corrects what `check --fix` corrects, to the same text."""
 
+from pathlib import Path
+
 import pytest
 
 from hadoctor.engine import fix as engine
 from hadoctor.engine.registry import select_rules
 from hadoctor.finding import Applicability, Severity
+from hadoctor.repair.choose.wanted import corrected
+from hadoctor.repair.observe.conf_checks import why_rejected
 from hadoctor.repair.work.actions import CONF
-from hadoctor.target import DEFAULT_TARGETS
+from hadoctor.target import DEFAULT_COROSYNC, DEFAULT_TARGETS
+from tests.repair.distribute.hosts import host
 from tests.repair.fake_clock import fake_clock
 
 from .model import Model
@@ -14,6 +19,7 @@ from .runs import connect_to, fix
 from .state import RUNS, STOPS, State
 
 __all__ = ["fake_clock"]
+CORPUS = Path(__file__).parents[3] / "fixtures/corpus/corosync"
 SLIPS = {
     "no-break spaces": ("\nname", "\n\u00a0\u00a0name"),
     "a byte order mark": ("totem {", "\ufefftotem {"),
@@ -52,3 +58,22 @@ def test_all_nodes_have_the_slip(slip, daemons, ssh, monkeypatch):
     for name in ["n1"] if ssh else model.nodes:
         assert not fix(model, name, ssh=ssh).failed
     assert {node.files[CONF] for node in model.nodes.values()} == {expected}
+
+
+@pytest.mark.parametrize("path", sorted(CORPUS.glob("*.conf")), ids=lambda path: path.stem)
+def test_a_file_of_the_corpus(path):
+    """The repair may go further than the safe fixes, but it leaves none of them out."""
+    text, check = path.read_bytes(), engine.make_checker(CONF, select_rules(), DEFAULT_TARGETS)
+
+    def with_safe_fixes(data):
+        return engine.fix(
+            data, check, frozenset({Applicability.SAFE}), lowest=Severity.WARNING
+        ).data
+
+    report = check(text)
+    wanted = corrected(
+        [host(1, text)], report.findings, report.checked | {item.code for item in report.skipped}
+    )
+    result = wanted.conf.source.data if wanted else text
+    expected = with_safe_fixes(result)
+    assert expected == result or (wanted is None and why_rejected(expected, DEFAULT_COROSYNC))
