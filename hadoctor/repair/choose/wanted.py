@@ -44,6 +44,7 @@ from hadoctor.target import DEFAULT_TARGETS
 _NO_NODELIST_CODES = ("COR008", "COR021", "COR032", "RUN017", "RUN027")
 NO_KEY_CODES = ("SEC005", "SEC006")
 PACKET_CODES = _SENDS_ELSEWHERE, _SHARED_GROUP = "RUN350", "NET353"
+FOREIGN_BINDNETADDR = "NET006"
 _BREAKS_CLUSTER = Condition.NO_QUORUM | Condition.CUT_OFF | Condition.COROSYNC_DOWN
 
 
@@ -204,8 +205,11 @@ def _is_fault(reported: Reported) -> bool:
     is_shown = reported.severity > Severity.INFO
     return (
         reported.severity is Severity.ERROR
-        or is_about_bindnetaddr(reported)
-        or bool(is_shown and (breaks_cluster or reported.code == _SHARED_GROUP))
+        or reported.code == FOREIGN_BINDNETADDR
+        or bool(
+            is_shown
+            and (breaks_cluster or is_about_bindnetaddr(reported) or reported.code == _SHARED_GROUP)
+        )
     )
 
 

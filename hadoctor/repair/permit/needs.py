@@ -14,6 +14,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.repair.choose.lost_peers import lost_peers
+from hadoctor.repair.choose.wanted import FOREIGN_BINDNETADDR
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.work.procedure import Procedure
@@ -22,7 +23,6 @@ from hadoctor.rule import When
 
 _SHARED_LAYERS = ("time", "names", "corosync")
 """The layers in which the other nodes show what is right, even if nothing is down."""
-_FOREIGN_BINDNETADDR = "NET006"
 _BEYOND_THIS_NODE = PEER_SYMPTOMS | CLUSTER_WIDE | Condition.COROSYNC_DOWN
 
 
@@ -52,12 +52,12 @@ def need_for_other_nodes(plan: RepairPlan, report: Report) -> Need | None:
 def codes_repaired_with_others(plan: RepairPlan, report: Report) -> tuple[str, ...]:
     """Returns the codes of the findings whose known repair needs the other nodes."""
     codes = [symptom.code for procedure in _shared_procedures(plan) for symptom in procedure.cures]
-    return (_FOREIGN_BINDNETADDR, *codes) if _has_foreign_bindnetaddr(report) else tuple(codes)
+    return (FOREIGN_BINDNETADDR, *codes) if _has_foreign_bindnetaddr(report) else tuple(codes)
 
 
 def _has_foreign_bindnetaddr(report: Report) -> bool:
     # An ignored bindnetaddr is only an info finding, but the peers may show the right one.
-    return any(reported.code == _FOREIGN_BINDNETADDR for reported in report.findings)
+    return any(reported.code == FOREIGN_BINDNETADDR for reported in report.findings)
 
 
 def _shared_procedures(plan: RepairPlan) -> list[Procedure]:
