@@ -28,6 +28,8 @@ from hadoctor.facts import Unknown
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import settings_files
 
+SAMPLE_NODE = {"name": "node1", "ring0_addr": "127.0.0.1"}
+"""The only node in the corosync.conf of Debian's package. It means the host that has the file."""
 CONF_PATH = "/etc/corosync/corosync.conf"
 SERVICES_PATH = "/etc/corosync/service.d"
 DEFAULTS_PATHS = settings_files("corosync")

@@ -8,7 +8,7 @@ from functools import partial
 from typing import NamedTuple
 
 from hadoctor.collect.probe.config_files import decode_lines
-from hadoctor.collect.probe.configuration import CONF_PATH, read_corosync_conf
+from hadoctor.collect.probe.configuration import CONF_PATH, SAMPLE_NODE, read_corosync_conf
 from hadoctor.collect.probe.routes.interfaces import own_interfaces
 from hadoctor.collect.probe.world import World
 from hadoctor.command import is_host
@@ -20,8 +20,6 @@ MAX_NODES = 64
 MAX_ADDRESSES = 8
 """Limits on the nodes and on the addresses of each, so that a hostile nodelist cannot make hadoctor open
 thousands of connections."""
-SAMPLE_NODE = {"name": "node1", "ring0_addr": "127.0.0.1"}
-"""The only node in the corosync.conf of Debian's package. It means the host that has the file."""
 _PAIR = re.compile(r"\s*(name|ring\d_addr|cluster_name)\s*:\s*([^\s#}]+)")
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from hadoctor.collect.remote.nodelist import SAMPLE_NODE
+from hadoctor.collect.probe.configuration import SAMPLE_NODE
 from hadoctor.command import is_host
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.hosts_file import Hosts

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from hadoctor.collect.remote.nodelist import SAMPLE_NODE
+from hadoctor.collect.probe.configuration import SAMPLE_NODE
 from hadoctor.command import is_plain
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.config_drift import running_configuration
