@@ -67,6 +67,7 @@ def node(request, lab, unpacked):
     unpacked.wait_sound(LIMIT)
     yield node
     node.sh(f"chmod 400 {KEY}; nft flush ruleset", check=True)
+    node.sh("systemctl reset-failed; systemctl start corosync", timeout=LIMIT, check=True)
 
 
 def hadoctor(node, arguments):
@@ -114,6 +115,8 @@ def test_the_timer_rolls_back(node, timer):
     blocking = rules()
     with unconfirmed_repair(node) as pid:
         assert rules() != blocking
+        # A node that has joined keeps its firewall open.
+        node.run("systemctl", "stop", "corosync", timeout=LIMIT, check=True)
         killed = with_descendants(node, pid)
         if timer == "process":
             killed.remove(node.run("pgrep", "-f", "timer[.]py").out.strip())
