@@ -85,7 +85,7 @@ def choose(
         )
         if not (is_keyless and isinstance(conf, Corosync)) or conf_versions(hosts)[1:]:
             return None
-        # If corosync runs nowhere, the key is no matter of choice.
+        # If corosync is down on all nodes, `get_key` already plans a new key.
         if all(host.is_down for host in hosts):
             return None
         wanted = Wanted(conf, title="create a new key for all nodes")

@@ -370,7 +370,7 @@ def _on(
 def _blocked(
     observed: Observed, problems: Iterable[Reported], repaired: Collection[str] = ()
 ) -> set[str]:
-    """Returns the nodes that would not start or join. A restart would stop their services in vain."""
+    """Returns the nodes that would not start or join. A restart would only stop their services."""
     units = {host.name: host.unit(COROSYNC) for host in observed.hosts if host.is_down}
     separated = {name for item in problems if separates(item) for name in item.on}
     return separated.difference(repaired).union(
