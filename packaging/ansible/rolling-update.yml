@@ -36,5 +36,9 @@
         - {name: Leave the cluster, command: systemctl stop pacemaker corosync}
         - {name: Update, shell: "{{ update }}"}
         - {name: Reboot, reboot: {}}
-        - {name: Join the cluster, command: systemctl start pacemaker}
+    - name: Join the cluster, if that is safe and has not happened at boot
+      local_action: >-
+        command hadoctor diagnose --on {{ inventory_hostname }} --fix-cluster --yes
+        --allow failover --select RUN017,RUN018,RUN020,RUN021
+      failed_when: false  # The next task judges the result.
     - *wait

@@ -279,6 +279,9 @@ class TestSavedFacts:
         end_of_standby = {"command": "crm_standby --node n1 --delete", "node": "n2"}
         assert end_of_standby in saved()["commands"]["return"]
 
+    def test_the_start_comes_with_its_condition(self, saved):
+        assert "hadoctor diagnose --fix" in saved()["before_return"]
+
     def test_a_doubt_about_the_reboot_is_in_the_first_line(self, saved, plan):
         saved(n1={"NextBoot": {"new_key": "/etc/corosync/authkey"}})
         assert "n1 may need help" in plan("--stop n1", "facts", "human").out.splitlines()[0]

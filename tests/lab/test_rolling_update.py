@@ -84,6 +84,8 @@ def waited(node: Node, *arguments: str) -> tuple[int, list[tuple[str, str | None
 def test_all_nodes_reboot_and_no_write_is_lost(database: Cluster) -> None:
     # A node that booted too slowly for the first election was fenced then.
     database["n1"].sh("stonith_admin --cleanup --history '*'", check=True)
+    # The playbook has to start this node, while the others join at boot.
+    database["n2"].sh("systemctl disable corosync pacemaker", check=True)
     before = {node.pid for node in database.nodes}
     with writing(database) as confirmed:
         assert until(lambda: confirmed, bool)

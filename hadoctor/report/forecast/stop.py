@@ -14,10 +14,11 @@ MAX_LISTED = 5
 """How many reasons, or names in a row, are shown without -v."""
 Row = tuple[str, str, str]
 """A label, a style and a text."""
-_RETURN_TITLE = (
-    "after the work (if the network, a firewall, corosync's files or the stopped node's CIB have"
-    f" changed, first start the node {WITH_FIX}):"
+_RETURN_CONDITION = (
+    "if the network, a firewall, corosync's files or the stopped node's CIB have"
+    f" changed, first start the node {WITH_FIX}"
 )
+_RETURN_TITLE = f"after the work ({_RETURN_CONDITION}):"
 _ACTIONS = {
     "move": ("move", "{} to {}"),
     "promote": ("promote", "{} on {}"),
@@ -110,6 +111,7 @@ def document(plan: StopPlan) -> dict[str, object]:
             "stop": _command_objects(plan.stop_commands),
             "return": _command_objects(plan.return_commands),
         },
+        "before_return": _RETURN_CONDITION if plan.return_commands else None,
         "if_refused": _command_objects(plan.retreat_commands),
     }
 
