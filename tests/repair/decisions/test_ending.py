@@ -18,7 +18,14 @@ from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.daemons import JOIN_RISK
 from hadoctor.repair.remainder import Referral, remainder_of
 from hadoctor.repair.verify.job_result import JobResult
-from hadoctor.repair.work.actions import COROSYNC, PACEMAKER, Execute, WhileStopped
+from hadoctor.repair.work.actions import (
+    COROSYNC,
+    PACEMAKER,
+    Execute,
+    Install,
+    PeerCopy,
+    WhileStopped,
+)
 from hadoctor.repair.work.cib_patch import wait_step
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.refusal import Unmet
@@ -119,6 +126,7 @@ def disagreement():
 
 SEARCH = Procedure("look there", repair(code="RUN029").cures, "", ("$ ssh n2",))
 START = Procedure("start pacemaker", repair("b").cures, "", ("$ start",))
+COPY = EDIT.work._replace(actions=(Install(("n1",), "/key", PeerCopy(ABSENT)),))
 UNSURE = Referral(ABSENT, may_need_ssh=True)
 
 
@@ -134,6 +142,18 @@ UNSURE = Referral(ABSENT, may_need_ssh=True)
         "it had nothing to do": ("RUN029", {}, UNSURE, 0),
         "its steps only search the other node": ("RUN029", {"procedures": (SEARCH,)}, UNSURE, 0),
         "it has steps of its own": ("RUN029", {"procedures": (START,)}, None, 1),
+        "they need ssh": (
+            "RUN029",
+            {"procedures": (START._replace(rollouts=(EDIT.work,)),)},
+            UNSURE,
+            0,
+        ),
+        "they fetch a file": (
+            "RUN029",
+            {"procedures": (START._replace(rollouts=(COPY,), actions=COPY.actions),)},
+            None,
+            1,
+        ),
         "the other node is off": ("RUN029", {"procedures": (SEARCH,), "silent": ABSENT}, None, 1),
         "its plan is declined": ("RUN029", {"jobs": (repair(),)}, None, 0),
         "the other node would say the same": (
