@@ -31,7 +31,7 @@ class Roster:
         """The member's name for each name under which a node is known."""
         if len(members) > 1:
             for cluster in group_peers(member.subject for member in members).clusters:
-                for peer in (*cluster.members, *cluster.unconfigured):
+                for peer in cluster.hosts:
                     self.aliases[peer.name] = self._name_by_file[peer.file]
         for member in members:
             running = member.facts.get(RunningMap)

@@ -28,11 +28,7 @@ def group_by_cluster(members: Sequence[Member]) -> list[list[Member]]:
     to be compared still joins its cluster, by the node names."""
     by_file = {member.subject.saved_facts_path: member for member in members}
     clusters = [
-        [
-            by_file.pop(peer.file)
-            for peer in (*cluster.members, *cluster.unconfigured)
-            if peer.file in by_file
-        ]
+        [by_file.pop(peer.file) for peer in cluster.hosts if peer.file in by_file]
         for cluster in group_peers(member.subject for member in members).clusters
     ]
     for member in by_file.values():

@@ -178,5 +178,5 @@ def _peer_groups(nodes: Sequence[Subject]) -> Iterator[Group | Input]:
     for file, why in grouped.not_compared:
         yield Group(PEERS, file, (by_file[file],), Unknown(why))
     for peers in grouped.clusters:
-        members = tuple(by_file[peer.file] for peer in (*peers.members, *peers.unconfigured))
+        members = tuple(by_file[peer.file] for peer in peers.hosts)
         yield Group(PEERS, f"{len(members)} nodes", members, Facts({Peers: peers}))

@@ -19,7 +19,7 @@ from hadoctor.facts.node.wording import evidence
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Unchecked
 from hadoctor.model.clusters import group_by_cluster
-from hadoctor.model.corosync import Corosync
+from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.nodelist import NodelistNode
 from hadoctor.source import Source, Span
 
@@ -130,11 +130,19 @@ class Peers:
 
     ABSENT = "needs the saved facts of several nodes of a cluster"
 
-    def __init__(self, members: Iterable[Peer], unconfigured: Iterable[Peer] = ()) -> None:
+    def __init__(
+        self,
+        members: Iterable[Peer],
+        unconfigured: Iterable[Peer] = (),
+        unparsed: Iterable[Peer] = (),
+    ) -> None:
         self.members = tuple(members)
         self.unconfigured = tuple(unconfigured)
         """Hosts that have an address in the nodelist but no corosync.conf. If there are any, `members` may
         have only one node."""
+        self.unparsed = tuple(unparsed)
+        """The same for hosts whose corosync.conf does not parse."""
+        self.hosts = (*self.members, *self.unconfigured, *self.unparsed)
 
     @cached_property
     def newest_cib(self) -> tuple[Peer, Pacemaker] | None:
@@ -241,22 +249,30 @@ def group_peers(subjects: Iterable[Subject]) -> GroupedPeers:
     grouped = [
         Peers(
             (by_conf[id(file)] for file in group.files),
-            _unconfigured_peers(subjects, group.files[0]),
+            _peers_by_address(filter(_lacks_conf, subjects), group.files[0]),
+            _peers_by_address(filter(_has_unparsed_conf, subjects), group.files[0]),
         )
         for group in groups
     ]
-    comparable = tuple(
-        cluster for cluster in grouped if len(cluster.members) > 1 or cluster.unconfigured
-    )
+    comparable = tuple(cluster for cluster in grouped if len(cluster.hosts) > 1)
     return GroupedPeers(comparable, tuple(skipped), tuple(duplicates))
 
 
-def _unconfigured_peers(subjects: Iterable[Subject], corosync: Corosync) -> Iterator[Peer]:
-    """Yields the hosts that have an address in this nodelist but no corosync.conf."""
+def _lacks_conf(subject: Subject) -> bool:
+    conf = subject.facts.get(Corosync)
+    return isinstance(conf, Unknown) and conf.kind is Missing.NO_FILE
+
+
+def _has_unparsed_conf(subject: Subject) -> bool:
+    conf, file = subject.facts.get(Corosync), subject.facts.get(CorosyncFile)
+    return isinstance(conf, Unknown) and isinstance(file, CorosyncFile)
+
+
+def _peers_by_address(subjects: Iterable[Subject], corosync: Corosync) -> Iterator[Peer]:
+    """Yields the hosts that have an address in this nodelist."""
     for subject in subjects:
-        conf, interfaces = subject.facts.get(Corosync), subject.facts.get(Interfaces)
-        missing = isinstance(conf, Unknown) and conf.kind is Missing.NO_FILE
-        if missing and isinstance(interfaces, Interfaces):
+        interfaces = subject.facts.get(Interfaces)
+        if isinstance(interfaces, Interfaces):
             for node in interfaces.nodes_here(corosync)[:1]:
                 yield Peer(node.label, subject.saved_facts_path, subject.facts, corosync)
 

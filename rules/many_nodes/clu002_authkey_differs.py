@@ -98,6 +98,7 @@ def authkey_differs(peers: Peers) -> Findings:
             )
             return
     encrypted = any(peer.corosync.crypto.is_enabled for peer in peers.members)
+    peers = Peers((*peers.members, *peers.unparsed))
     keys = [(peer, key.file) for peer, key in peers.with_fact(Authkey)]
     comparable = all(file.digest for _, file in keys)
     versions = group_by_key(

@@ -9,6 +9,9 @@ from hadoctor.source import Source
 from hadoctor.target import DEFAULT_COROSYNC
 from tests.collect.probe.worlds import CONF
 from tests.diagnosis.recorded import diagnosed, recorded
+from tests.repair.states.model import Model
+from tests.repair.states.runs import Diagnoser
+from tests.repair.states.state import STOPS, State
 
 
 def files(*texts):
@@ -54,3 +57,11 @@ def test_secrets_are_masked(damaged):
     lines = differing_lines("key: Zq81xSecret", damaged)
     assert lines
     assert "Zq81x" not in "".join(lines)
+
+
+@pytest.mark.parametrize("size", [2, 3])
+@pytest.mark.parametrize("faults", [("brace",), ("brace", "new key"), ("brace", "no key")])
+def test_the_key_is_compared_although_the_file_does_not_parse(size, faults):
+    model = Model(State(size, faults, everywhere=False, others=STOPS, n2=STOPS))
+    findings = Diagnoser(model, "n1", is_local=False).poll().report.findings
+    assert sum(reported.code == "CLU002" for reported in findings) == len(faults) - 1

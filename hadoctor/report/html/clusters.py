@@ -123,7 +123,7 @@ def _group_peers(nodes: Sequence[Subject]) -> Iterator[list[Subject]]:
     ungrouped = {node.saved_facts_path: node for node in nodes}
     if len(nodes) > 1:
         for peers in group_peers(nodes).clusters:
-            files = (member.file for member in (*peers.members, *peers.unconfigured))
+            files = (member.file for member in peers.hosts)
             yield [ungrouped.pop(file) for file in files if file in ungrouped]
     yield from ([node] for node in ungrouped.values())
 
