@@ -17,7 +17,6 @@ from hadoctor.cli.options import (
     Color,
     ConfigFile,
     FailOn,
-    Format,
     Ignore,
     NoConfig,
     On,
@@ -29,8 +28,10 @@ from hadoctor.cli.options import (
     Select,
     Target,
     Verbose,
+    format_option,
 )
 from hadoctor.repair.work.step import Disruption
+from hadoctor.report import DIAGNOSIS_FORMATS, SAVED_PLAN
 
 ALLOW_CHOICES = {
     disruption.word: disruption
@@ -98,8 +99,19 @@ def diagnose(
         ),
     ] = None,
     dry_run: Annotated[
-        bool, typer.Option("--dry-run", help="With --fix: only show the plan.")
+        bool,
+        typer.Option(
+            "--dry-run", help="With --fix: only show the plan. --output plan=FILE saves it."
+        ),
     ] = False,
+    approve: Annotated[
+        str | None,
+        typer.Option(
+            "--approve",
+            metavar="FILE",
+            help="With --fix: plan again, and apply only what this saved plan covers, without asking.",
+        ),
+    ] = None,
     yes: Annotated[
         bool,
         typer.Option(
@@ -140,7 +152,7 @@ def diagnose(
             help="The pause between two checks of --watch (default: 5) or --wait (2).",
         ),
     ] = None,
-    format_: Format = DEFAULT_OPTIONS.format,
+    format_: Annotated[str, format_option(DIAGNOSIS_FORMATS)] = DEFAULT_OPTIONS.format,
     output: Output = None,
     open_: Open = False,
     select: Select = None,
@@ -177,6 +189,15 @@ def diagnose(
     if stop_cluster is not None and not fix_cluster:
         fail("--stop-cluster needs --fix-cluster", Exit.USAGE)
     fix = fix or fix_cluster
+    if approve is not None and not fix:
+        fail("--approve needs --fix", Exit.USAGE)
+    if approve is not None and (dry_run or yes or allow or stop_cluster is not None):
+        fail(
+            "--approve cannot be combined with --dry-run, --yes, --allow or --stop-cluster",
+            Exit.USAGE,
+        )
+    if any(text.startswith(f"{SAVED_PLAN}=") for text in options.output) and not (fix and dry_run):
+        fail("--output plan=FILE needs --fix and --dry-run", Exit.USAGE)
     warn_ineffective(
         {
             "--yes with --dry-run": fix and yes and dry_run,
@@ -214,7 +235,7 @@ def diagnose(
             select=options.select,
             stop_cluster=stop_cluster,
         )
-        run_repairs(options, scope, on or [], consent)
+        run_repairs(options, scope, on or [], consent, approve)
     if dry_run or yes or allow:
         fail("--dry-run, --yes and --allow need --fix", Exit.USAGE)
     # None means this node alone, and an empty list means --all.

@@ -16,6 +16,7 @@ from hadoctor.cli.progress import showing_progress
 from hadoctor.cli.report_options import parse_outputs
 from hadoctor.diagnosis.run import Diagnosis, KnownRemedy
 from hadoctor.finding import Severity
+from hadoctor.report import DIAGNOSIS_FORMATS, JSON_SUMMARY
 
 if TYPE_CHECKING:
     from hadoctor.engine import Report
@@ -27,7 +28,7 @@ def run_diagnose(
     bundles: Sequence[str] = (),
     compare: str | None = None,
 ) -> NoReturn:
-    destinations = parse_outputs(options)
+    destinations = parse_outputs(options, DIAGNOSIS_FORMATS)
     collector = Collector(options, on, bundles, account=True)
     if compare is None:
         diagnosis = collector.poll(progress=True)
@@ -35,8 +36,12 @@ def run_diagnose(
         saved = read_saved_facts(compare)
         diagnosis = with_comparisons(collector.poll(progress=True, thorough=True), compare, saved)
     formats = {options.format, *(destination.format for destination in destinations)}
-    if not bundles and (formats & {"human", "html"} or options.open):
-        diagnosis = diagnosis._replace(remedies=possible_remedies(diagnosis, collector))
+    if not bundles and (
+        formats & {"human", "html", "json", "json-lines", JSON_SUMMARY} or options.open
+    ):
+        diagnosis = diagnosis._replace(
+            remedies=possible_remedies(diagnosis, collector), has_looked_for_remedies=True
+        )
     write_report(diagnosis, options, sys.stdout)
     report = diagnosis.report
     if report.coverage and options.format != "human":

@@ -17,6 +17,7 @@ from hadoctor.cli.report_options import parse_outputs
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Report, Wait
 from hadoctor.facts.subject import Input
+from hadoctor.report import DIAGNOSIS_FORMATS
 from hadoctor.report.nagios import PluginState, plugin_state
 from hadoctor.report.planned_work import wait_lines
 from hadoctor.report.terminal import print_text
@@ -28,7 +29,7 @@ WAIT_INTERVAL = 2.0
 
 def run_wait(options: Options, on: Sequence[str] | None, limit: float, interval: float) -> NoReturn:
     """Diagnoses until nothing is missing or `limit` seconds have passed, and reports the last diagnosis."""
-    destinations = parse_outputs(options)
+    destinations = parse_outputs(options, DIAGNOSIS_FORMATS)
     collector = Collector(options, on, account=True, for_planned_work=True, with_requests=True)
     # `main` has turned the garbage collector off, which only suits a short run.
     gc.enable()

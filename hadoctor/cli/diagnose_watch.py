@@ -19,6 +19,7 @@ from hadoctor.cli.report_options import parse_outputs
 from hadoctor.diagnosis.health import HealthStatus, judge_health
 from hadoctor.engine import Report
 from hadoctor.finding import Severity
+from hadoctor.report import DIAGNOSIS_FORMATS
 from hadoctor.report.gaps import unchecked_by_node
 from hadoctor.report.health import describe_unexamined, describe_verdict
 from hadoctor.report.text import printable
@@ -36,7 +37,7 @@ def run_watch(options: Options, on: Sequence[str] | None, interval: float) -> No
     """Diagnoses every `interval` seconds until Ctrl-C, and ends with the exit code of the last
     diagnosis."""
     collector = Collector(options, on, account=True)
-    destinations = parse_outputs(options)
+    destinations = parse_outputs(options, DIAGNOSIS_FORMATS)
     human = options.format == "human"
     redraw = human and sys.stdout.isatty()
     history: deque[str] = deque(maxlen=MAX_CHANGES_SHOWN)

@@ -76,7 +76,7 @@ GUIDES = {
         {
             COMMON: "--all --on --verbose --fix --dry-run",
             "Where to look": "--probe --compare --watch --wait --interval",
-            "Repairs in scripts": "--yes --allow --fix-cluster --stop-cluster",
+            "Repairs in scripts": "--approve --yes --allow --fix-cluster --stop-cluster",
             "What to check": "--select --ignore --target --platform --profile",
             "Report": "--format --output --open --color --fail-on",
             **_SETTINGS_GROUP,

@@ -6,7 +6,7 @@ from __future__ import annotations
 import io
 import os
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple, TextIO
 
 from hadoctor.cli.browser import open_page, write_page
@@ -14,6 +14,7 @@ from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.exit_code import failing_severity
 from hadoctor.cli.overwrite_guard import WatchedFile
 from hadoctor.engine import Report
+from hadoctor.report import JSON_SUMMARY
 
 if TYPE_CHECKING:
     from hadoctor.cli.options import Options
@@ -89,13 +90,17 @@ def write_report(
         )
     elif options.format == "html":
         write_page(report, diagnosis, stream)
-    elif options.format in ("json", "json-lines") and diagnosis and not diagnosis.snapshots.live:
+    elif options.format in ("json", "json-lines") and diagnosis:
         from hadoctor.report import json
         from hadoctor.report.json_lines import render_json_lines
 
         (json.render_json if options.format == "json" else render_json_lines)(
             report, stream, diagnosis
         )
+    elif options.format == JSON_SUMMARY and diagnosis:
+        from hadoctor.report.json_summary import summary_object
+
+        _write_json(summary_object(diagnosis), stream)
     elif options.format == "prometheus" and diagnosis:
         from hadoctor.diagnosis.survival import survival
         from hadoctor.report.prometheus import render_prometheus
@@ -120,6 +125,12 @@ def write_report(
     stream.flush()
 
 
+def _write_json(document: object, stream: TextIO) -> None:
+    import json
+
+    print(json.dumps(document, indent=2), file=stream)
+
+
 def _report_and_diagnosis(result: Report | Diagnosis) -> tuple[Report, Diagnosis | None]:
 
     return (result, None) if isinstance(result, Report) else (result.report, result)
@@ -129,9 +140,10 @@ def write_outputs(
     result: Report | Diagnosis,
     options: Options,
     destinations: list[Destination],
+    documents: Mapping[str, object] | None = None,
 ) -> None:
     """Writes the files of --output, and opens the page for --open. An existing file stays if the new one
-    cannot be written."""
+    cannot be written. `documents` has the JSON that the caller has made for some formats."""
     report, diagnosis = _report_and_diagnosis(result)
     if options.open:
         open_page(lambda page: write_page(report, diagnosis, page))
@@ -144,7 +156,10 @@ def write_outputs(
         read_paths += (entry.path for entry in report.uncounted.inputs)
 
     def render(format_name: str, stream: TextIO) -> None:
-        write_report(result, options._replace(format=format_name, color="never"), stream)
+        if documents and format_name in documents:
+            _write_json(documents[format_name], stream)
+        else:
+            write_report(result, options._replace(format=format_name, color="never"), stream)
 
     save_outputs(destinations, render, read_paths, options.paths)
 

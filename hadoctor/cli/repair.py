@@ -5,39 +5,50 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Sequence
-from typing import NoReturn
+from typing import Any, NoReturn
 
 from hadoctor.cli.all_nodes import NoNodeAnswers
 from hadoctor.cli.collector import Collector
+from hadoctor.cli.dialogue import print_json
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.exit_code import exit_code
 from hadoctor.cli.options import Options
-from hadoctor.cli.output import write_outputs
-from hadoctor.cli.repair_conclusion import print_conclusion, print_document
+from hadoctor.cli.output import Destination, write_outputs
 from hadoctor.cli.repair_dialogue import RepairDialogue
-from hadoctor.cli.repair_ending import print_ending, print_undo
-from hadoctor.cli.repair_terminal import TerminalDialogue
+from hadoctor.cli.repair_documents import repair_document
+from hadoctor.cli.repair_ending import print_ending, print_left_out, print_undo
 from hadoctor.cli.report_options import parse_outputs
 from hadoctor.cli.targets import parse_targets
 from hadoctor.collect.remote.errors import ConnectionLostError, RemoteCallError
+from hadoctor.phrase import listed
 from hadoctor.repair.course import RepairCourse
+from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.operations import REAL_OPERATIONS
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.operator import UsageError
 from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.permit.saved_plan import MAX_BYTES, SavedPlan, read_plan
 from hadoctor.repair.planning import PlanRequest, RepairPlanner
 from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.report import DIAGNOSIS_FORMATS, JSON_SUMMARY, SAVED_PLAN
+
+_FORMATS = ("human", "json", JSON_SUMMARY)
 
 
-def run_repairs(options: Options, scope: Scope, on: Sequence[str], consent: Consent) -> NoReturn:
-    """Runs the repairs and exits. `on` has the values of --on."""
-    destinations = parse_outputs(options)
-    if options.format not in ("human", "json"):
-        fail(f"--fix supports the formats human and json, not {options.format}", Exit.USAGE)
-    terminal = TerminalDialogue(options, scope, on)
-    is_dialogue = terminal.human and consent.dialogue_with(terminal)
-    dialogue = terminal if is_dialogue else RepairDialogue(options, scope, on)
-    dialogue.with_all_steps |= consent.dry_run and not is_dialogue
+def run_repairs(
+    options: Options, scope: Scope, on: Sequence[str], consent: Consent, approve: str | None
+) -> NoReturn:
+    """Runs the repairs and exits. `on` has the values of --on, and `approve` names a saved plan."""
+    destinations = parse_outputs(options, (*DIAGNOSIS_FORMATS, SAVED_PLAN))
+    if options.format not in _FORMATS:
+        fail(f"--fix supports the formats {listed(_FORMATS)}, not {options.format}", Exit.USAGE)
+    plan_file = next((item.file for item in destinations if item.format == SAVED_PLAN), "")
+    consent = consent._replace(
+        prints_json=options.format != "human",
+        plan_file=plan_file,
+        approved=None if approve is None else _read_approved(approve, destinations),
+    )
+    dialogue = RepairDialogue(options, scope, on, consent)
     course = RepairCourse(
         lambda entered: make_planner(options, entered, on, dialogue),
         consent,
@@ -45,30 +56,56 @@ def run_repairs(options: Options, scope: Scope, on: Sequence[str], consent: Cons
         REAL_OPERATIONS,
         is_root=os.geteuid() == 0,
     )
+
+    def write_documents(outcome: RepairOutcome) -> None:
+        def document(format_name: str) -> dict[str, Any]:
+            return repair_document(format_name, outcome, course.planner, dialogue)
+
+        if not dialogue.human:
+            print_json(document(options.format))
+        own = {item.format for item in destinations} & {"json", JSON_SUMMARY, SAVED_PLAN}
+        write_outputs(
+            course.planner.diagnosis, options, destinations, {name: document(name) for name in own}
+        )
+
     try:
         outcome = course.run(scope)
-        if is_dialogue:
-            print_ending(outcome, course.planner, terminal)
-        else:
-            print_conclusion(outcome, course.planner, dialogue)
     except UsageError as error:
         fail(str(error), Exit.USAGE)
     except (RefusedError, ConnectionLostError, RemoteCallError, NoNodeAnswers) as error:
-        results = course.outcome.results
-        if results and is_dialogue:
-            print_undo(course.outcome, terminal)
-        elif results and not dialogue.human:
-            print_document(course.outcome, course.planner, dialogue)
+        if results := course.outcome.results:
+            print_undo(course.outcome, dialogue)
+            write_documents(course.outcome)
         if isinstance(error, NoNodeAnswers):
             raise
         fail(
             f"{'nothing more' if results else 'nothing'} was changed: {error}",
             Exit.CHANGE_FAILED if scope is Scope.FILES else Exit.INPUT,
         )
-    diagnosis = course.planner.diagnosis
-    if destinations:
-        write_outputs(diagnosis, options, destinations)
-    sys.exit(Exit.CHANGE_FAILED if outcome.failed else exit_code(diagnosis.report, options))
+    if dialogue.human:
+        print_ending(outcome, course.planner, dialogue)
+    else:
+        print_left_out(outcome, dialogue)
+        if outcome.why_no_changes and outcome.shown:
+            dialogue.say(f"nothing was changed: {outcome.why_no_changes}")
+    write_documents(outcome)
+    if outcome.failed or outcome.missed:
+        sys.exit(Exit.CHANGE_FAILED)
+    sys.exit(
+        Exit.CLEAN if consent.approved else exit_code(course.planner.diagnosis.report, options)
+    )
+
+
+def _read_approved(path: str, destinations: Sequence[Destination]) -> SavedPlan:
+    try:
+        if any(item.existing and os.path.samefile(item.file, path) for item in destinations):
+            fail(f"--output would overwrite the plan {path}", Exit.USAGE)
+        with open(path, "rb") as file:
+            return read_plan(file.read(MAX_BYTES + 1))
+    except OSError as error:
+        fail(f"cannot read the plan {path}: {error.strerror}", Exit.USAGE)
+    except ValueError as error:
+        fail(f"cannot use the plan {path}: {error}", Exit.USAGE)
 
 
 def make_planner(
@@ -83,6 +120,6 @@ def make_planner(
         parse_targets(options.target),
         has_selection=bool(options.select),
         with_infos=dialogue.report_options.verbose,
-        can_ask=isinstance(dialogue, TerminalDialogue),
+        can_ask=dialogue.consent.is_reviewed(dialogue),
     )
     return RepairPlanner(request, diagnosis, collector, full_collector, dialogue)

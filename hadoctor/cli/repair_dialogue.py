@@ -1,4 +1,4 @@
-"""The messages of `diagnose --fix` and `--fix-cluster` in a script, while the repairs run."""
+"""What `diagnose --fix` says and asks while it runs: a short diagnosis, one plan, and each result."""
 
 from __future__ import annotations
 
@@ -13,38 +13,56 @@ from hadoctor.cli.progress import progress_paused, showing_progress
 from hadoctor.cli.prompts import ask_cluster_name, ask_to_keep_repair, ask_yes_or_no
 from hadoctor.command import Command, sh
 from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.diagnosis.services import service_overview
+from hadoctor.phrase import listed
 from hadoctor.repair.choose.copies import ManualTransfer
 from hadoctor.repair.choose.transfer import Transfer
-from hadoctor.repair.gate.jobs import Job, RepairPlan
+from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.run_record import RolloutRun
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.on_node.journal import EntryState, JournalEntry
 from hadoctor.repair.permit import events
+from hadoctor.repair.permit.consent import Consent
+from hadoctor.repair.permit.needs import Need
 from hadoctor.repair.permit.permissions import Scope
-from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.verify.job_result import JobResult
-from hadoctor.repair.work.step import Repair
-from hadoctor.report import jobs
-from hadoctor.report.diagnosis import short_report_lines
-from hadoctor.report.distribution import distribution_document, manual_lines
+from hadoctor.report import jobs, short_plan
+from hadoctor.report.diagnosis import short_causes
+from hadoctor.report.distribution import manual_lines
 from hadoctor.report.job_result import result_lines
-from hadoctor.report.repairs import plan_document
-from hadoctor.report.text import printable
+from hadoctor.report.services import services_line
+from hadoctor.report.text import Piece, plural, printable
+
+_NEEDS = {
+    Need.REPAIR: "The repair needs the other nodes.",
+    Need.CAUSE: "The other nodes may be involved.",
+}
 
 
 class RepairDialogue(Dialogue):
-    """The operator of a run whose options decide what it does. `on` has the values of --on."""
+    """The operator of a run, on a terminal or in a script. With -v, it shows plans and steps in full.
+    `on` has the values of --on."""
 
     ask_cluster_name = staticmethod(ask_cluster_name)
     confirm_keeping = staticmethod(ask_to_keep_repair)
 
-    def __init__(self, options: Options, scope: Scope, on: Sequence[str]) -> None:
+    def __init__(self, options: Options, scope: Scope, on: Sequence[str], consent: Consent) -> None:
         super().__init__(options)
         self._options, self._scope, self._on = options, scope, on
-        self.with_all_steps = options.verbose or bool(options.select)
-        """Whether a procedure is shown with its commands, although hadoctor could carry it out."""
-        self._introduced = False
-        """Whether the diagnosis or its summary has been shown."""
+        self.requested_scope, self.consent = scope, consent
+        self._asks = consent.dialogue_with(self) is not None
+        self.is_verbose = options.verbose
+        self._services: list[Piece] = []
+        """The latest line about the services."""
+        self._known_codes: set[str] = set()
+        """The codes of the causes that have been shown."""
+        self._identities: dict[tuple[str, str], str] = {}
+        """For the node and ID of each result, the name by which `hadoctor undo` knows it. That depends on
+        the scope in which the job ran."""
+        self._numbers: dict[tuple[str, str], int] = {}
+        """The number that each job has in the plans, by its title and node."""
+        self._step = ""
+        """What the running job is doing."""
 
     @property
     def node_options(self) -> list[str]:
@@ -60,7 +78,30 @@ class RepairDialogue(Dialogue):
         return self._options._replace(verbose=self._options.verbose or selected)
 
     def progress(self, activity: str) -> AbstractContextManager[None]:
-        return showing_progress(activity)
+        return showing_progress(lambda: self._step or activity)
+
+    def fix_command(self, *words: str) -> Command:
+        """Returns `diagnose --fix` with these words, for the same nodes and rules as this run."""
+        options = self._options
+        values = {
+            "--on": self._on,
+            "--select": options.select,
+            "--ignore": options.ignore,
+            "--target": options.target,
+            "--profile": [options.profile],
+            "--platform": [options.platform],
+            "--config": [options.config],
+        }
+        flags = {
+            "--all": not (self.requested_scope.is_local or self._on),
+            "--no-config": options.no_config,
+            "-v": options.verbose,
+        }
+        same = [name for name, is_set in flags.items() if is_set]
+        same += (
+            word for name in values for value in values[name] if value for word in (name, value)
+        )
+        return sh("hadoctor diagnose {}", [*same, "--fix", *words])
 
     def undo_command(self, identities: Sequence[str]) -> Command:
         return sh("hadoctor undo {}", [*self.node_options, *identities])
@@ -72,7 +113,34 @@ class RepairDialogue(Dialogue):
         name = self._job_name(job)
         return ask_yes_or_no(printable(f"{name} ({job.intent})?" if job.intent else f"{name}?"))
 
+    def confirm_connecting(
+        self, diagnosis: Diagnosis, nodes: Sequence[str], need: Need, codes: Sequence[str]
+    ) -> bool:
+        self.summarize(diagnosis, codes)
+        return ask_yes_or_no(printable(f"{_NEEDS[need]} Connect to {listed(nodes)} with ssh?"))
+
+    def confirm_plan(self, planned: Sequence[Job]) -> bool:
+        numbers = sorted(map(self.number, planned))
+        if len(planned) < len(self._numbers):
+            names = listed(map(str, numbers), len(numbers))
+            return ask_yes_or_no(f"Apply change{'s' if numbers[1:] else ''} {names}?")
+        return ask_yes_or_no(
+            f"Apply these {len(numbers)} changes?" if numbers[1:] else "Apply this change?"
+        )
+
+    def confirm_outage(self, job: Job, services: Sequence[str]) -> bool:
+        effect = f"Change {self.number(job)} interrupts {listed(services)}."
+        return ask_yes_or_no(printable(f"{effect} Accept this outage?"))
+
+    def confirm_intent(self, job: Job) -> bool:
+        effect = short_plan.describe_intent(job)
+        return ask_yes_or_no(printable(f"Change {self.number(job)} {effect}. Go on?"))
+
     def tell_step(self, text: str) -> None:
+        """A script's log has no progress line, so it gets each step."""
+        if self._asks and not self.is_verbose:
+            self._step = text
+            return
         with progress_paused():
             self.say(f"  {text}")
 
@@ -80,6 +148,10 @@ class RepairDialogue(Dialogue):
         match event:
             case events.ScopeEntered(scope):
                 self._scope = scope
+            case events.NoOtherNodeReached(nodes):
+                for node in nodes:
+                    hint = f" ({node.hint})" if node.hint else ""
+                    self.say(f"no ssh to {node.name}: {node.why}{hint}")
             case events.PlanMade():
                 self._show_plan(event)
             case events.CautionsFound(cautions):
@@ -89,7 +161,7 @@ class RepairDialogue(Dialogue):
             case events.JobBlocked(job, prerequisite):
                 first = self._job_name(prerequisite)
                 self.say(f"- {self._job_name(job)}: not applied: this must come first: {first}")
-            case events.JobStarted(job):
+            case events.JobStarted(job) if not self._asks:
                 self.say(f"- {self._job_name(job)} …")
             case events.JobEnded(result):
                 self._show_result(result)
@@ -102,9 +174,9 @@ class RepairDialogue(Dialogue):
                 self.say("  if it is intended, delete that file")
             case events.HistoryUnread(node, why):
                 self.say(f"not checked: whether a run was interrupted on {node} ({why})")
-            case events.InterruptedRunFound(diagnosis, job, number):
-                self._introduce(diagnosis, has_jobs=True)
-                self.show(jobs.jobs_document([job], number))
+            case events.InterruptedRunFound(diagnosis, job):
+                self.summarize(diagnosis)
+                self._show_jobs([job])
                 self.say("these are all steps of that run; hadoctor continues where it stopped")
             case events.InterruptedRunLeft(run):
                 self.say(
@@ -121,51 +193,81 @@ class RepairDialogue(Dialogue):
             if not self._scope.is_local:
                 self.say("")
 
-    def identity(self, result: JobResult) -> str:
-        """Returns the ID of a result for `hadoctor undo`. With several nodes it includes the node, as IDs
-        of repairs are unique only on their node."""
-        qualified = self._scope is Scope.CLUSTER and result.job.node and result.identity
-        return f"{result.job.node}:{result.identity}" if qualified else result.identity
+    def undo_identity(self, result: JobResult) -> str:
+        """Returns the ID of a result for `hadoctor undo`. If the job ran over ssh, it includes the node, as
+        IDs of repairs are unique only on their node."""
+        key = result.job.node, result.identity
+        name = ":".join(key) if self.names_nodes and all(key) else result.identity
+        return self._identities.setdefault(key, name)
 
-    def _introduce(self, diagnosis: Diagnosis, *, has_jobs: bool) -> None:
-        """Shows the diagnosis or its summary, once."""
-        if self._introduced:
-            return
-        self._introduced = True
-        if has_jobs and self._scope is Scope.CLUSTER and not self._options.verbose:
-            self.show(short_report_lines(diagnosis))
-            self.say("")
-        else:
+    def undo_of(self, results: Sequence[JobResult]) -> str:
+        """Returns the one command that undoes these changes, the latest first; empty if there are none."""
+        return self.undo_command([*map(self.undo_identity, results[::-1])]) if results else ""
+
+    @property
+    def names_nodes(self) -> bool:
+        """Returns whether the run works on several nodes, so that each repair is shown with its node."""
+        return not self._scope.is_local
+
+    def number(self, job: Job) -> int:
+        """Returns the number of a job, which stays the same in later plans."""
+        return self._numbers.setdefault((job.title, job.node), len(self._numbers) + 1)
+
+    def summarize(self, diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> None:
+        """Shows the services and the causes, as far as they have not been shown. `to_repair` has the codes
+        of the findings that the run is about to repair."""
+        if self.is_verbose:
             self.show_diagnosis(diagnosis)
+            return
+        services = services_line(service_overview(diagnosis.snapshots))
+        lines = [] if services == self._services else [services]
+        causes = short_causes(diagnosis, to_repair)
+        # The other nodes often only confirm the cause that this node has found.
+        lines += (cause.line for cause in causes if cause.code not in self._known_codes)
+        self._services = services
+        self._known_codes.update(cause.code for cause in causes)
+        self.show(iter(lines))
 
     def _show_plan(self, made: events.PlanMade) -> None:
-        """Shows the first plan in full, and of a later one what is new."""
-        plan, new_jobs = made.plan, made.new_jobs
-        self._introduce(made.diagnosis, has_jobs=bool(plan.jobs))
-        if self._scope is Scope.NODE:
-            (node_plan,) = plan.by_node.values()
-            repairs = tuple(job.work for job in new_jobs if isinstance(job.work, Repair))
-            to_show = node_plan._replace(repairs=repairs) if made.is_first else Plan(repairs, ())
-            self.show(plan_document(to_show, is_local=True, with_all_steps=self.with_all_steps))
-        elif self._scope is Scope.CLUSTER:
-            self.show(jobs.choice_lines(plan if made.is_first else RepairPlan()))
-            self.show(jobs.jobs_document(new_jobs, made.first_number))
-        elif new_jobs or made.is_first:
-            for proposal in plan.proposals:
-                self.show(distribution_document(proposal))
+        if not made.new_jobs:
+            return
+        if made.is_first:
+            codes = [symptom.code for job in made.new_jobs for symptom in job.cures]
+            self.summarize(made.diagnosis, codes)
+            choices = jobs.choice_lines if self.is_verbose else short_plan.choice_lines
+            self.show(choices(made.plan))
+        self._show_jobs(made.new_jobs)
+
+    def _show_jobs(self, planned: Sequence[Job]) -> None:
+        if not self.human:
+            return
+        known = sum((job.title, job.node) in self._numbers for job in planned)
+        if known == len(planned):
+            self.say("the plan has changed:")
+        else:
+            kind = "more change" if self._numbers else "change"
+            self.say("")
+            self.say(f"plan: {plural(len(planned), kind)}")
+        for position, job in enumerate(planned):
+            if self.is_verbose:
+                self.show(jobs.job_lines(job, self.number(job)))
+            else:
+                number, earlier = self.number(job), planned[:position]
+                self.show(
+                    short_plan.job_lines(job, number, with_node=self.names_nodes, earlier=earlier)
+                )
+                if self.consent.dry_run or not self._asks:
+                    self.show(short_plan.question_lines(job))
 
     def _show_result(self, result: JobResult) -> None:
-        if self._scope is Scope.FILES:
-            undo = sh("on {}: hadoctor undo {}", result.job.node, result.identity)
-        else:
-            undo = self.undo_command([self.identity(result)])
-        for line in result_lines(result, undo):
-            self.say(f"  {line}")
-        work = result.job.work
-        if isinstance(work, Transfer) and result.verified and self._scope is Scope.FILES:
-            copy = ("cp", result.backup) if result.backup else ("rm",)
-            self.say("  " + sh("or without hadoctor: {} {}", copy, work.order.path))
-        self._show_manual_copy(result)
+        self._step = ""
+        self.undo_identity(result)  # The scope may change before the run ends.
+        first, *more = result_lines(result)
+        with progress_paused():
+            self.say(f"{f'change {self.number(result.job)}:' if self.human else ' '} {first}")
+            for line in more:
+                self.say(f"  {line}")
+            self._show_manual_copy(result)
 
     def _show_manual_copy(self, result: JobResult) -> None:
         """Tells how to copy the authkey, if the node could not fetch it."""
@@ -185,4 +287,6 @@ class RepairDialogue(Dialogue):
         self.say(f"  to undo it: {self.undo_command([run.identity])}")
 
     def _job_name(self, job: Job) -> str:
-        return job.title if self._scope is Scope.NODE else jobs.job_title(job)
+        if self._asks:
+            return f"change {self.number(job)}"
+        return jobs.job_title(job) if self.names_nodes else job.title

@@ -1,14 +1,12 @@
-"""The end of `diagnose --fix` on a terminal: the services, what was wrong, the next command, and whether
-the cluster works."""
+"""The end of `diagnose --fix`: the services, what was wrong, the next command, and the verdict."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
 from hadoctor.cli.repair_dialogue import RepairDialogue
-from hadoctor.cli.repair_terminal import TerminalDialogue
 from hadoctor.command import sh
-from hadoctor.diagnosis.next_command import next_command
+from hadoctor.diagnosis.next_command import NextCommand, next_command
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import when_of
@@ -17,6 +15,8 @@ from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirma
 from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.repair.achievements import repaired_causes, undo_offer
 from hadoctor.repair.loop import RepairOutcome
+from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.plan.cluster import manual_steps
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.remainder import (
     FinalReport,
@@ -24,10 +24,12 @@ from hadoctor.repair.remainder import (
     Referral,
     Remainder,
     final_report,
+    planned_copies,
     remainder_of,
 )
 from hadoctor.report import jobs
 from hadoctor.report.diagnosis import short_report_lines
+from hadoctor.report.distribution import remaining_steps
 from hadoctor.report.next_step import next_line
 from hadoctor.report.repairs import procedure_lines, selection_of
 from hadoctor.report.services import operation_line, services_line
@@ -37,12 +39,19 @@ from hadoctor.rule import When
 _FIX_WITH_SSH = f"{FIX_COMMAND} --all"
 
 
-def print_ending(
-    outcome: RepairOutcome, planner: RepairPlanner, dialogue: TerminalDialogue
-) -> None:
+def print_ending(outcome: RepairOutcome, planner: RepairPlanner, dialogue: RepairDialogue) -> None:
     diagnosis, plan = planner.diagnosis, outcome.last_plan
     has_selection = bool(dialogue.report_options.select)
-    remainder = remainder_of(outcome, diagnosis, planner.scope, has_selection=has_selection)
+    consent = dialogue.consent
+    # A script cannot be offered the work on the other nodes, so its dry run shows how to do that by hand.
+    with_all_steps = not consent.is_reviewed(dialogue) and (consent.dry_run or dialogue.is_verbose)
+    remainder = remainder_of(
+        outcome,
+        diagnosis,
+        planner.scope,
+        has_selection=has_selection,
+        with_all_steps=with_all_steps,
+    )
     choices = [] if plan.jobs or outcome.failed else list(jobs.choice_lines(plan))
     if outcome.results:
         dialogue.say("")
@@ -58,12 +67,17 @@ def print_ending(
             dialogue.summarize(diagnosis)
     _print_changes(outcome, diagnosis, dialogue)
     dialogue.show(iter(choices))
+    if planner.scope is Scope.FILES:
+        _print_activation(outcome, planner, dialogue)
     _print_remainder(remainder, dialogue)
+    print_left_out(outcome, dialogue)
     if lost := remainder.to_confirm:
         dialogue.say(
             f"{blocked_recovery(lost)}. To continue at once, {confirmation_warning(lost)}."
         )
         dialogue.say(f"only then: {' && '.join(map(confirmation, lost))}")
+    elif step := _next_with_saved_plan(outcome, dialogue):
+        dialogue.show(iter([next_line(step)]))
     elif remainder.referral:
         _print_referral(remainder.referral, dialogue)
         _print_pcs_command(outcome, diagnosis, dialogue)
@@ -78,10 +92,54 @@ def print_ending(
     for node_plan in plan.by_node.values():
         for broken in node_plan.broken:
             dialogue.say(f"bug in hadoctor, please report it: {broken}")
-    print_verdict(outcome, diagnosis, dialogue)
+    _print_verdict(outcome, diagnosis, dialogue)
 
 
-def print_verdict(outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue) -> None:
+def next_after_run(
+    outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder, dialogue: RepairDialogue
+) -> NextCommand | None:
+    """Returns the command with which the text ends, as far as it is safe without a condition."""
+    if step := _next_with_saved_plan(outcome, dialogue):
+        return step
+    if (referral := remainder.referral) and not referral.manual_fix:
+        return NextCommand(FIX_COMMAND, referral.nodes[0])
+    return next_command(diagnosis, after_fix=True)
+
+
+def _next_with_saved_plan(outcome: RepairOutcome, dialogue: RepairDialogue) -> NextCommand | None:
+    consent = dialogue.consent
+    if consent.plan_file and outcome.shown:
+        return NextCommand(dialogue.fix_command("--approve", consent.plan_file))
+    if (
+        outcome.failed
+        or consent.dialogue_with(dialogue)
+        or not (outcome.open_jobs or outcome.missed)
+    ):
+        return None
+    return NextCommand(dialogue.fix_command("--dry-run", "--output", "plan=repair.json"))
+
+
+def print_left_out(outcome: RepairOutcome, dialogue: RepairDialogue) -> None:
+    for job in outcome.for_a_person:
+        title = jobs.job_title(job) if dialogue.names_nodes else job.title
+        dialogue.say(f"left out, as it needs a terminal or an approved plan: {title}")
+    for change, why in outcome.missed:
+        place = f" on {change.node}" if change.node and dialogue.names_nodes else ""
+        dialogue.say(f"approved, but not done{place}: {change.title}: {why}")
+
+
+def _print_activation(
+    outcome: RepairOutcome, planner: RepairPlanner, dialogue: RepairDialogue
+) -> None:
+    """Shows how the daemons come to use the files, after a run that may only copy them."""
+    copies = planned_copies(outcome)
+    if steps := list(manual_steps(copies, planner.hosts())):
+        all_installed = {*planner.installed}.issuperset(copies)
+        title = "what is left to do" if all_installed else "only after all files are installed"
+        dialogue.show(remaining_steps(title, steps))
+
+
+def _print_verdict(outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue) -> None:
     """Prints the last line. A cluster that has lost its resources would pass for a working one."""
     if outcome.is_worse:
         dialogue.say("the cluster is not as before: see above")
@@ -89,9 +147,7 @@ def print_verdict(outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: Repair
         dialogue.show(iter([operation_line(diagnosis)]))
 
 
-def _print_changes(
-    outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: TerminalDialogue
-) -> None:
+def _print_changes(outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue) -> None:
     has_findings = bool(diagnosis.report.causes)
     if any(result.succeeded or result.resumed for result in outcome.results):
         for cause in repaired_causes(outcome, diagnosis.report):
@@ -101,13 +157,15 @@ def _print_changes(
         print_undo(outcome, dialogue)
     elif outcome.why_no_changes and outcome.shown:
         dialogue.say(f"nothing was changed: {outcome.why_no_changes}")
+    elif dialogue.consent.approved and not (outcome.results or outcome.missed or outcome.failed):
+        dialogue.say("nothing was changed: no approved work is left to do")
     elif has_findings and not outcome.shown and dialogue.report_options.select:
         dialogue.say("nothing was changed; if another problem comes first, leave out --select")
     elif (outcome.shown or has_findings) and not outcome.results:
         dialogue.say("nothing was changed")
 
 
-def print_undo(outcome: RepairOutcome, dialogue: TerminalDialogue) -> None:
+def print_undo(outcome: RepairOutcome, dialogue: RepairDialogue) -> None:
     """Prints the one command that undoes the changes of this run, the latest first."""
     offer = undo_offer(outcome)
     if not offer.reversible:
@@ -119,13 +177,10 @@ def print_undo(outcome: RepairOutcome, dialogue: TerminalDialogue) -> None:
     if offer.needs_no_quorum:
         limits.append("not while the cluster has quorum")
     label = f"undo ({'; '.join(limits)})" if limits else "undo"
-    identities = [
-        dialogue.identities[result.job.node, result.identity] for result in offer.reversible[::-1]
-    ]
-    dialogue.say(f"{label}: {dialogue.undo_command(identities)}")
+    dialogue.say(f"{label}: {dialogue.undo_of(offer.reversible)}")
 
 
-def _print_remainder(remainder: Remainder, dialogue: TerminalDialogue) -> None:
+def _print_remainder(remainder: Remainder, dialogue: RepairDialogue) -> None:
     def place(work: ManualWork) -> str:
         return f" on {work.node}" if dialogue.names_nodes else ""
 
@@ -150,7 +205,7 @@ def _print_remainder(remainder: Remainder, dialogue: TerminalDialogue) -> None:
         dialogue.say(f"{label}: {_first_of([str(item) for item in remainder.unrepaired])}")
 
 
-def _print_referral(referral: Referral, dialogue: TerminalDialogue) -> None:
+def _print_referral(referral: Referral, dialogue: RepairDialogue) -> None:
     nodes = listed(referral.nodes)
     if referral.is_awaited:
         dialogue.say(f"this node continues automatically as soon as it sees {nodes}")
@@ -166,7 +221,7 @@ def _print_referral(referral: Referral, dialogue: TerminalDialogue) -> None:
 
 
 def _print_pcs_command(
-    outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: TerminalDialogue
+    outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue
 ) -> None:
     plans, results = outcome.last_plan.by_node.values(), outcome.results
     pcs = pcs_command(

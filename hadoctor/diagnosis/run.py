@@ -76,6 +76,17 @@ class Diagnosis(NamedTuple):
     """What `diagnose --fix` could do about the findings; empty unless that was looked for."""
     node_options: tuple[str, ...] = ()
     """The --all or --on with which the user has named the nodes."""
+    has_looked_for_remedies: bool = False
+
+    def is_repairable(self, roots: Sequence[Reported], related: Sequence[Reported]) -> bool | None:
+        """Returns whether `--fix` has a repair for a cause. That is not known (None) if a node that was not
+        asked may show one, or if only `related` findings have one."""
+        repairs = [remedy for remedy in self.remedies if remedy.is_automatic]
+        if any(repair.cures_any(roots) for repair in repairs):
+            return True
+        has_asked_all = self.snapshots.ssh_results and not self.snapshots.unreachable
+        may_help = any(repair.cures_any(related) for repair in repairs)
+        return False if self.has_looked_for_remedies and has_asked_all and not may_help else None
 
     @property
     def facts(self) -> Facts:

@@ -1,5 +1,6 @@
 """The course of `diagnose --fix`: which nodes it works on. A script gets the scope that its options name. On
-a terminal, the run widens from this node to the others if it needs them and the user agrees."""
+a terminal, the run widens from this node to the others if it needs them and the user agrees. A saved
+plan takes the course of a terminal, but uses ssh only if an option asks for it."""
 
 from __future__ import annotations
 
@@ -8,6 +9,7 @@ from contextlib import suppress
 
 from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.repair.gate.jobs import RepairPlan
+from hadoctor.repair.left_out import jobs_for_a_person, missed_changes
 from hadoctor.repair.loop import RepairLoop, RepairOutcome
 from hadoctor.repair.observe.run_record import RolloutRun
 from hadoctor.repair.operations import Operations
@@ -20,8 +22,9 @@ from hadoctor.repair.permit.needs import (
     need_for_other_nodes,
     other_nodes,
 )
-from hadoctor.repair.permit.operator import DialogueOperator, RepairOperator
+from hadoctor.repair.permit.operator import DialogueOperator, RepairOperator, UsageError
 from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.permit.saved_plan import Approvals
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step_events import starts_corosync
@@ -45,6 +48,7 @@ class RepairCourse:
         self._loops: list[RepairLoop] = []
         self._outage_codes: set[str] = set()
         self._silent_nodes: tuple[str, ...] = ()
+        self._approvals = Approvals(consent.approved) if consent.approved else None
         self.planner: RepairPlanner
         """The planner of the present scope, once `run` has begun."""
 
@@ -61,22 +65,32 @@ class RepairCourse:
 
     def run(self, scope: Scope) -> RepairOutcome:
         """Repairs, beginning with the scope that the options name. Raises RefusedError as the loop does, and
-        UsageError if --stop-cluster names another cluster."""
-        person = self._consent.dialogue_with(self._operator)
-        if person is None:
+        UsageError if --stop-cluster or the approved plan is for another cluster."""
+        approved = self._consent.approved
+        if approved and approved.uses_ssh == scope.is_local:
+            how = "with" if approved.uses_ssh else "without"
+            raise UsageError(f"the plan was made {how} --all or --on: approve it in the same way")
+        if not self._consent.is_reviewed(self._operator):
             self._enter(scope)
-            self._repair()
-        elif not scope.is_local:
+            outcome = self._repair()
+            if outcome.failed or outcome.first_plan is None:
+                return outcome
+            return outcome._replace(for_a_person=jobs_for_a_person(self.planner, outcome.shown))
+        if not scope.is_local:
             self._repair_with_ssh()
         elif any(run.rollout.peers for run in self._unfinished_runs()):
             self._enter(Scope.OWN_SHARE)
             self._repair()
         else:
             self._enter(Scope.NODE)
-            self._begin_here(person)
-        return self.outcome
+            self._begin_here(self._consent.dialogue_with(self._operator))
+        outcome = self.outcome
+        if self._approvals and not outcome.failed:
+            missed = missed_changes(self._approvals.unused, outcome.last_plan, self.planner)
+            return outcome._replace(missed=tuple(missed))
+        return outcome
 
-    def _begin_here(self, person: DialogueOperator) -> None:
+    def _begin_here(self, person: DialogueOperator | None) -> None:
         with self.planner.access() as access:
             plan = self.planner.plan(access)
         need = self._need(plan) if self._is_root else None
@@ -96,7 +110,7 @@ class RepairCourse:
         diagnosis = self.planner.diagnosis
         nodes = other_nodes(diagnosis.snapshots.members[0].facts)
         codes = codes_repaired_with_others(plan, diagnosis.report)
-        if nodes and person.confirm_connecting(diagnosis, nodes, need, codes):
+        if nodes and person and person.confirm_connecting(diagnosis, nodes, need, codes):
             self._repair_with_ssh()
         else:
             self._enter(Scope.OWN_SHARE)
@@ -131,11 +145,19 @@ class RepairCourse:
     def _enter(self, scope: Scope) -> None:
         self._operator.tell(events.ScopeEntered(scope))
         self.planner = self._make_planner(scope)
+        approved, members = self._consent.approved, self.planner.diagnosis.snapshots.members
+        if approved and not self._loops and (why := approved.why_not_for(members)):
+            raise UsageError(f"the plan was not applied: {why}")
         self._outage_codes |= codes_of_outage(self.planner.diagnosis.report)
 
     def _repair(self, plan: RepairPlan | None = None) -> RepairOutcome:
         loop = RepairLoop(
-            self.planner, self._consent, self._operator, self._operations, self._outage_codes
+            self.planner,
+            self._consent,
+            self._operator,
+            self._operations,
+            self._outage_codes,
+            self._approvals,
         )
         self._loops.append(loop)
         with self.planner.access() as access:

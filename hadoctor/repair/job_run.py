@@ -252,7 +252,7 @@ class JobRun:
             return result._replace(
                 worse=worse, awaited=awaited, can_start_without=bool(awaited) and is_quorate
             )
-        if result.state in (Status.UNCHANGED, Status.NO_ROUTE, RunState.REFUSED):
+        if not result.has_changed:
             return result
         stops = Approval(affected=self._job.prediction.affected)
         regressions = describe_losses(self._measure_losses(stops))

@@ -12,6 +12,7 @@ from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.job_run import JobRun
+from hadoctor.repair.left_out import MissedChange
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.on_node.journal import EntryState
@@ -23,12 +24,13 @@ from hadoctor.repair.permit.needs import codes_of_outage, is_advice, repairs_out
 from hadoctor.repair.permit.operator import RepairOperator
 from hadoctor.repair.permit.permissions import Scope, for_scripts
 from hadoctor.repair.permit.plan_consent import PLAN_CHANGED, PlanConsent
+from hadoctor.repair.permit.saved_plan import Approvals
 from hadoctor.repair.plan.cib_aside import STOP_PACEMAKER
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.refusal import RefusedError
-from hadoctor.repair.work.step import ClusterEvent, Repair
+from hadoctor.repair.work.step import ClusterEvent, Disruption, Repair
 from hadoctor.repair.work.step_events import starts_corosync
 
 _WITH_ROLLOUTS = (Scope.CLUSTER, Scope.OWN_SHARE)
@@ -56,6 +58,18 @@ class RepairOutcome(NamedTuple):
     """The nodes that did not answer on the network when the run tried ssh."""
     is_worse: bool = False
     """Whether this run, or a start that an earlier one has left to a node, has made the cluster worse."""
+    for_a_person: tuple[Job, ...] = ()
+    """The further jobs that a terminal or a saved plan would offer."""
+    missed: tuple[MissedChange, ...] = ()
+    """The approved changes that were not started, and are not known to be done."""
+
+    @property
+    def open_jobs(self) -> tuple[Job, ...]:
+        """Returns the jobs that are planned, but were not tried."""
+        tried = {result.job.key for result in self.results}
+        return tuple(
+            job for job in (*self.last_plan.jobs, *self.for_a_person) if job.key not in tried
+        )
 
 
 class RepairLoop:
@@ -69,6 +83,7 @@ class RepairLoop:
         operator: RepairOperator,
         operations: Operations,
         outage_codes: Collection[str] = (),
+        approvals: Approvals | None = None,
     ) -> None:
         self._planner, self._scope, self._consent = planner, planner.scope, consent
         self._operator, self._operations = operator, operations
@@ -77,6 +92,7 @@ class RepairLoop:
         person = consent.dialogue_with(operator)
         self._answers = PlanConsent(consent, self._stop_consent, person) if person else None
         """What the user has answered; None unless the run is a dialogue."""
+        self._approvals, self._is_reviewed = approvals, consent.is_reviewed(operator)
         self._first_plan: RepairPlan | None = None
         self._last_plan = RepairPlan()
         self._shown: list[Job] = []
@@ -160,7 +176,9 @@ class RepairLoop:
                 self._probe_again(job, sessions, access)
                 continue
             with self._showing_progress():
-                result = self._start(job, sessions).carry_out(ask=not self._consent.yes)
+                result = self._start(job, sessions).carry_out(
+                    ask=not self._consent.is_given_in_advance
+                )
             self._record(result)
             # With --fix alone, the repairs are independent, so the next one is tried after a failure that
             # did no harm. Jobs on several nodes build on each other, so any failure ends the run.
@@ -217,9 +235,8 @@ class RepairLoop:
 
     def _adopt(self, plan: RepairPlan, access: NodeAccess) -> RepairPlan:
         """Makes a plan the present one, and shows what is new."""
-        answers = self._answers
         plan = plan._replace(jobs=tuple(map(self._without_own_stop, plan.jobs)))
-        if not answers:
+        if not self._is_reviewed:
             plan = for_scripts(plan)
         elif not self._consent.select:
             plan = self._without_advice(plan)
@@ -228,12 +245,10 @@ class RepairLoop:
             job
             for job in plan.jobs
             if not any(map(job.has_same_work, self._shown))
-            and not (answers and self._first_plan and answers.is_decided(job))
+            and not (self._first_plan and self._is_decided(job))
         )
         is_first = self._first_plan is None
-        self._operator.tell(
-            events.PlanMade(self._planner.diagnosis, plan, new_jobs, len(self._shown) + 1, is_first)
-        )
+        self._operator.tell(events.PlanMade(self._planner.diagnosis, plan, new_jobs, is_first))
         cautions: list[Caution] = []
         for job in new_jobs:
             # A node that does not answer gets no change, which its job reports.
@@ -245,6 +260,11 @@ class RepairLoop:
             self._first_plan = plan
         self._shown += new_jobs
         return plan
+
+    def _is_decided(self, job: Job) -> bool:
+        if self._approvals:
+            return not self._approvals.refusal(job)
+        return self._answers is not None and self._answers.is_decided(job)
 
     def _without_own_stop(self, job: Job) -> Job:
         """Returns a start without the question whether the stop was intended, if this run has made it."""
@@ -293,7 +313,7 @@ class RepairLoop:
             return events.JobBlocked(job, prerequisite)
         if refusal := self._consent_refusal(job):
             return events.JobRefused(job, refusal)
-        if not self._consent.yes and not self._answers:
+        if not self._consent.is_given_in_advance and not self._answers:
             # The user may have taken long to answer, so check that the job is still in the plan.
             self._planner.diagnose_again()
             if not any(map(job.has_same_work, self._plan(access).jobs)):
@@ -302,6 +322,8 @@ class RepairLoop:
 
     def _consent_refusal(self, job: Job) -> str:
         """Returns why the user does not allow a job, or an empty string."""
+        if self._approvals and job.disruption is not Disruption.FENCE_RISK:
+            return self._approvals.refusal(job)
         if self._answers:
             if not self._answers.is_decided(job):
                 self._answers.ask([job])
@@ -318,8 +340,8 @@ class RepairLoop:
         return self._operator.progress("applying and verifying") if self._answers else nullcontext()
 
     def _start(self, job: Job, sessions: Sessions) -> JobRun:
-        if self._answers:
-            self._answers.use(job)
+        if answers := self._answers or self._approvals:
+            answers.use(job)
         self._diagnoses_before.append(self._planner.diagnosis)
         self._operator.tell(events.JobStarted(job))
         return JobRun(job, sessions, self._planner, self._operator, self._operations)
@@ -365,7 +387,11 @@ class RepairLoop:
         history = self._operations.read_history(self._planner.diagnosis.snapshots.ssh_results)
         for name, why in history.failures.items():
             self._operator.tell(events.HistoryUnread(name, why))
-        unfinished = [run for run in history.runs if run.is_unfinished]
+        runs = [*history.runs]
+        if self._scope.is_local:
+            with suppress(RefusedError):
+                runs = [run for run in self._operations.read_local_runs() if run.rollout.peers]
+        unfinished = [run for run in runs if run.is_unfinished]
         for run in unfinished:
             self._show_interrupted(run, access)
             self._operator.tell(events.InterruptedRunLeft(run))
@@ -379,7 +405,5 @@ class RepairLoop:
             gate = self._operations.gate(access, run.rollout.nodes)
             job = job._replace(prediction=gate.predict_remainder(run))
         self._shown.append(job)
-        self._operator.tell(
-            events.InterruptedRunFound(self._planner.diagnosis, job, len(self._shown))
-        )
+        self._operator.tell(events.InterruptedRunFound(self._planner.diagnosis, job))
         return job

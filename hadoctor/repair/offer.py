@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
+from typing import TYPE_CHECKING
 
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.collect.probe.world import World
 from hadoctor.diagnosis.run import Diagnosis, KnownRemedy
-from hadoctor.diagnosis.urgency import count_urgent
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.finding import Reported, Severity
@@ -18,6 +18,10 @@ from hadoctor.repair.plan.failed_before import defer_failed_here
 from hadoctor.repair.plan.node_plan import Plan, plan_node
 from hadoctor.repair.plan.urgency import sort_by_urgency
 from hadoctor.repair.work.step import Repair
+
+if TYPE_CHECKING:
+    from hadoctor.engine import Report
+    from hadoctor.repair.gate.jobs import Job, RepairPlan
 
 
 def offered_repairs(diagnosis: Diagnosis, rules: RuleSelection, settings: Settings) -> Plan:
@@ -63,10 +67,22 @@ def known_remedies(plan: Plan) -> tuple[KnownRemedy, ...]:
     return tuple(sorted(remedies, key=lambda remedy: not remedy.is_automatic))
 
 
+def remedies_left(jobs: Iterable[Job], plan: RepairPlan, report: Report) -> tuple[KnownRemedy, ...]:
+    """Returns the jobs that a repair run has left in the same form."""
+    remedies = []
+    for job in jobs:
+        codes = {file.code for file in plan.proposals if job.work in file.transfers}
+        cures = job.cures or symptoms_of(
+            tuple(item for item in report.findings if item.code in codes)
+        )
+        remedies.append(KnownRemedy(job.title, frozenset(cure.key for cure in cures), True))
+    return *remedies, *(item for node in plan.by_hand.values() for item in known_remedies(node))
+
+
 def _plans_for_cluster(
     diagnosis: Diagnosis, rules: RuleSelection, settings: Settings
 ) -> Iterator[Plan]:
-    """Yields the plan for what the nodes share, and that of each node with a current problem."""
+    """Yields the plan for what the nodes share, and that of each node with a cause."""
     from hadoctor.repair.apply.sessions import read_only_access
     from hadoctor.repair.choose.copies import Certainty
     from hadoctor.repair.observe.hosts import live_hosts
@@ -87,9 +103,12 @@ def _plans_for_cluster(
     transfers = [transfer for file in files for transfer in file.transfers]
     codes = {reported.code for reported in report.findings}
     yield Plan(copies, tuple(cluster_procedures(transfers, hosts, report.findings, codes)))
-    urgent = report.causes[: count_urgent([cause.findings for cause in report.causes])]
     own_codes = {
-        host.name: {cause.finding.code for cause in urgent if host.name in cause.finding.on}
+        host.name: {
+            cause.finding.code
+            for cause in report.causes
+            if host.name in (cause.finding.on or [host.name])
+        }
         for host in hosts
     }
     with read_only_access(snapshots.ssh_results) as access:

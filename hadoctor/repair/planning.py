@@ -24,7 +24,7 @@ from hadoctor.repair.choose.lost_peers import has_sample_file, lost_peers
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.choose.wanted import PACKET_CODES
 from hadoctor.repair.gate.gate import Gate, local_gate, opens_firewall_links
-from hadoctor.repair.gate.jobs import SELECTED_WITH, Job, RepairPlan, repair_plan
+from hadoctor.repair.gate.jobs import SELECTED_WITH, RepairPlan, repair_plan
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.gate.share_gate import gate_for
 from hadoctor.repair.observe.hosts import LiveHost, live_hosts
@@ -172,12 +172,19 @@ class RepairPlanner:
                 return with_upgrade(report, upgrade_targets, diagnoser.rules, diagnoser.settings)
         raise RefusedError(f"{node} no longer answers")
 
-    def plan(self, access: NodeAccess, scope: Scope | None = None) -> RepairPlan:
+    def checks(self, code: str) -> bool:
+        """Returns whether the full diagnosis runs this rule."""
+        rules = self._full_diagnoser.rules
+        return any(code == other for kind in SCOPES for other, _ in rules.names(kind))
+
+    def plan(self, access: NodeAccess) -> RepairPlan:
         """Plans for the cluster once it is idle, and returns the jobs of the scope."""
-        scope = scope or self.scope
-        permission = permission_for(scope, can_ask=self._request.can_ask)
         if self.scope is not Scope.FILES:
             self._wait_until_idle(access)
+        return self.plan_for(access, self.scope, with_proposals=self._request.can_ask)
+
+    def plan_for(self, access: NodeAccess, scope: Scope, *, with_proposals: bool) -> RepairPlan:
+        permission = permission_for(scope, can_ask=with_proposals)
         facts = {node.name: node.facts for node in self.diagnosis.snapshots.members}
         gate = Gate(access, facts, diagnosis=self.full_diagnosis)
         with self._operator.progress("planning repairs"):
@@ -229,11 +236,6 @@ class RepairPlanner:
             )
             planned = repair_plan(files, procedures, plans, facts, gate, cache(gate.rollout))
         return permission.jobs(planned)
-
-    def would_do_more(self, access: NodeAccess, shown: Collection[Job]) -> bool:
-        """Returns whether --fix-cluster would carry out other jobs than those that were shown."""
-        known = {job.key for job in shown}
-        return any(job.key not in known for job in self.plan(access, Scope.CLUSTER).jobs)
 
     def plan_here(self, diagnosis: Diagnosis, access: NodeAccess) -> Plan:
         (node,) = diagnosis.snapshots.members

@@ -1,8 +1,8 @@
-"""Says what is left when a run on a terminal ends: what the user does next, and what can wait."""
+"""Says what is left when a run ends: what the user does next, and what can wait."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from enum import Enum, auto
 from typing import NamedTuple
 
@@ -12,8 +12,10 @@ from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.finding import Reported
 from hadoctor.repair.achievements import has_quorum
+from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.missing_nodes import MISSING_CODES
 from hadoctor.repair.work.actions import Install, PeerCopy
 from hadoctor.repair.work.procedure import Procedure, Urgency
@@ -92,18 +94,37 @@ def final_report(
 
 
 def remainder_of(
-    outcome: RepairOutcome, diagnosis: Diagnosis, scope: Scope, *, has_selection: bool
+    outcome: RepairOutcome,
+    diagnosis: Diagnosis,
+    scope: Scope,
+    *,
+    has_selection: bool,
+    with_all_steps: bool = False,
 ) -> Remainder:
     """Returns what is left. Steps are only shown for the first thing that must be done now, and that
-    hadoctor cannot do; or for all that --select has asked for."""
+    hadoctor cannot do; or for all that --select has asked for. `with_all_steps` shows all that cannot
+    wait."""
     report = diagnosis.report
     lost = tuple(dict.fromkeys(node for cause in report.causes for node in nodes_to_confirm(cause)))
     referral = None if lost else _referral(outcome, diagnosis)
     remainder = _open_work(outcome, diagnosis, scope, referral, has_selection=has_selection)
+    if with_all_steps and not (has_selection or outcome.failed):
+        plan = outcome.last_plan
+        manual = _manual_work(plan.by_node if scope.is_local else plan.by_hand)
+        steps = tuple(work for work in manual if work.procedure.urgency is not Urgency.LATER)
+        remainder = remainder._replace(to_follow=steps, to_mention=())
     if lost:
         # Advice for later would only distract from the way out.
         return remainder._replace(to_confirm=lost, later_defects=(), later_codes=())
     return remainder
+
+
+def _manual_work(plans: Mapping[str, Plan]) -> list[ManualWork]:
+    manual: dict[tuple[str, str], ManualWork] = {}
+    for node, plan in plans.items():
+        for procedure in plan.procedures:
+            manual.setdefault((procedure.title, procedure.why), ManualWork(procedure, node))
+    return sorted(manual.values(), key=lambda work: work.procedure.urgency is not Urgency.FIRST)
 
 
 def _open_work(
@@ -118,12 +139,8 @@ def _open_work(
     # What is still wrong on a node that waits ends with the other nodes' shares.
     if outcome.failed or (referral and referral.is_awaited and not has_selection):
         return Remainder(referral)
-    manual: dict[tuple[str, str], ManualWork] = {}
     # The user who has selected a rule gets its steps, even if a job could replace them.
-    for node, node_plan in (plan.by_node if has_selection else plan.by_hand).items():
-        for procedure in node_plan.procedures:
-            manual.setdefault((procedure.title, procedure.why), ManualWork(procedure, node))
-    urgent = sorted(manual.values(), key=lambda work: work.procedure.urgency is not Urgency.FIRST)
+    urgent = _manual_work(plan.by_node if has_selection else plan.by_hand)
     is_repaired = bool(outcome.results) and not _has_problem(diagnosis)
     causes = tuple(cause.finding for cause in report.causes) if is_repaired else ()
     if has_selection:
@@ -201,3 +218,14 @@ def _has_problem(diagnosis: Diagnosis) -> bool:
     """Returns whether something is still down or disconnected."""
     operation = judge_operation(diagnosis.report, service_overview(diagnosis.snapshots))
     return operation in (Operation.OUTAGE, Operation.IMPAIRED)
+
+
+def planned_copies(outcome: RepairOutcome) -> list[Transfer]:
+    """Returns the copies of the first plan, also those that are left to the user."""
+    if outcome.first_plan is None:
+        return []
+    return [
+        copy
+        for file in outcome.first_plan.proposals
+        for copy in (*file.transfers, *(manual.transfer for manual in file.manual))
+    ]

@@ -1,9 +1,9 @@
 """Writes reports as text. Each renderer writes a Report to a stream.
 
 * Each choice of `--format` has a module of its name, such as `human`, `json_lines` or `sarif`.
-* `diagnosis` shows a diagnosis as a `board`, a `cluster_board` or for `pasted` text, with its `services`,
-  `causes`, `hints` and `next_step`, in some `detail`. `layer_status` rates each layer, and `grid` draws the
-  table of nodes.
+* `diagnosis` shows a `short_report` as a `board`, a `cluster_board` or for `pasted` text, with its
+  `services`, `causes`, `hints` and `next_step`, in some `detail`. `layer_status` rates each layer, and
+  `grid` draws the table of nodes.
 * `bundles`, `comparison`, `planned_work`, `uncounted`, `upgrade` and `verdict` add the sections of these
   names, and `summary` ends the report.
 * `repairs`, `rollout`, `distribution`, `jobs`, `job_result` and `short_plan` show repairs.
@@ -35,6 +35,8 @@ FORMATS = {
     "prometheus": "metrics for node_exporter's textfile collector",
     "nagios": "the line and exit code of a monitoring plugin",
 }
+JSON_SUMMARY, SAVED_PLAN = "json-summary", "plan"
+DIAGNOSIS_FORMATS = (*FORMATS, JSON_SUMMARY)
 Renderer = Callable[["Report", TextIO], None]
 
 

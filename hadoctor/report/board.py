@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from hadoctor.condition import Condition
 from hadoctor.defect import DifferingSettings, NeedsNode
 from hadoctor.diagnosis.examined_nodes import conditions_of
-from hadoctor.diagnosis.health import HealthVerdict, Operation, judge_health, judge_operation
+from hadoctor.diagnosis.health import HealthVerdict, Operation, judge_health
 from hadoctor.diagnosis.urgency import (
     count_urgent,
     layer_of,
@@ -27,7 +27,6 @@ from hadoctor.report.causes import (
     causes_by_section,
     fold_causes,
     full_cause_lines,
-    merge_repeats,
     short_cause_lines,
 )
 from hadoctor.report.detail import Detail
@@ -44,17 +43,15 @@ from hadoctor.report.layer_status import (
     why_broken,
     why_unverified,
 )
-from hadoctor.report.next_step import next_line, with_remedy
+from hadoctor.report.next_step import next_line
 from hadoctor.report.services import WORKS, services_line
 from hadoctor.report.short_entry import short_lines
 from hadoctor.report.text import HANG, Lines, Piece, plural, printable, shortened
 from hadoctor.rule import LAYERS, When
 
 if TYPE_CHECKING:
-    from hadoctor.diagnosis.next_command import NextCommand
-    from hadoctor.diagnosis.run import KnownRemedy
-    from hadoctor.diagnosis.services import ServiceOverview
     from hadoctor.engine import Report
+    from hadoctor.report.short_report import ShortReport
 
 SECTION_TITLES = {
     When.NOW_WITHOUT_OUTAGE: "in the current state:",
@@ -74,14 +71,11 @@ class BoardInfo(NamedTuple):
 
     title: str
     """The first line, which describes the node."""
+    short_report: ShortReport
     state: str = ""
     """A summary of the cluster's state, for the last line of a healthy node."""
     unused_layers: tuple[str, ...] = ()
     """The layers that the node does not have: a cluster can do without Pacemaker."""
-    remedies: tuple[KnownRemedy, ...] = ()
-    """What `diagnose --fix` could do about the findings."""
-    services: ServiceOverview | None = None
-    next_command: NextCommand | None = None
     is_local_only: bool = False
     """Whether only this node was diagnosed."""
     noted_findings: tuple[Reported, ...] = ()
@@ -94,7 +88,11 @@ def document(report: Report, board_info: BoardInfo, verbose: bool, columns: int 
     causes = fold_causes(report.causes)
     yield from headline_lines(report)
     yield [HANG, ("path", printable(board_info.title))]
-    yield from (_layer_table if verbose else _layer_summary)(report, causes, board_info, columns)
+    yield from (
+        _layer_table(report, causes, board_info, columns)
+        if verbose
+        else _layer_summary(report, causes, board_info)
+    )
     yield from body_lines(report, judge_health(report), board_info, verbose, columns)
 
 
@@ -115,14 +113,13 @@ def body_lines(
 ) -> Lines:
     """Yields the lines below the status of the layers. `background` follows the findings, and `gaps` the
     verdict."""
-    if board_info.services:
-        yield services_line(board_info.services)
-    yield []
-    causes = [
-        with_remedy(board_info.remedies, cause, verbose=verbose)
-        for cause in fold_causes(report.causes)
-    ]
-    yield from _problem_lines(causes, verbose, columns)
+    short = board_info.short_report
+    yield from (services_line(short.services), [])
+    causes = short.causes
+    counted = [] if verbose else _counted_advice(causes)
+    lines = _problem_lines(causes, counted, verbose, columns)
+    # The titles already set the sections apart, and a short report has no rows to spare.
+    yield from lines if verbose else filter(None, lines)
     if count_urgent([cause.findings for cause in causes]):
         board_info = board_info._replace(noted_findings=())
     if board_info.noted_findings and not verbose:
@@ -135,10 +132,10 @@ def body_lines(
     if incident := report.related_incident or (verbose and report.account.recent):
         yield [HANG, ("warning", printable(incident))]
     yield from remaining_lines(report, verbose, columns)
-    yield from _closing_lines(report, verdict, board_info, causes, verbose)
+    yield from _closing_lines(report, verdict, board_info, counted, verbose)
     yield from gaps
-    if board_info.next_command:
-        yield next_line(board_info.next_command)
+    if short.next_command:
+        yield next_line(short.next_command)
 
 
 def remaining_lines(report: Report, verbose: bool, columns: int) -> Lines:
@@ -159,15 +156,14 @@ def remaining_lines(report: Report, verbose: bool, columns: int) -> Lines:
         yield from skipped_lines(report)
 
 
-def _layer_summary(
-    report: Report, causes: Sequence[FoldedCause], board_info: BoardInfo, columns: int
-) -> Lines:
+def _layer_summary(report: Report, causes: Sequence[FoldedCause], board_info: BoardInfo) -> Lines:
     """Yields one line with the layers that are not fine, or with all layers if there are no findings.
 
-    If the node was not seen completely and no problem accounts for that, each layer that is not verified
-    gets a line with the reason."""
+    If the node was not seen completely and no problem accounts for that, the layers that are not verified
+    get a line for each reason."""
     explains_gaps = report.unseen and not count_urgent([cause.findings for cause in causes])
-    signs, gaps = {}, []
+    signs = {}
+    gaps: dict[str, list[str]] = {}
     for name in LAYERS:
         if findings := _findings_of_layer(causes, name):
             signs[name] = _sign_of(findings, causes)
@@ -178,18 +174,22 @@ def _layer_summary(
         elif not (why := why_unverified(report, name)):
             signs |= {} if causes else {name: BOARD_SIGNS[None]}
         elif explains_gaps:
-            gaps.append(_unverified_layer(name, why, columns))
+            gaps.setdefault(why, []).append(name)
         else:
             signs[name] = UNKNOWN_SIGN
     if signs:
         yield status_line(signs)
-    yield from gaps
+    for why, names in gaps.items():
+        yield _unverified_layer(" ".join(names), why)
 
 
-def _unverified_layer(name: str, why: str, columns: int) -> list[Piece]:
-    # The sign with its indentation, and the spaces around the name, take 5 columns.
-    text = shortened(printable(why), (columns or COLUMNS) - LAYER_WIDTH - 5)
-    return [_indented_sign(UNKNOWN_SIGN), ("plain", f" {name:<{LAYER_WIDTH}} "), ("dim", text)]
+def _unverified_layer(name: str, why: str) -> list[Piece]:
+    return [
+        _indented_sign(UNKNOWN_SIGN),
+        HANG,
+        ("plain", f" {name:<{LAYER_WIDTH}} "),
+        ("dim", printable(why)),
+    ]
 
 
 def _layer_table(
@@ -212,7 +212,7 @@ def _layer_table(
                 else why_unverified(report, name)
             )
             if why:
-                yield _unverified_layer(name, why, columns)
+                yield _unverified_layer(name, shortened(printable(why), columns - LAYER_WIDTH - 5))
             else:
                 yield [
                     _indented_sign(BOARD_SIGNS[None]),
@@ -291,15 +291,10 @@ def _indented_sign(sign: tuple[str, str]) -> Piece:
     return sign[0], f"  {sign[1]}"
 
 
-def _problem_lines(causes: Sequence[FoldedCause], verbose: bool, columns: int) -> Lines:
-    """Yields the current problems, then the other findings by section, then the advice that is only counted.
-
-    Without -v, only the first cause is shown in full, and only if it is a current problem or an error."""
-    detail = Detail.VERBOSE if verbose else Detail.SHORT
-    causes = causes if verbose else merge_repeats(causes)
+def _counted_advice(causes: Sequence[FoldedCause]) -> list[FoldedCause]:
+    """Returns the advice that only -v shows."""
     sections = causes_by_section(causes)
-    current = sections.pop(When.NOW)
-    yield from full_cause_lines(current, columns, detail)
+    current = sections[When.NOW]
     has_outage = any(
         reported.severity is Severity.ERROR for cause in current for reported in cause.findings
     )
@@ -310,7 +305,19 @@ def _problem_lines(causes: Sequence[FoldedCause], verbose: bool, columns: int) -
         if all(reported.severity < Severity.ERROR for reported in cause.findings)
         if has_outage or not any(map(_endangers_takeover, cause.findings))
     ]
-    counted = [] if verbose else advice[0 if current else MAX_ADVICE :]
+    return advice[0 if current else MAX_ADVICE :]
+
+
+def _problem_lines(
+    causes: Sequence[FoldedCause], counted: Sequence[FoldedCause], verbose: bool, columns: int
+) -> Lines:
+    """Yields the current problems, and then the other findings by section, except the `counted` ones.
+
+    Without -v, only the first cause is shown in full, and only if it is a current problem or an error."""
+    detail = Detail.VERBOSE if verbose else Detail.SHORT
+    sections = causes_by_section(causes)
+    current = sections.pop(When.NOW)
+    yield from full_cause_lines(current, columns, detail)
     for when, section in sections.items():
         lines: list[list[Piece]] = []
         for cause in section:
@@ -321,9 +328,6 @@ def _problem_lines(causes: Sequence[FoldedCause], verbose: bool, columns: int) -
         if lines:
             yield [("plain", SECTION_TITLES[when])]
             yield from (*lines, []) if lines[-1] else lines
-    if counted:
-        codes = listed(dict.fromkeys(cause.shown.reported.code for cause in counted), 4)
-        yield [HANG, ("warning", f"-v shows {plural(len(counted), 'more warning')}: {codes}")]
 
 
 def _endangers_takeover(reported: Reported) -> bool:
@@ -334,25 +338,37 @@ def _endangers_takeover(reported: Reported) -> bool:
     )
 
 
+def _hidden_parts(
+    report: Report, board_info: BoardInfo, counted: Sequence[FoldedCause]
+) -> Iterator[str]:
+    """Yields what -v adds. Beside a problem, that must fit one row."""
+    account, infos = report.account, report.count(Severity.INFO) - len(board_info.noted_findings)
+    if counted:
+        codes = listed(dict.fromkeys(cause.shown.reported.code for cause in counted), 3)
+        yield f"{plural(len(counted), 'more warning')}: {codes}"
+    elif (account.recent or account.history) and not report.related_incident:
+        yield "past incidents"
+    elif report.causes:
+        yield "details"
+    if infos and not report.causes:
+        yield plural(infos, "info finding")
+    if report.skipped:
+        yield plural(len(report.skipped), "skipped check")
+
+
 def _closing_lines(
     report: Report,
     verdict: HealthVerdict,
     board_info: BoardInfo,
-    causes: Sequence[FoldedCause],
+    counted: Sequence[FoldedCause],
     verbose: bool,
 ) -> Lines:
     """Yields what else can be shown, what was not checked, and the verdict."""
-    infos = report.count(Severity.INFO) - len(board_info.noted_findings)
-    more = [f"hadoctor rule {causes[0].shown.reported.code}"] if verdict.has_findings else []
-    if board_info.next_command and board_info.next_command.command in more:
+    short = board_info.short_report
+    more = [f"hadoctor rule {short.causes[0].shown.reported.code}"] if verdict.has_findings else []
+    if counted or (short.next_command and short.next_command.command in more):
         more = []
-    hidden = ["details"] if verdict.has_findings else []
-    account = report.account
-    if (account.recent or account.history) and not report.related_incident:
-        hidden.append("past incidents")
-    hidden += [plural(infos, "info finding")] if infos else []
-    hidden += [plural(len(report.skipped), "skipped check")] if report.skipped else []
-    if hidden and not verbose:
+    if not verbose and (hidden := [*_hidden_parts(report, board_info, counted)]):
         more.append(f"-v ({', '.join(hidden)})")
     # The verdict's line suggests --all itself if it names a service.
     names_all = any(node.needs_all for node in verdict.unexamined)
@@ -374,8 +390,7 @@ def _closing_lines(
         )
     ]
     if verdict.has_findings:
-        services = board_info.services
-        works = services and judge_operation(report, services) is Operation.WORKS
+        works = short.operation is Operation.WORKS
         yield from (*unseen, verdict_line(verdict, ending=WORKS if works else ""))
     else:
         yield from (verdict_line(verdict, describe_verdict(verdict, board_info.state)), *unseen)

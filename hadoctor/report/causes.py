@@ -170,11 +170,18 @@ def full_cause_lines(causes: Sequence[FoldedCause], columns: int, detail: Detail
 def cause_lines(cause: FoldedCause, detail: Detail, columns: int) -> Lines:
     reported = with_reason_once(cause.shown.reported)
     if detail is Detail.SHORT:
-        reported = with_best_evidence(reported, MAX_EVIDENCE)
+        reported = with_best_evidence(_without_repeated_clause(reported), MAX_EVIDENCE)
     yield from full_entry_lines([cause.shown._replace(reported=reported)], columns)
     yield from _similar_lines(cause)
     yield from hint_lines(reported, cause.hints, detail)
     yield from _consequences(cause, detail)
+
+
+def _without_repeated_clause(reported: Reported) -> Reported:
+    first, _, rest = reported.finding.why.partition("; ")
+    if not reported.finding.message.endswith(first):
+        return reported
+    return reported._replace(finding=reported.finding._replace(why=rest))
 
 
 def short_cause_lines(cause: FoldedCause, *, with_fix: bool = True) -> Lines:
@@ -194,14 +201,17 @@ def _count_more(number: int) -> str:
     return f" (+{number} more)" if number else ""
 
 
+def main_consequences(cause: FoldedCause) -> tuple[Reported, ...]:
+    """Returns the consequences that users notice most. One that is repeated for each peer counts once."""
+    findings = cause.consequences
+    firsts = (group[0] for group in group_by_defect(findings))
+    ranked = sorted(firsts, key=lambda number: _impact_key(findings[number]))
+    return tuple(findings[number] for number in sorted(ranked[:MAX_CONSEQUENCES]))
+
+
 def _consequences(cause: FoldedCause, detail: Detail) -> Lines:
-    """Yields the consequences of a cause. A short report has those that users notice most, and lists one
-    that is repeated for each peer or direction once."""
-    findings = shown = cause.consequences
-    if detail is Detail.SHORT:
-        firsts = (group[0] for group in group_by_defect(findings))
-        ranked = sorted(firsts, key=lambda number: _impact_key(findings[number]))
-        shown = tuple(findings[number] for number in sorted(ranked[:MAX_CONSEQUENCES]))
+    findings = cause.consequences
+    shown = main_consequences(cause) if detail is Detail.SHORT else findings
     if findings:
         more = _count_more(len(findings) - len(shown))
         yield [("plain", "  consequences"), ("dim", more), ("plain", ":")]

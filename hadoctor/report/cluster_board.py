@@ -7,7 +7,6 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.diagnosis.health import judge_health
-from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import layer_of, shown_severity
 from hadoctor.facts.node.gaps import Unseen
 from hadoctor.finding import Severity
@@ -25,16 +24,16 @@ from hadoctor.report.layer_status import (
     why_broken,
     why_unverified,
 )
-from hadoctor.report.node_messages import describe_nodes, finding_with_nodes, with_nodes
+from hadoctor.report.node_messages import describe_nodes, finding_with_nodes
 from hadoctor.report.summary import describe_targets
 from hadoctor.report.text import HANG, Lines, Piece, plural, printable, width
 from hadoctor.rule import LAYERS
 
 if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Member
-    from hadoctor.diagnosis.next_command import NextCommand
     from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.engine import Report
+    from hadoctor.report.short_report import ShortReport
 
 
 UNREACHABLE = ("error", "?")
@@ -49,12 +48,11 @@ LEGEND = {
 
 def document(
     diagnosis: Diagnosis,
+    short: ShortReport,
     columns: int,
     *,
     verbose: bool = False,
-    step: NextCommand | None = None,
 ) -> Lines:
-    """Yields the lines of the report, which ends with the command `step`."""
     report, snapshots = diagnosis.report, diagnosis.snapshots
     members, unreachable = snapshots.members, snapshots.unreachable
     names = [*(member.name for member in members), *(peer.name for peer in unreachable)]
@@ -71,16 +69,13 @@ def document(
     # about those.
     shown = report._replace(
         findings=tuple(finding_with_nodes(reported, names) for reported in report.findings),
-        causes=tuple(with_nodes(cause, names, repeats=True) for cause in report.causes),
         inputs=tuple(item for item in report.inputs if item.path not in names),
         unseen=(),
     )
     board_info = BoardInfo(
         f"{count}: {describe_targets(report)} ({when})",
+        short,
         describe_state(*(member.facts for member in snapshots.members)),
-        remedies=diagnosis.remedies,
-        services=service_overview(snapshots),
-        next_command=step,
     )
     yield from headline_lines(report)
     yield [HANG, ("path", board_info.title)]

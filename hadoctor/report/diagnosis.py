@@ -5,16 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple, TextIO
 
-from hadoctor.diagnosis.next_command import next_command
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.report import board
 from hadoctor.report.causes import fold_causes, merge_repeats
 from hadoctor.report.cluster_state import describe_state, unused_layers
-from hadoctor.report.node_messages import with_nodes
 from hadoctor.report.pasted import pasted_document
 from hadoctor.report.services import services_line
 from hadoctor.report.short_entry import severity_and_code
+from hadoctor.report.short_report import causes_with_nodes, short_report
 from hadoctor.report.summary import describe_targets
 from hadoctor.report.terminal import columns_of, page_width, write_terminal
 from hadoctor.report.text import HANG, Lines, Piece, printable
@@ -39,26 +38,26 @@ def render_diagnosis(
         diagnosis.snapshots,
         columns_of(stream) or page_width(),
     )
-    step = None if repairing else next_command(diagnosis)
+    short = short_report(diagnosis, verbose=verbose)
+    if repairing:
+        short = short._replace(next_command=None)
     if snapshots.pasted:
-        lines = pasted_document(diagnosis, snapshots.pasted, columns, verbose=verbose, step=step)
+        lines = pasted_document(diagnosis, short, snapshots.pasted, columns, verbose=verbose)
     elif snapshots.is_local_only:
         name, seconds = snapshots.members[0].name, snapshots.seconds
         head = f"{name}: {describe_targets(report)} (checked in {seconds:.1f} s)"
         board_info = board.BoardInfo(
             head,
+            short,
             describe_state(diagnosis.facts),
             unused_layers(diagnosis.facts),
-            diagnosis.remedies,
-            service_overview(snapshots),
-            step,
             is_local_only=True,
         )
         lines = board.document(report, board_info, verbose, columns)
     else:
         from hadoctor.report.cluster_board import document
 
-        lines = document(diagnosis, columns, verbose=verbose, step=step)
+        lines = document(diagnosis, short, columns, verbose=verbose)
     write_terminal(lines, stream, color=color, pipe_width=page_width())
 
 
@@ -76,13 +75,7 @@ def short_report_lines(diagnosis: Diagnosis) -> Lines:
 def short_causes(diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> list[ShortCause]:
     """Returns the message of each current problem. If there is none, one finding stands in: the first with a
     code in `to_repair`, or else the first cause."""
-    snapshots, report = diagnosis.snapshots, diagnosis.report
-    causes = report.causes
-    if not snapshots.is_local_only:
-        names = [member.name for member in snapshots.members]
-        names += (peer.name for peer in snapshots.unreachable)
-        causes = tuple(with_nodes(cause, names, repeats=False) for cause in causes)
-    merged = merge_repeats(fold_causes(causes))
+    merged = merge_repeats(fold_causes(causes_with_nodes(diagnosis, repeats=False)))
     current = [cause.shown.reported for cause in merged if is_current_problem(cause.findings)]
     if current:
         return [
@@ -93,7 +86,7 @@ def short_causes(diagnosis: Diagnosis, to_repair: Sequence[str] = ()) -> list[Sh
     wanted = [
         reported
         for code in to_repair
-        for reported in (*roots, *report.findings)
+        for reported in (*roots, *diagnosis.report.findings)
         if reported.code == code
     ]
     return [_short_cause("found", reported) for reported in (wanted or roots)[:1]]

@@ -15,7 +15,7 @@ from hadoctor.report.text import Lines, Piece, difference, indented_line, printa
 
 
 def distribution_document(proposal: Proposal) -> Lines:
-    yield indented_line("code", f"{proposal.file} is not the same on all nodes", 0)
+    yield indented_line("code", proposal.symptom.message, 0)
     for version in proposal.versions:
         yield indented_line("plain", f"{version.names}: {_describe_version(version, proposal)}")
     if proposal.missing:
@@ -30,10 +30,6 @@ def distribution_document(proposal: Proposal) -> Lines:
     for excluded in proposal.excluded:
         yield indented_line("warning", f"not for {excluded.node}: {excluded.why}")
     yield []
-    for transfer in proposal.transfers:
-        yield indented_line("code", f"plan: {transfer.order.title}", 0)
-        yield from transfer_details(transfer)
-        yield []
     for manual in proposal.manual:
         yield from manual_lines(manual)
     for transfers in proposal.alternatives:

@@ -77,10 +77,8 @@ def hint_lines(reported: Reported, hints: Sequence[Hint], detail: Detail) -> Lin
         if prominent:
             yield [("plain", "  "), ("path", HINT_TITLES[kind])]
             label = [("plain", " " * 6)]
-        for number, hint in enumerate(visible := redacted[:max_hints], 1):
-            omitted = len(redacted) - number if number == len(visible) else 0
-            more = f" (+{omitted} more with -v)" if omitted else ""
-            yield [*label, HANG, ("plain", format_hint(hint)), ("dim", more)]
+        for hint in redacted[:max_hints]:
+            yield [*label, HANG, ("plain", format_hint(hint))]
             yield from _detail_lines(hint.details, max_lines)
 
 

@@ -27,23 +27,20 @@ _INTERRUPTED_TEXT = (
 )
 
 
-def result_lines(result: JobResult, undo: str | None) -> Iterator[str]:
-    """Yields the lines that describe the result. `undo` is the command that undoes the job; None if
-    that is shown later."""
+def result_lines(result: JobResult) -> Iterator[str]:
     work, worse = result.job.work, "; ".join(result.worse)
     irreversible = not is_reversible(work)
-    undo_note = "" if undo is None else "; cannot be undone" if irreversible else f"; undo: {undo}"
     if result.resumed:
         # The line does not say "verified": the stored run does not name the findings that it should
         # cure, so they were not checked.
         yield result.state.value
     elif result.succeeded and result.awaited:
-        yield f"done; this node waits for {listed(result.awaited)}{undo_note}"
+        yield f"done; this node waits for {listed(result.awaited)}"
         if result.can_start_without:
             nodes = listed(result.awaited)
             yield f"only if {nodes} is switched off, and may be fenced: systemctl start pacemaker"
     elif result.succeeded:
-        yield f"done{undo_note}" if worse else f"done and verified{undo_note}"
+        yield "done" if worse else "done and verified"
     elif result.state in (Status.UNDONE, RunState.UNDONE) and worse:
         yield f"FAILED, and its steps were undone: {result.why}"
     elif irreversible and result.state is Status.STUCK:

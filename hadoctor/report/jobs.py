@@ -1,8 +1,8 @@
-"""Shows the jobs of a plan in full, and the plans that are left for single nodes."""
+"""Shows the jobs of a plan in full."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from hadoctor.phrase import PREDICTION_HEADING, listed
@@ -10,20 +10,17 @@ from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.choose.versions import ChosenVersion
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.permit.cautions import Caution, ManagedFile
-from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.actions import Install, PeerCopy, Rollout, flatten
-from hadoctor.repair.work.procedure import Urgency
 from hadoctor.repair.work.step import Repair
 from hadoctor.report import repairs
 from hadoctor.report.distribution import distribution_document, transfer_changes, transfer_details
 from hadoctor.report.rollout import rollout_document, rollout_steps
-from hadoctor.report.text import HANG, Lines, Piece, indented_line, plural, printable
+from hadoctor.report.text import HANG, Lines, indented_line, printable
 
 
 def choice_lines(planned: RepairPlan) -> Lines:
     """Yields, for each file that differs between nodes, which version is chosen and why. A file is left out
-    if a job already cures the finding about it. The transfers are left out too, as `jobs_document` shows
-    them."""
+    if a job already cures the finding about it. The transfers are left out too, as they are jobs."""
     settled = {symptom.code for job in planned.jobs for symptom in job.cures}
     rollouts = (job.work for job in planned.jobs if isinstance(job.work, Rollout))
     actions = (action for rollout in rollouts for action in flatten(rollout.actions))
@@ -39,21 +36,11 @@ def choice_lines(planned: RepairPlan) -> Lines:
         if proposal.code not in settled and (
             isinstance(proposal.choice, ChosenVersion) or not installed
         ):
-            yield from distribution_document(proposal._replace(transfers=()))
+            yield from distribution_document(proposal)
 
 
 def job_title(job: Job) -> str:
     return f"on {job.node}: {job.title}" if isinstance(job.work, Repair) else job.title
-
-
-def jobs_document(jobs: Sequence[Job], first: int = 1) -> Lines:
-    """Yields the numbered plan. `first` is the number of the first job."""
-    if not jobs:
-        return
-    yield [("plain", f"plan: {plural(len(jobs), 'more change' if first > 1 else 'change')}")]
-    yield []
-    for number, job in enumerate(jobs, first):
-        yield from job_lines(job, number)
 
 
 def job_lines(job: Job, number: int) -> Lines:
@@ -93,21 +80,6 @@ def caution_lines(cautions: Sequence[Caution]) -> Lines:
         yield indented_line("warning", text, 0)
 
 
-def postponed_codes(planned: RepairPlan) -> str:
-    """Returns the codes of the findings whose procedures can wait, as a value for --select. Such procedures
-    are only planned if the user selects them."""
-    procedures = (procedure for node in planned.by_node.values() for procedure in node.procedures)
-    later = (procedure for procedure in procedures if procedure.urgency is Urgency.LATER)
-    return ",".join(dict.fromkeys(cure.code for procedure in later for cure in procedure.cures))
-
-
-def nothing_planned(planned: RepairPlan) -> str:
-    """Returns the message for a cluster that has problems but no planned repair."""
-    if codes := postponed_codes(planned):
-        return f"nothing is planned: follow the advice above, or add --select {codes}"
-    return "hadoctor has no repair for this: follow the advice above"
-
-
 def _rollout_lines(job: Job, work: Rollout) -> Lines:
     codes = ", ".join(dict.fromkeys(cure.code for cure in job.cures))
     disruption = repairs.describe_disruption(job.disruption)
@@ -140,23 +112,3 @@ def _work_lines(work: Transfer | Repair | Rollout) -> list[str]:
     if isinstance(work, Rollout):
         return [line for step in rollout_steps(work) for line in (step.text, *step.difference)]
     return transfer_changes(work)
-
-
-def node_plan_lines(plans: Mapping[str, Plan]) -> Lines:
-    """Yields the plans to carry out on individual nodes. A plan that several nodes share is shown once."""
-    nodes: dict[tuple[tuple[Piece, ...], ...], list[str]] = {}
-    for name, plan in plans.items():
-        urgent = tuple(
-            procedure for procedure in plan.procedures if procedure.urgency is not Urgency.LATER
-        )
-        if lines := tuple(map(tuple, repairs.plan_document(plan._replace(procedures=urgent)))):
-            nodes.setdefault(lines, []).append(name)
-    for lines, names in nodes.items():
-        first, *others = names
-        how = " 'hadoctor diagnose --fix' applies and verifies this" if plans[first].repairs else ""
-        yield indented_line("note", f"on {first}, as root:{how}", 0)
-        if others:
-            yield indented_line(
-                "dim", f"then the same on {', '.join(others)}, if it is still needed", 0
-            )
-        yield from map(list, lines)

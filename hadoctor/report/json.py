@@ -33,12 +33,20 @@ def render_json(report: Report, stream: TextIO, diagnosis: Diagnosis | None = No
     stream.write("\n")
 
 
-def document(report: Report, diagnosis: Diagnosis | None = None) -> dict[str, Any]:
+def document(
+    report: Report, diagnosis: Diagnosis | None = None, summary: dict[str, Any] | None = None
+) -> dict[str, Any]:
+    """`summary` is the short report of a repair, which has no `diagnosis`."""
+    if diagnosis:
+        from hadoctor.report.json_summary import summary_object
+
+        summary = summary_object(diagnosis)
     fixes = [
         reported.finding.fix.applicability for reported in report.findings if reported.finding.fix
     ]
     return {
         "schema": SCHEMA,
+        **({"short_report": summary} if summary else {}),
         "tool": {
             "name": "hadoctor",
             "version": report.version,
@@ -116,7 +124,7 @@ def _upgrade_field(report: Report) -> dict[str, Any]:
 
 def _source_fields(diagnosis: Diagnosis | None) -> dict[str, Any]:
     """Returns the fields that say what a diagnosis was made from: pasted text, or support bundles."""
-    if diagnosis is None:
+    if diagnosis is None or diagnosis.snapshots.live:
         return {}
     if pasted := diagnosis.snapshots.pasted:
         return {
@@ -147,7 +155,7 @@ def _source_fields(diagnosis: Diagnosis | None) -> dict[str, Any]:
 
 
 def _incidents_field(diagnosis: Diagnosis | None) -> dict[str, Any]:
-    if diagnosis is None:
+    if diagnosis is None or diagnosis.snapshots.live:
         return {}
     from hadoctor.report.history.as_json import incident_objects
 

@@ -12,20 +12,19 @@ from hadoctor.diagnosis.services import service_overview
 from hadoctor.finding import Reported, Severity
 from hadoctor.phrase import listed
 from hadoctor.report.board import headline_lines, remaining_lines
-from hadoctor.report.causes import FoldedCause, fold_causes, full_cause_lines, merge_repeats
+from hadoctor.report.causes import FoldedCause, full_cause_lines
 from hadoctor.report.detail import Detail
 from hadoctor.report.entry import full_entry_lines
 from hadoctor.report.fold import fold
 from hadoctor.report.health import describe_verdict
 from hadoctor.report.next_step import next_line
-from hadoctor.report.node_messages import with_nodes
 from hadoctor.report.services import services_line
 from hadoctor.report.text import HANG, Lines, Piece, printable
 
 if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Pasted
-    from hadoctor.diagnosis.next_command import NextCommand
     from hadoctor.diagnosis.run import Diagnosis
+    from hadoctor.report.short_report import ShortReport
 
 
 LOOKS_NORMAL = "this looks normal: it shows none of the problems that hadoctor knows"
@@ -55,25 +54,20 @@ def requests_for_output(pasted: Pasted) -> Iterator[str]:
 
 
 def pasted_document(
-    diagnosis: Diagnosis, pasted: Pasted, columns: int, *, verbose: bool, step: NextCommand | None
+    diagnosis: Diagnosis, short: ShortReport, pasted: Pasted, columns: int, *, verbose: bool
 ) -> Lines:
-    report, names = diagnosis.report, [member.name for member in diagnosis.snapshots.members]
-    causes = fold_causes([with_nodes(cause, names, repeats=True) for cause in report.causes])
-    yield from headline_lines(report)
+    yield from headline_lines(diagnosis.report)
     yield [HANG, ("path", printable(describe_recognised(pasted)))]
-    if (overview := service_overview(diagnosis.snapshots)).services:
-        yield services_line(overview)
+    if short.services.services:
+        yield services_line(short.services)
     yield []
-    if verbose:
-        yield from full_cause_lines(causes, columns, Detail.VERBOSE)
-    else:
-        yield from full_cause_lines(merge_repeats(causes), columns, Detail.SHORT)
-    yield from _pasted_conclusion(diagnosis, causes, verbose, columns)
+    yield from full_cause_lines(short.causes, columns, Detail.VERBOSE if verbose else Detail.SHORT)
+    yield from _pasted_conclusion(diagnosis, short.causes, verbose, columns)
     if pasted.wanted_outputs:
         others = "".join(f", and of: {request.command}" for request in pasted.wanted_outputs[1:])
         yield [HANG, ("plain", f"to find the cause, add the output of the next command{others}")]
-    if step:
-        yield next_line(step)
+    if short.next_command:
+        yield next_line(short.next_command)
 
 
 def _pasted_conclusion(

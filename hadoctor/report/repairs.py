@@ -7,9 +7,9 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
 from hadoctor.command import sh
-from hadoctor.phrase import FIX_COMMAND, PREDICTION_HEADING
+from hadoctor.phrase import PREDICTION_HEADING
 from hadoctor.repair.on_node.reversibility import planned_reversibility
-from hadoctor.repair.work.procedure import Procedure, Urgency
+from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.step import (
     NO_OP,
     Argv,
@@ -24,53 +24,11 @@ from hadoctor.repair.work.step import (
     Step,
     WriteFile,
 )
-from hadoctor.report.text import HANG, Lines, Piece, difference, plural, printable
+from hadoctor.report.text import HANG, Lines, Piece, difference, printable
 from hadoctor.util.secrets import mask_named_secrets
 
 if TYPE_CHECKING:
     from hadoctor.repair.plan.node_plan import Plan
-
-
-def plan_document(plan: Plan, *, is_local: bool = False, with_all_steps: bool = True) -> Lines:
-    """Yields the whole plan of a node. `is_local` says that the run has not tried the procedures that
-    hadoctor can carry out with the other nodes; their steps are only shown `with_all_steps`."""
-
-    def steps_of(procedure: Procedure) -> Lines:
-        is_automatic = is_local and bool(procedure.rollouts or procedure.repair)
-        yield from procedure_lines(procedure, with_steps=with_all_steps or not is_automatic)
-        if is_automatic:
-            yield _plan_text("note", f"'{FIX_COMMAND}' offers this on a terminal, without --yes")
-
-    for procedure in plan.procedures:
-        if procedure.urgency is Urgency.FIRST:
-            yield from steps_of(procedure)
-            yield []
-    if plan.repairs:
-        yield [("plain", f"plan: {plural(len(plan.repairs), 'repair')}")]
-        yield []
-    for number, repair in enumerate(plan.repairs, 1):
-        yield [("code", f"{number}. "), HANG, ("code", printable(repair.title))]
-        yield from repair_details(repair)
-        yield []
-    for procedure in plan.procedures:
-        if procedure.urgency is Urgency.AFTER:
-            yield from steps_of(procedure)
-            yield []
-    later = [procedure for procedure in plan.procedures if procedure.urgency is Urgency.LATER]
-    for procedure in later:
-        codes = dict.fromkeys(symptom.code for symptom in procedure.cures)
-        pages = "; ".join(f"hadoctor rule {code}" for code in codes)
-        yield [HANG, ("dim", f"can wait: {printable(procedure.title)} ({pages})")]
-    if later:
-        yield [("dim", "for the steps: hadoctor diagnose --fix --select CODE")]
-        yield []
-    for broken in plan.broken:
-        yield [
-            (
-                "error",
-                f"bug in hadoctor, please report it: {printable(broken)}",
-            )
-        ]
 
 
 def describe_disruption(disruption: Disruption) -> str:
@@ -111,13 +69,10 @@ def describe_undo(repair: Repair) -> str:
     return "hadoctor undo" + (" (partly)" if reversal.lasting_effects else "")
 
 
-def procedure_lines(procedure: Procedure, *, with_steps: bool = True) -> Lines:
+def procedure_lines(procedure: Procedure) -> Lines:
     yield [HANG, ("code", f"by hand: {printable(procedure.title)}")]
     yield _plan_text("dim", f"for {_cured_codes(procedure.cures)}")
     yield _plan_text("dim", f"why not automatic: {printable(procedure.why)}")
-    if not with_steps:
-        yield _plan_text("dim", f"for the steps, add --select {selection_of(procedure)}")
-        return
     for line in procedure.lines:
         text = printable(_mask_secrets(line))
         # Commands stay whole, so that they can be copied.

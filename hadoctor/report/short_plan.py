@@ -1,4 +1,4 @@
-"""Shows a plan to a person who is asked about it: what is done, each line that is written, and the
+"""Shows a plan: what is done, each line that is written, and the
 prediction. `jobs` has the full form, with the checks and the means of rollback."""
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ from hadoctor.repair.choose.versions import ChosenVersion
 from hadoctor.repair.gate.gate import NOTHING_MOVES
 from hadoctor.repair.gate.jobs import NOT_PREDICTED_YET, Job, RepairPlan
 from hadoctor.repair.on_node.reversibility import planned_reversibility
+from hadoctor.repair.permit.accepted_work import interrupted_by
 from hadoctor.repair.plan.planners.cib import NO_EFFECT
 from hadoctor.repair.plan.planners.daemons import JOIN_RISK
 from hadoctor.repair.work.actions import COROSYNC, PACEMAKER, Rollout
@@ -54,6 +55,30 @@ def job_lines(job: Job, number: int, *, with_node: bool, earlier: Sequence[Job] 
         condition = "for this change alone, " if any(other.preview for other in earlier) else ""
         yield indented_line("note", condition + PREDICTION_HEADING)
         yield from (indented_line("plain", line, 5) for line in job.preview)
+
+
+def describe_job(job: Job, plan: RepairPlan, earlier: Sequence[Job]) -> list[str]:
+    """Returns what a terminal shows and asks about a job, for the reviewer of a saved plan."""
+    files = tuple(file for file in plan.proposals if job.work in file.transfers)
+    _, *details = job_lines(job, 0, with_node=False, earlier=earlier)
+    lines = (*choice_lines(RepairPlan(files)), *details, *question_lines(job))
+    return ["".join(text for _, text in line).strip() for line in lines]
+
+
+def question_lines(job: Job) -> Lines:
+    """Yields the effects about which a terminal asks, for a run in which nobody is asked."""
+    if job.intent:
+        yield indented_line("warning", f"this {describe_intent(job)}")
+    if job.stops_cluster:
+        yield indented_line("warning", "this stops the cluster on all nodes at once")
+    if services := sorted(interrupted_by(job)):
+        yield indented_line("warning", f"this interrupts {listed(services, len(services))}")
+
+
+def describe_intent(job: Job) -> str:
+    is_risk = bool(job.prediction.risk)
+    effect = "needs your judgement" if is_risk else "ends something that may be intentional"
+    return f"{effect}: {job.intent}"
 
 
 def _repair_lines(repair: Repair, *, has_own_question: bool) -> Lines:

@@ -65,3 +65,5 @@ PLAN = Format("plan")
 """The output of `plan --format json`."""
 WHY = Format("why")
 """The output of `why --format json`."""
+REPAIR_PLAN = Format("repair-plan")
+"""The file of `diagnose --fix --dry-run --output plan=FILE`."""

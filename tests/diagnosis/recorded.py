@@ -10,11 +10,13 @@ from pathlib import Path
 from hadoctor.collect.inputs.saved_facts import load_facts
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
-from hadoctor.diagnosis.run import diagnose, explain_report
+from hadoctor.diagnosis.run import Diagnosis, diagnose, explain_report
 from hadoctor.engine import Report
 from hadoctor.engine.registry import select_rules
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.unreachable import ConnectionFailure, Unreachable
+from hadoctor.report import board
+from hadoctor.report.short_report import short_report
 from hadoctor.target import DEFAULT_TARGETS
 
 FOLDER = Path(__file__).parents[2] / "fixtures" / "clusters"
@@ -60,3 +62,10 @@ def with_causes(*findings):
     """The report of a node with these findings."""
     node = local_snapshots(NodeSnapshot("n1", 0.0, {}, {}), DEFAULT_TARGETS)
     return explain_report(Report("", DEFAULT_TARGETS, (), findings, (), (), 0, 0, ()), node)
+
+
+def board_of(report, verbose, columns=board.COLUMNS, **fields):
+    """The lines for the report of a node, without the next command."""
+    node = local_snapshots(NodeSnapshot("n1", 0.0, {}, {}), DEFAULT_TARGETS)
+    short = short_report(Diagnosis(report, node), verbose=verbose)._replace(next_command=None)
+    return board.document(report, board.BoardInfo("n1", short, **fields), verbose, columns)

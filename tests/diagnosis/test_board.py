@@ -6,6 +6,7 @@ import pytest
 
 from hadoctor.report.cluster_board import document
 from hadoctor.report.grid import grid
+from hadoctor.report.short_report import short_report
 from hadoctor.report.terminal import write_terminal
 from hadoctor.report.text import width
 
@@ -19,7 +20,8 @@ def text(lines):
 
 
 def board(name, off=(), *, verbose=False):
-    return text(document(diagnosed(recorded(name), off), 80, verbose=verbose))
+    made = diagnosed(recorded(name), off)
+    return text(document(made, short_report(made, verbose=verbose), 80, verbose=verbose))
 
 
 def test_only_causes_get_a_cross():

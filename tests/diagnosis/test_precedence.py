@@ -6,6 +6,7 @@ from hadoctor.facts.node.measured_paths import OnPath
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Severity, guided
 from hadoctor.report.cluster_board import document
+from hadoctor.report.short_report import short_report
 from hadoctor.thing import links, node
 from tests.diagnosis.test_cause import found, tree
 
@@ -52,7 +53,7 @@ def with_other_key(name):
 def test_what_would_keep_a_stopped_node_out_comes_first():
     diagnosis = with_other_key("n3")
     assert causes(diagnosis) == ["CLU002 n3", "RUN017 n3", "FEN001 n1 n2 n3"]
-    shown = text(document(diagnosis, 80))
+    shown = text(document(diagnosis, short_report(diagnosis), 80))
     assert shown.index("error CLU002") < shown.index("error RUN017")
 
 

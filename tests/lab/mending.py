@@ -91,7 +91,7 @@ def mended(cluster: Cluster, mend: Mend) -> None:
         done = Fixed(one, "--yes", *asked, *allowed, *selected)
         assert set(done.states) == {"kept"}, done.ran
         assert code not in done.codes, done.ran
-        assert done.ran.code in (0, 1)
+        assert done.ran.code in (0, 1), done.report["health"]
         cluster.wait_sound(30)
         again = Fixed(one, "--yes", "--allow", "failover")
         assert again.states == [], again.ran

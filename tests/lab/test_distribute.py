@@ -164,7 +164,7 @@ def test_a_dry_run_and_other_repairs_change_nothing(cluster):
     three.run("rm", CONF, check=True)
     before = [node.fingerprint() for node in cluster.nodes]
     out = said(one, *FIX, "--dry-run")
-    assert re.search("(?s)plan: install the corosync.conf of n1 on n3.*on n2, as root.*SEC003", out)
+    assert re.search("(?s)1. install the corosync.conf of n1 on n3.*left out.*on n2: restrict", out)
     assert [node.fingerprint() for node in cluster.nodes] == before
 
 

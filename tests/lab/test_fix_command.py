@@ -109,7 +109,7 @@ def test_an_ordinary_user_gets_a_plan(cluster: Cluster) -> None:
             timeout=60,
         )
         assert done.code == 1, done
-        assert "chmod 0400 /etc/corosync/authkey" in done.out
+        assert "/etc/corosync/authkey: root:root 0644 becomes root:root 0400" in done.out
         assert "nothing was changed: repairs need root" in done.out
         assert changes(before, one.fingerprint()) == []
     finally:
@@ -124,7 +124,7 @@ def test_an_improvement_waits_for_a_fault_that_was_not_selected(cluster: Cluster
         assert "\nby hand: change " in one.hadoctor(*asked).out
         one.sh("nft 'table inet x { chain i { type filter hook input priority 0; }; }'", check=True)
         one.sh("nft add rule inet x i iifname eth1 drop", check=True)
-        assert "another problem must be fixed first" in one.hadoctor(*asked).out
+        assert "if another problem comes first" in one.hadoctor(*asked).out
     finally:
         one.sh(f"nft delete table inet x; cp -a /root/conf {CONF}")
 

@@ -9,7 +9,7 @@ from hadoctor.collect.probe.changes import search
 from hadoctor.facts.node.changes import Changes, Origin
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.step import Disruption, Repair, Run
-from hadoctor.report.repairs import plan_document
+from hadoctor.report.repairs import repair_details
 from tests.scheduler.verdict import available
 
 from .planning import planned
@@ -81,7 +81,9 @@ def test_an_intended_setting_needs_permission_even_if_nothing_starts() -> None:
 
 def test_a_change_of_the_cib_is_shown_as_elements() -> None:
     said = [
-        "".join(text for _, text in line).strip() for line in plan_document(constraint(ban("n3")))
+        "".join(text for _, text in line).strip()
+        for repair in constraint(ban("n3")).repairs
+        for line in repair_details(repair)
     ]
     assert any(line.startswith('-<rsc_location id="cli-ban-web-on-n3"') for line in said)
     assert not any(line.startswith("$ cibadmin --patch") for line in said)

@@ -11,6 +11,7 @@ from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.collect.inputs.snapshot import CONF, NodeSnapshot, NodeText
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.services import Services
+from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.permissions import Scope
 from tests.diagnosis.recorded import alone
 
@@ -26,7 +27,7 @@ def test_an_error_of_another_rule_counts(monkeypatch) -> None:
     looked = alone(node, looker.rules)
     assert [one.within(("RUN001",)) for one in looked.report.findings] == [True]
     monkeypatch.setattr(Collector, "poll", lambda *_, **__: looked)
-    dialogue = RepairDialogue(looker.options, Scope.NODE, ())
+    dialogue = RepairDialogue(looker.options, Scope.NODE, (), Consent(yes=True))
     planner = make_planner(looker.options, Scope.NODE, (), dialogue)
     with planner.access() as access:
         made = planner.plan_here(planner.full_diagnosis, access)

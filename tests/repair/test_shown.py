@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.systemd import RELOAD, and_reload
 from hadoctor.repair.work.procedure import repair_lines
 from hadoctor.repair.work.step import NO_EVENT, Access, Repair, SetAccess, WriteFile
-from hadoctor.report.repairs import plan_document, step_lines
+from hadoctor.report.repairs import repair_details, step_lines
 
 STEP = SetAccess("/etc/x", Access(0o644), Access(0o600))
 
@@ -16,7 +15,7 @@ STEP = SetAccess("/etc/x", Access(0o644), Access(0o600))
 def test_only_commands_with_an_effect() -> None:
     """The first step only exists so that an undo ends with the reload."""
     repair = Repair("x", (), and_reload(RELOAD, STEP, events=NO_EVENT))
-    lines = ["".join(part[1] for part in line) for line in plan_document(Plan((repair,), ()))]
+    lines = ["".join(part[1] for part in line) for line in repair_details(repair)]
     assert [one.strip() for one in lines if "$ " in one] == ["$ systemctl daemon-reload"]
     assert list(repair_lines(repair))[-1] == "$ systemctl daemon-reload"
     assert len(list(repair_lines(repair))) == 2

@@ -6,18 +6,21 @@ import pytest
 
 from hadoctor.engine import Change, Upgrade
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
+from hadoctor.repair.gate.jobs import RepairPlan
+from hadoctor.repair.loop import RepairOutcome
+from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.context import symptoms_of
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.urgency import sort_by_urgency
+from hadoctor.repair.remainder import remainder_of
 from hadoctor.repair.work.procedure import Procedure, Urgency
 from hadoctor.repair.work.step import Repair
-from hadoctor.report.repairs import plan_document
 from hadoctor.source import Source
 from hadoctor.thing import Thing
 from tests.diagnosis.recorded import with_causes
+from tests.repair.decisions.fakes import FakeCluster
 
 DOWN, BLOCKED, WEAK = "RUN017", "FW001", "SEC012"
-PAGE = "hadoctor rule SEC012"
 
 
 def reported(code: str, severity: Severity = Severity.ERROR, *about: Thing) -> Reported:
@@ -34,7 +37,13 @@ def by_urgency(plan, findings, **options):
 
 
 def text(plan: Plan) -> str:
-    return "\n".join("".join(piece for _, piece in line) for line in plan_document(plan))
+    """The steps that the dry run of a script shows, and the codes that it names for later."""
+    outcome, diagnosis = (
+        RepairOutcome(last_plan=RepairPlan(by_node={"n1": plan})),
+        FakeCluster().diagnosis(Scope.NODE),
+    )
+    left = remainder_of(outcome, diagnosis, Scope.NODE, has_selection=False, with_all_steps=True)
+    return str(([work.procedure.lines for work in left.to_follow], left.later_codes))
 
 
 def test_procedures_have_the_order_of_the_causes() -> None:
@@ -52,8 +61,6 @@ def test_a_repair_of_something_else_does_not_come_first(repaired: int, turn: Urg
     repair = Repair("repair", symptoms_of((found[repaired],)), ())
     made = by_urgency(Plan((repair,), (procedure(found[1 - repaired]),)), found)
     assert made.procedures[0].urgency is turn
-    said = text(made)
-    assert (said.index("by hand:") < said.index("plan:")) is (turn is Urgency.FIRST)
 
 
 @pytest.mark.parametrize("severity", [Severity.WARNING, Severity.ERROR])
@@ -61,8 +68,8 @@ def test_advice_takes_a_line_while_something_is_broken(severity: Severity) -> No
     weak = reported(WEAK, severity)
     made = Plan((), (procedure(weak),))
     alone, late = (text(by_urgency(made, found)) for found in ((weak,), (reported(DOWN), weak)))
-    assert ("$ true" in alone, PAGE in alone) == (True, False)
-    assert ("$ true" in late, PAGE in late) == (False, True)
+    assert ("$ true" in alone, WEAK in alone) == (True, False)
+    assert ("$ true" in late, WEAK in late) == (False, True)
     assert "$ true" in text(by_urgency(made, (reported(DOWN), weak), selected=True))
 
 

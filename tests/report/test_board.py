@@ -26,7 +26,7 @@ from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Finding, Reported, Severity
-from hadoctor.report.board import COLUMNS, BoardInfo, document
+from hadoctor.report.board import COLUMNS
 from hadoctor.report.cluster_state import describe_state, unused_layers
 from hadoctor.report.json import document as machine
 from hadoctor.report.terminal import write_terminal
@@ -37,7 +37,7 @@ from hadoctor.source import Source
 from hadoctor.target import DEFAULT_TARGETS
 from tests.collect.probe.test_cluster_worlds import FOUND
 from tests.collect.probe.test_cluster_worlds import report as recorded
-from tests.diagnosis.recorded import with_causes
+from tests.diagnosis.recorded import board_of, with_causes
 
 NO_FILE = Unknown("/etc/corosync/corosync.conf does not exist", Missing.NO_FILE)
 DENIED = Unknown("corosync-cmapctl: Error CS_ERR_ACCESS", Missing.NO_PERMISSION)
@@ -52,8 +52,6 @@ HEALTHY: dict[type, Any] = {
     ClusterState: ClusterState("n1"),
     FenceHistory: FenceHistory(),
 }
-
-N1 = BoardInfo("n1")
 
 
 def node(conf: NodeText | Unknown | None = None) -> NodeSnapshot:
@@ -77,9 +75,9 @@ def diagnosed(report: Report) -> Report:
     return report._replace(findings=found.findings, causes=found.causes)
 
 
-def lines(report: Report, shown: BoardInfo = N1, *, verbose: bool = False) -> list[str]:
+def lines(report: Report, *, verbose: bool = False, **fields) -> list[str]:
     stream = io.StringIO()
-    write_terminal(document(diagnosed(report), shown, verbose), stream, color=False)
+    write_terminal(board_of(diagnosed(report), verbose, **fields), stream, color=False)
     return stream.getvalue().splitlines()
 
 
@@ -102,7 +100,7 @@ def test_only_an_error_hides_that_a_standby_may_not_take_over(current, counted) 
         reported("SEC003"),
     )
     text = "\n".join(lines(judged(node())._replace(findings=findings)))
-    assert f"-v shows {counted}" in text
+    assert f"more: -v ({counted}" in text
     for code in ("RUN433", "CLU011"):
         assert (f"what {code} found" in text) is (current is Severity.WARNING)
 
@@ -205,7 +203,7 @@ def test_the_verbose_board_is_a_line_for_each_layer_at_any_width(name: str) -> N
     report = recorded(name)
     report = diagnosed(report)
     for columns in (60, 80, COLUMNS):
-        made = document(report, N1, verbose=True, columns=columns)
+        made = board_of(report, verbose=True, columns=columns)
         shown = ["".join(text for _, text in line) for line in wrapped(made, columns)]
         assert [line[4:].split()[0] for line in shown[1:11]] == [*LAYERS]
         assert all(width(line) <= columns for line in shown[1:11])
@@ -251,7 +249,7 @@ def test_a_harmless_mistake_is_named_on_the_board() -> None:
     text = b"totem {\nversion: 2\n}\nnodelist {\nnode {\nnodeid: 1\nring0_addr: 10.0.0.1\n}\n}\n"
     inputs = node_subjects(node(NodeText("/etc/corosync/corosync.conf", text)), DEFAULT_TARGETS)
     report = run(inputs, select_rules(("COR024",)), DEFAULT_TARGETS)
-    said = lines(report, N1._replace(is_local_only=True))
+    said = lines(report, is_local_only=True)
     assert said[said.index("for information:") + 1].startswith("info COR024 ")
     assert any(
         line.startswith("  ✓ corosync   info COR024 ") for line in lines(report, verbose=True)

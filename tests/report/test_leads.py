@@ -50,7 +50,7 @@ def test_a_symptom_has_its_leads_under_titles():
 def test_a_defect_has_only_the_best_lead_of_each_kind():
     made = with_leads("FW001", EDIT, MTU, REBOOT)
     shown = terminal(made)
-    assert "  = changed: on n2: /etc/hosts was edited 40 s before (+1 more with -v)\n" in shown
+    assert "  = changed: on n2: /etc/hosts was edited 40 s before\n" in shown
     assert "  = differs: on n2: eth0" in shown
     assert "rebooted" not in shown
     assert DIFF[2] not in shown

@@ -12,11 +12,10 @@ from hadoctor.command import sh
 from hadoctor.engine.examples.run import run_example
 from hadoctor.engine.registry import all_rules, select_rules
 from hadoctor.report import diagnosis
-from hadoctor.report.board import BoardInfo, document
 from hadoctor.report.terminal import PAGE_WIDTH, write_terminal
 from hadoctor.report.text import HANG, width
 from hadoctor.report.wrap import wrapped
-from tests.diagnosis.recorded import FOLDER, diagnosed, recorded, with_causes
+from tests.diagnosis.recorded import FOLDER, board_of, diagnosed, recorded, with_causes
 from tests.rules.cases import examples
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
@@ -109,7 +108,7 @@ def test_the_finding_of_each_rule(tmp_path):
         stream = io.StringIO()
         for verbose in (False, True):
             write_terminal(
-                document(with_causes(*report.findings), BoardInfo("n1"), verbose),
+                board_of(with_causes(*report.findings), verbose),
                 stream,
                 pipe_width=PAGE_WIDTH,
             )

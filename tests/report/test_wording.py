@@ -9,10 +9,9 @@ import pytest
 from hadoctor.cli.diagnose_once import run_diagnose
 from hadoctor.cli.options import Options
 from hadoctor.finding import Severity
-from hadoctor.report.board import BoardInfo, document
 from hadoctor.report.node_messages import finding_with_nodes
 from hadoctor.report.terminal import write_terminal
-from tests.diagnosis.recorded import with_causes
+from tests.diagnosis.recorded import board_of, with_causes
 from tests.diagnosis.test_cause import found
 from tests.report.html.pages import html
 
@@ -23,7 +22,7 @@ def board(*findings, verbose=False):
     """The layers, and the list."""
     report = with_causes(*findings)._replace(checked=frozenset(one.code for one in findings))
     stream = io.StringIO()
-    write_terminal(document(report, BoardInfo("n1"), verbose), stream)
+    write_terminal(board_of(report, verbose), stream)
     return stream.getvalue().split("\n\n", 1)
 
 

@@ -29,6 +29,7 @@ from hadoctor.repair.choose.versions import (
     preferred_key,
 )
 from hadoctor.repair.observe.hosts import LiveHost
+from hadoctor.repair.work.step import CuredSymptom
 
 
 class Certainty(IntEnum):
@@ -76,6 +77,10 @@ class Proposal(NamedTuple):
     excluded: tuple[Excluded, ...] = ()  # the nodes that must not get the file
     alternatives: tuple[tuple[Transfer, ...], ...] = ()
     """If no version could be chosen, the transfers for each version that may be correct."""
+
+    @property
+    def symptom(self) -> CuredSymptom:
+        return CuredSymptom(self.code, f"{self.file} is not the same on all nodes")
 
     @property
     def suspect_nodes(self) -> frozenset[str]:

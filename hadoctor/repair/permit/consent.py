@@ -11,11 +11,12 @@ from hadoctor.facts import Facts
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.permit.operator import DialogueOperator, Operator, RepairOperator, UsageError
+from hadoctor.repair.permit.saved_plan import SavedPlan
 from hadoctor.repair.work.step import Disruption
 
 
 class Consent(NamedTuple):
-    """The options --dry-run, --yes, --allow, --select and --stop-cluster, which say what may be repaired."""
+    """The options that say what may be repaired."""
 
     dry_run: bool = False
     yes: bool = False
@@ -24,10 +25,24 @@ class Consent(NamedTuple):
     select: tuple[str, ...] = ()
     stop_cluster: str | None = None
     """The name of the cluster, if it may be stopped on all nodes at once."""
+    prints_json: bool = False
+    plan_file: str = ""
+    """Where a dry run saves its plan."""
+    approved: SavedPlan | None = None
+
+    @property
+    def is_given_in_advance(self) -> bool:
+        return self.yes or self.approved is not None
+
+    def is_reviewed(self, operator: RepairOperator) -> bool:
+        """Returns whether a person reads the plan, on a terminal or in a file."""
+        return bool(self.plan_file or self.approved or self.dialogue_with(operator))
 
     def dialogue_with(self, operator: RepairOperator) -> DialogueOperator | None:
         """Returns the operator if its answers decide what the run does; None if the options do."""
-        if isinstance(operator, DialogueOperator) and not self.yes and operator.can_be_asked():
+        if self.is_given_in_advance or self.plan_file or self.prints_json:
+            return None
+        if isinstance(operator, DialogueOperator) and operator.can_be_asked():
             return operator
         return None
 
@@ -37,7 +52,7 @@ class Consent(NamedTuple):
             return "this is a dry run"
         if not is_root:
             return "repairs need root"
-        if not self.yes and not operator.can_be_asked():
+        if not self.is_given_in_advance and not operator.can_be_asked():
             return "there is no terminal to ask (--yes applies repairs that disrupt nothing)"
         return ""
 

@@ -29,8 +29,6 @@ class PlanMade(NamedTuple):
     plan: RepairPlan
     new_jobs: tuple[Job, ...]
     """The jobs that no earlier plan of this run has had."""
-    first_number: int
-    """The number of the first new job; the jobs of a run are counted from 1."""
     is_first: bool
 
 
@@ -90,7 +88,6 @@ class InterruptedRunFound(NamedTuple):
     diagnosis: Diagnosis
     job: Job
     """The job that finishes the run."""
-    number: int
 
 
 class InterruptedRunLeft(NamedTuple):

@@ -67,7 +67,7 @@ _PERMISSIONS = {
 
 
 def permission_for(scope: Scope, *, can_ask: bool) -> Permission:
-    """A person who is asked may also accept what is only proposed."""
+    """A person who is asked, on a terminal or with a saved plan, may also accept what is only proposed."""
     permission = _PERMISSIONS[scope]
     return permission._replace(lowest=Certainty.PROPOSED) if can_ask else permission
 

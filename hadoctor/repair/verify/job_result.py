@@ -39,3 +39,8 @@ class JobResult(NamedTuple):
     @property
     def verified(self) -> bool:
         return (self.succeeded or self.resumed) and not self.worse
+
+    @property
+    def has_changed(self) -> bool:
+        """Returns whether the job has touched a node, even if it was then rolled back."""
+        return self.state not in (Status.UNCHANGED, Status.NO_ROUTE, RunState.REFUSED)

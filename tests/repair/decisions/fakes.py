@@ -48,7 +48,6 @@ from hadoctor.repair.operations import Operations
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.permissions import permission_for
 from hadoctor.repair.plan.node_plan import Plan
-from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.work import actions
 from hadoctor.repair.work.actions import Rollout, WhileStopped
 from hadoctor.repair.work.procedure import Procedure
@@ -390,8 +389,6 @@ class FakeSessions(Sessions):
 class FakePlanner:
     """Like the real planner, it sees a change of the cluster only after a new diagnosis."""
 
-    would_do_more = RepairPlanner.would_do_more
-
     def __init__(self, cluster, scope):
         self._cluster, self.scope, self.installed = cluster, scope, []
         self.accesses, self.reports = [], []
@@ -416,10 +413,16 @@ class FakePlanner:
     def causes(self):
         return {}
 
-    def plan(self, access, scope=None):
+    def checks(self, _code):
+        return True
+
+    def plan(self, access):
         self.accesses.append(access)
+        return self.plan_for(access, self.scope, with_proposals=False)
+
+    def plan_for(self, access, scope, *, with_proposals):
         plan = RepairPlan((), tuple(self._jobs), {"n1": self.plan_here()})
-        return permission_for(scope or self.scope, can_ask=False).jobs(plan)
+        return permission_for(scope, can_ask=with_proposals).jobs(plan)
 
     def plan_here(self, *_):
         works = (job.work for job in self._jobs if job.node == "n1")

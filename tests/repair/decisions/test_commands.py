@@ -17,7 +17,7 @@ from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.on_node.journal import EntryState
 from hadoctor.repair.on_node.records import FileRecord, SavedFile
 from hadoctor.repair.work.refusal import refuse_any
-from hadoctor.repair.work.step import Disruption
+from hadoctor.repair.work.step import NO_EVENT, Disruption, Run
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table
 
@@ -135,9 +135,13 @@ def test_an_answer_is_not_enough(diagnose, how):
     "options, titles, undo",
     {
         "this node": ("--fix", ["a"], "undo: hadoctor undo id-a"),
-        "--all": ("--fix --all", ["copy"], "undo: on n2: hadoctor undo id-copy"),
-        "--on": ("--fix --on n1", ["copy"], "or without hadoctor: cp /backup /etc/corosync/"),
-        "the cluster": ("--fix-cluster", ["copy", "a", "b"], "undo: hadoctor undo --all n1:id-a"),
+        "--all": ("--fix --all", ["copy"], "undo: hadoctor undo --all n2:id-copy"),
+        "--on": ("--fix --on n1", ["copy"], "undo: hadoctor undo --on n1 n2:id-copy"),
+        "the cluster": (
+            "--fix-cluster",
+            ["copy", "a", "b"],
+            "hadoctor undo --all n1:id-a n2:id-copy",
+        ),
         "the cluster with --on": (
             "--fix-cluster --on n1",
             ["copy", "a", "b"],
@@ -150,7 +154,7 @@ def test_the_options_choose_the_scope(diagnose, options, titles, undo):
     done = diagnose(cluster, f"{options} --yes --allow failover")
     assert cluster.orders == [f"{verb} {title}" for title in titles for verb in ("apply", "keep")]
     assert undo in " ".join(done.stdout.split())
-    assert ("this repairs more" in done.stdout) == (titles == ["copy"])
+    assert ("left out" in done.stdout) == (titles == ["copy"])
 
 
 @table(
@@ -225,6 +229,13 @@ def test_an_interrupted_rollout(diagnose, options, orders, said, code):
     assert (cluster.orders, done.returncode) == (orders, code)
     assert "1. finish what was interrupted: old" in done.stdout
     assert said in done.stdout
+
+
+@pytest.mark.parametrize("undo", [("stop",), ()])
+def test_an_undo_is_only_offered_if_it_is_possible(diagnose, undo):
+    job = repair()._replace(work=repair().work._replace(steps=(Run(("start",), NO_EVENT, undo),)))
+    said = diagnose(FakeCluster([job]), "--fix --yes").stdout
+    assert ("hadoctor undo" in said, "cannot be undone" in said) == (bool(undo), not undo)
 
 
 def test_a_refusal_after_a_repair_does_not_deny_the_repair(diagnose, monkeypatch):

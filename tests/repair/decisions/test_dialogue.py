@@ -16,10 +16,10 @@ from hadoctor.finding import Severity
 from hadoctor.repair.gate.jobs import RepairPlan
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.observe.health import LiveLoss, LossKind
+from hadoctor.repair.permit.accepted_work import covers
 from hadoctor.repair.permit.cautions import ManagedFile
 from hadoctor.repair.permit.needs import Need, is_advice, need_for_other_nodes, other_nodes
 from hadoctor.repair.permit.permissions import Scope
-from hadoctor.repair.permit.plan_consent import covers
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.cib import NO_EFFECT
 from hadoctor.repair.work.actions import Execute

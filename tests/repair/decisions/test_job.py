@@ -75,7 +75,7 @@ def lose_n2(cluster):
 )
 def test_only_a_kept_job_without_objection_or_harm_is_verified(state, fields, verified_states):
     result = JobResult(repair(), "id", state, **fields)
-    text = "\n".join(result_lines(result, "hadoctor undo id"))
+    text = "\n".join(result_lines(result))
     assert result.verified == (state in verified_states)
     assert ("verified" in text) == result.verified
     assert all(value in text for value in (result.why, *result.worse))
@@ -84,22 +84,20 @@ def test_only_a_kept_job_without_objection_or_harm_is_verified(state, fields, ve
 @pytest.mark.parametrize("state", [*Status, *RunState], ids=str)
 @pytest.mark.parametrize("worse", [(), ("db is down",)])
 def test_only_a_rollback_that_leaves_no_harm_is_called_one(state, worse):
-    text = next(result_lines(JobResult(repair(), "id", state, "no", worse), "hadoctor undo id"))
+    text = next(result_lines(JobResult(repair(), "id", state, "no", worse)))
     assert ("rolled back" in text) == (state in (Status.UNDONE, RunState.UNDONE) and not worse)
 
 
 @table(
     "undo, state, said, not_said",
     {
-        "reversible": (("stop",), Status.KEPT, "hadoctor undo id", "cannot be undone"),
-        "irreversible": ((), Status.KEPT, "cannot be undone", "hadoctor undo id"),
         "reversible and stuck": (("stop",), Status.STUCK, "rollback failed", "cannot be undone"),
         "irreversible and stuck": ((), Status.STUCK, "cannot be undone", "rollback failed"),
     },
 )
-def test_an_undo_is_only_offered_if_it_is_possible(undo, state, said, not_said):
+def test_a_failure_says_whether_there_was_a_rollback(undo, state, said, not_said):
     job = repair()._replace(work=repair().work._replace(steps=(Run(("start",), NO_EVENT, undo),)))
-    (line,) = result_lines(JobResult(job, "id", state), "hadoctor undo id")
+    (line,) = result_lines(JobResult(job, "id", state))
     assert said in line
     assert not_said not in line
 
@@ -410,4 +408,4 @@ def test_a_resumed_run_must_reach_its_own_goal(direction, answer, losses, verifi
     assert (result.job, result.state, result.verified) == (rollout(), answer, verified)
     assert result.worse == tuple(loss.text for loss in losses)
     # Its findings were not checked.
-    assert "verified" not in next(result_lines(result, ""))
+    assert "verified" not in next(result_lines(result))

@@ -97,9 +97,9 @@ def test_a_job_may_reveal_the_next_one():
     outcome = run_loop(cluster, Scope.NODE, ALLOW_ALL, operator)
     assert (applied(cluster), outcome.shown) == (["a", "b"], (A, B))
     assert [made[2:] for made in operator.told(events.PlanMade)] == [
-        ((A,), 1, True),
-        ((B,), 2, False),
-        ((), 3, False),
+        ((A,), True),
+        ((B,), False),
+        ((), False),
     ]
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from functools import partial
 from types import SimpleNamespace
 
@@ -22,8 +23,10 @@ from hadoctor.repair import offer, planning, remote_plan
 from hadoctor.repair.choose.copies import Certainty, Proposal
 from hadoctor.repair.choose.versions import ChosenVersion, FileVersion
 from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.left_out import jobs_for_a_person
 from hadoctor.repair.observe.hosts import LiveHost
 from hadoctor.repair.observe.status import NodeAccess
+from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.procedure import Procedure
@@ -77,7 +80,9 @@ class Scene:
 
     def planner(self, scope, **fields):
         options = Options(**fields)
-        return repair_command.make_planner(options, scope, (), RepairDialogue(options, scope, ()))
+        return repair_command.make_planner(
+            options, scope, (), RepairDialogue(options, scope, (), Consent(yes=True))
+        )
 
     def jobs(self, scope, **options):
         return [(job.title, job.node) for job in self.planner(scope, **options).plan(ACCESS).jobs]
@@ -288,7 +293,8 @@ def test_a_repair_of_another_node_is_judged_by_that_node_alone(scene):
 def test_whether_fix_cluster_would_do_more(scene, files, does_more):
     scene.files = files
     planner = scene.planner(Scope.FILES)
-    assert planner.would_do_more(ACCESS, planner.plan(ACCESS).jobs) == does_more
+    planner.access = lambda: nullcontext(ACCESS)
+    assert bool(jobs_for_a_person(planner, planner.plan(ACCESS).jobs)) == does_more
 
 
 @table(

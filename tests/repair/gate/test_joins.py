@@ -13,9 +13,9 @@ from hadoctor.repair.gate.jobs import Job, repair_plan
 from hadoctor.repair.observe.cib_choice import LAST_UNIT_MESSAGE
 from hadoctor.repair.observe.health import LossKind
 from hadoctor.repair.on_node.saved_cibs import LOST_CIB, PACEMAKER_FOLDER
+from hadoctor.repair.permit.accepted_work import covers
 from hadoctor.repair.permit.needs import need_for_other_nodes
 from hadoctor.repair.permit.permissions import Scope, for_scripts
-from hadoctor.repair.permit.plan_consent import covers
 from hadoctor.repair.plan.cib_aside import STOP_PACEMAKER, sets_cib_aside
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.actions import COROSYNC

@@ -10,7 +10,7 @@ from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.gate.simulation import Simulation
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.observe.run_record import RolloutRun, RunProgress, RunState
-from hadoctor.repair.permit.plan_consent import interrupted_by
+from hadoctor.repair.permit.accepted_work import interrupted_by
 from hadoctor.repair.work.step import Disruption, WriteFile
 from hadoctor.scheduler.simulate import Scheduler
 from tests.repair.changes import RUN_ID, execute, patch, repair, rollout, standby, tasks

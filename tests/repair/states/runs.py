@@ -33,6 +33,7 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.repair import offer, planning, remote_plan
+from hadoctor.repair.apply.sessions import RepairHistory
 from hadoctor.repair.course import RepairCourse
 from hadoctor.repair.gate.simulation import Simulation
 from hadoctor.repair.loop import RepairOutcome
@@ -215,17 +216,18 @@ def planner(model: Model, here: str, scope: Scope, *, can_ask: bool) -> planning
     return planning.RepairPlanner(request, diagnoser.poll(), diagnoser, diagnoser, Person())
 
 
-def fix(model: Model, here: str, *, ssh: bool) -> RepairOutcome:
+def fix(model: Model, here: str, *, ssh: bool, consent: Consent | None = None) -> RepairOutcome:
     """Runs `diagnose --fix` on a terminal; with ssh, it adds --all."""
     operations = REAL_OPERATIONS._replace(
         lock=lambda _, access: Agents(model, access),
         baseline=lambda *_: None,
+        read_history=lambda _: RepairHistory({}, (), {}),
         read_local_runs=tuple,
         find_cautions=lambda *_: (),
     )
     course = RepairCourse(
         lambda scope: planner(model, here, scope, can_ask=True),
-        Consent(),
+        consent or Consent(),
         Person(allows_ssh=ssh),
         operations,
         is_root=True,

@@ -1,0 +1,128 @@
+"""The JSON documents of `diagnose --fix`: the full report, the short one, and the saved plan."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from hadoctor.cli.repair_dialogue import RepairDialogue
+from hadoctor.cli.repair_ending import next_after_run
+from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.repair.achievements import undo_offer
+from hadoctor.repair.loop import RepairOutcome
+from hadoctor.repair.offer import remedies_left
+from hadoctor.repair.on_node.agent_result import Status
+from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.permit.saved_plan import SavedChange, SavedNode, SavedPlan, plan_fields
+from hadoctor.repair.plan.cluster import manual_steps
+from hadoctor.repair.planning import RepairPlanner
+from hadoctor.repair.remainder import planned_copies, remainder_of
+from hadoctor.repair.work.step import Disruption, Repair
+from hadoctor.report import JSON_SUMMARY, SAVED_PLAN, jobs
+from hadoctor.report.distribution import distribution_object
+from hadoctor.report.job_result import result_object
+from hadoctor.report.json import document
+from hadoctor.report.json_summary import next_object, summary_object
+from hadoctor.report.repairs import plan_object
+from hadoctor.report.short_plan import describe_job
+
+
+def repair_document(
+    format_name: str, outcome: RepairOutcome, planner: RepairPlanner, dialogue: RepairDialogue
+) -> dict[str, Any]:
+    """Returns the document with the latest diagnosis that the run has. It asks no node."""
+    diagnosis = planner.diagnosis
+    if format_name == SAVED_PLAN:
+        return plan_fields(_saved_plan(outcome, diagnosis, dialogue))
+    summary = _summary(outcome, planner, dialogue)
+    if format_name == JSON_SUMMARY:
+        return summary
+    return {**document(diagnosis.report, summary=summary), **_details(outcome, planner, dialogue)}
+
+
+def _saved_plan(
+    outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue
+) -> SavedPlan:
+    offered = [job for job in outcome.shown if job.disruption is not Disruption.FENCE_RISK]
+    changes = (
+        SavedChange.of(
+            job, outcome.last_plan, describe_job(job, outcome.last_plan, offered[:number])
+        )
+        for number, job in enumerate(offered)
+    )
+    nodes = map(SavedNode.of, diagnosis.snapshots.members)
+    return SavedPlan(tuple(changes), not dialogue.requested_scope.is_local, tuple(nodes))
+
+
+def _summary(
+    outcome: RepairOutcome, planner: RepairPlanner, dialogue: RepairDialogue
+) -> dict[str, Any]:
+    diagnosis = planner.diagnosis
+    remedies = remedies_left(
+        (*outcome.open_jobs, *outcome.postponed), outcome.last_plan, diagnosis.report
+    )
+    summary = summary_object(diagnosis._replace(remedies=remedies, has_looked_for_remedies=True))
+    remainder = remainder_of(outcome, diagnosis, planner.scope, has_selection=False)
+    return summary | {
+        # A cluster that has lost its resources would pass for a working one.
+        "works": False if outcome.is_worse else summary["works"],
+        "next": next_object(next_after_run(outcome, diagnosis, remainder, dialogue)),
+        "changed": any(result.has_changed for result in outcome.results),
+        "results": [result_object(item, dialogue.undo_identity(item)) for item in outcome.results],
+        "left_out": [{"title": job.title, "node": job.node or None} for job in outcome.open_jobs],
+        "undo": dialogue.undo_of(undo_offer(outcome).reversible) or None,
+    }
+
+
+def _details(
+    outcome: RepairOutcome, planner: RepairPlanner, dialogue: RepairDialogue
+) -> dict[str, Any]:
+    """Returns the plan and the results. Each scope has had its own fields since its first release."""
+    results = [
+        result_object(
+            result,
+            result.identity if planner.scope is Scope.FILES else dialogue.undo_identity(result),
+        )
+        for result in outcome.results
+    ]
+    last_plan = outcome.last_plan
+    fields: dict[str, Any]
+    if planner.scope is Scope.NODE:
+        fields = _node_fields(outcome, results)
+    elif planner.scope is Scope.FILES:
+        files = outcome.first_plan.proposals if outcome.first_plan else ()
+        steps = manual_steps(planned_copies(outcome), planner.hosts())
+        other_repairs = {name: plan_object(plan) for name, plan in last_plan.by_node.items()}
+        fields = {
+            "distribution": {
+                "files": [distribution_object(file) for file in files],
+                "results": results,
+                "afterwards": [step._asdict() for step in steps],
+                "other_repairs": other_repairs,
+            }
+        }
+    else:
+        manual_plans = {} if outcome.failed else last_plan.by_hand
+        by_hand = {name: plan_object(plan)["protocols"] for name, plan in manual_plans.items()}
+        fields = {
+            "cluster_repair": {
+                "files": [distribution_object(file) for file in last_plan.proposals],
+                "steps": [jobs.job_object(job) for job in outcome.shown],
+                "results": results,
+                "by_hand": by_hand,
+            }
+        }
+    return fields
+
+
+def _node_fields(outcome: RepairOutcome, results: list[dict[str, Any]]) -> dict[str, Any]:
+    (remaining_plan,) = outcome.last_plan.by_node.values()
+    repairs = tuple(job.work for job in outcome.shown if isinstance(job.work, Repair))
+    # In the JSON document, a repair that changed nothing has no state. A lost connection is reported as
+    # stuck, which is the state of a repair that could not be rolled back.
+    states = {Status.UNCHANGED.value: None, Status.LOST.value: Status.STUCK.value}
+    return {
+        "plan": plan_object(remaining_plan._replace(repairs=repairs)),
+        "repaired": [
+            result | {"state": states.get(result["state"], result["state"])} for result in results
+        ],
+    }

@@ -1,0 +1,82 @@
+"""Finds the work that a run without questions has not done: repairs that its options do not permit, and
+approved changes that are still needed."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
+from typing import NamedTuple
+
+from hadoctor.collect.remote.errors import ConnectionLostError, RemoteCallError
+from hadoctor.repair.gate.jobs import Job, RepairPlan
+from hadoctor.repair.permit.permissions import Scope
+from hadoctor.repair.permit.saved_plan import SavedChange
+from hadoctor.repair.planning import RepairPlanner
+from hadoctor.repair.work.actions import Rollout
+from hadoctor.repair.work.procedure import Urgency
+from hadoctor.repair.work.refusal import RefusedError
+
+
+class MissedChange(NamedTuple):
+    change: SavedChange
+    why: str
+
+
+def jobs_for_a_person(planner: RepairPlanner, shown: Iterable[Job]) -> tuple[Job, ...]:
+    """Returns what a terminal would offer beyond the jobs that a script has been shown."""
+    known = {key for job in shown for key in _aims(job)}
+    if planner.diagnosis.report.findings:
+        # A failure here must not change the result of the repairs.
+        with (
+            suppress(RefusedError, ConnectionLostError, RemoteCallError),
+            planner.access() as access,
+        ):
+            scope = Scope.OWN_SHARE if planner.scope.is_local else Scope.CLUSTER
+            jobs = planner.plan_for(access, scope, with_proposals=True).jobs
+            return tuple(job for job in jobs if not _aims(job) <= known)
+    return ()
+
+
+def _aims(job: Job) -> set[object]:
+    """The start of a node is a repair in one scope, and a share with another title in the next."""
+    node = job.work.nodes[0] if isinstance(job.work, Rollout) and job.is_share else job.node
+    return {(node, symptom.key) for symptom in job.cures} or {job.key}
+
+
+def missed_changes(
+    unused: Iterable[SavedChange], plan: RepairPlan, planner: RepairPlanner
+) -> Iterator[MissedChange]:
+    """Yields the approved changes that were not started, unless the latest diagnosis shows them done."""
+    for change in unused:
+        if why := _why_still_planned(change, plan) or _why_not_cured(change, plan, planner):
+            yield MissedChange(change, why)
+
+
+def _why_still_planned(change: SavedChange, plan: RepairPlan) -> str:
+    for job in plan.jobs:
+        if change.has_work_of(job) or (job.title, job.node) == (change.title, change.node):
+            return "it is still needed" if change.covers(job) else "it has changed since the plan"
+    refusals = (
+        procedure.why
+        for name, node in plan.by_node.items()
+        for procedure in node.procedures
+        if change.node in ("", name) and change.title in (procedure.title, procedure.job_title)
+        if procedure.urgency is not Urgency.LATER
+    )
+    return next((f"it is refused now: {why}" for why in refusals), "")
+
+
+def _why_not_cured(change: SavedChange, plan: RepairPlan, planner: RepairPlanner) -> str:
+    report = planner.report_on(change.node)
+    found = {(reported.code, reported.finding.about) for reported in report.findings}
+    found.update(file.symptom.key for file in plan.proposals)
+    checked = report.checked | planner.diagnosis.report.checked
+    for symptom in change.cures:
+        if symptom.key in found:
+            return f"{symptom.code} is still found, but this work is no longer planned for it"
+        is_unseen = (report.unseen or report.broken) and symptom.code not in checked
+        if is_unseen or not planner.checks(symptom.code):
+            return f"{symptom.code} was not checked"
+    if not change.cures and plan.proposals:
+        return "the nodes still have different files"
+    return ""

@@ -1,0 +1,157 @@
+"""The file of `--output plan=FILE`, which `--approve` reads. Its schema is in `report/`.
+
+Nothing in it is executed: it only says which of the jobs of a new plan may run."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping, Sequence
+from hashlib import sha256
+from typing import Any, NamedTuple
+
+from hadoctor.collect.snapshots import Member
+from hadoctor.facts import Unknown
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.serialize import dump, load
+from hadoctor.model.corosync import CorosyncFile
+from hadoctor.phrase import listed
+from hadoctor.repair.choose.lost_peers import has_sample_file
+from hadoctor.repair.gate.jobs import Job, RepairPlan
+from hadoctor.repair.permit.accepted_work import AcceptedEffects, interrupted_by, work_digest
+from hadoctor.repair.work.step import CuredSymptom
+from hadoctor.util.formats import REPAIR_PLAN
+
+MAX_BYTES = 16 * 1024 * 1024
+
+
+class SavedNode(NamedTuple):
+    name: str
+    cluster_name: str
+    machine_id_hash: str
+    hardware_addresses: tuple[str, ...]
+
+    @classmethod
+    def of(cls, member: Member) -> SavedNode:
+        facts = member.facts
+        conf, identity, known = facts.get(CorosyncFile), facts.get(Identity), facts.get(Interfaces)
+        name = isinstance(conf, CorosyncFile) and conf.text("totem.cluster_name")
+        interfaces = () if isinstance(known, Unknown) else known.interfaces
+        return cls(
+            member.name,
+            name if name and not has_sample_file(facts) else "",
+            "" if isinstance(identity, Unknown) else identity.machine_id_hash or "",
+            tuple(sorted({item.mac for item in interfaces if item.mac and item.mac.strip("0:.")})),
+        )
+
+    def is_same_host(self, other: SavedNode) -> bool:
+        """A repair may change the name. A clone has the same machine ID, but other hardware addresses."""
+        if self.machine_id_hash != other.machine_id_hash:
+            return False
+        if self.hardware_addresses or other.hardware_addresses:
+            return not {*self.hardware_addresses}.isdisjoint(other.hardware_addresses)
+        return self.name == other.name
+
+
+class SavedChange(NamedTuple):
+    title: str
+    node: str
+    description: tuple[str, ...]
+    interrupts: tuple[str, ...]
+    stops_cluster: bool
+    cures: tuple[CuredSymptom, ...]
+    effects: AcceptedEffects
+    work_digest: str
+
+    @classmethod
+    def of(cls, job: Job, plan: RepairPlan, description: Sequence[str]) -> SavedChange:
+        return cls(
+            job.title,
+            job.node,
+            tuple(description),
+            tuple(sorted(interrupted_by(job))),
+            job.stops_cluster,
+            (*job.cures, *(file.symptom for file in plan.proposals if job.work in file.transfers)),
+            AcceptedEffects.of(job),
+            work_digest(job),
+        )
+
+    def has_work_of(self, job: Job) -> bool:
+        # An interrupted run names no finding, and has the same steps whether it is finished or undone.
+        has_same_aim = self.title == job.title or bool(self.cures and job.cures)
+        return has_same_aim and self.work_digest == work_digest(job)
+
+    def covers(self, job: Job) -> bool:
+        return self.has_work_of(job) and self.effects.cover(job)
+
+
+class SavedPlan(NamedTuple):
+    changes: tuple[SavedChange, ...]
+    uses_ssh: bool
+    nodes: tuple[SavedNode, ...]
+
+    def why_not_for(self, members: Sequence[Member]) -> str:
+        """Returns why the plan is not for these nodes, or an empty string."""
+        present = [SavedNode.of(member) for member in members]
+        old, new = ({node.cluster_name for node in nodes} - {""} for nodes in (self.nodes, present))
+        if old and new and old.isdisjoint(new):
+            return f"it is for the cluster {listed(sorted(old))}, but this is {listed(sorted(new))}"
+        names = [node.name for node in present]
+        for node in self.nodes:
+            if any(map(node.is_same_host, present)):
+                continue
+            if node.name in names:
+                return f"it is for another machine with the name {node.name}"
+            return f"it needs {node.name}, but this run reaches only {listed(names)}"
+        return ""
+
+
+def plan_fields(plan: SavedPlan) -> dict[str, Any]:
+    fields: dict[str, Any] = {"format": REPAIR_PLAN.mark, **dump(plan)}
+    for change in fields["changes"]:
+        change["checksum"] = _checksum(change, fields)
+    return fields
+
+
+def read_plan(data: bytes) -> SavedPlan:
+    """Raises ValueError with the reason and its position, unless the data are an undamaged plan."""
+    if len(data) > MAX_BYTES:
+        raise ValueError("it is too large for a plan")
+    try:
+        fields = json.loads(data)
+    except (ValueError, RecursionError) as error:
+        raise ValueError(f"it is not valid JSON: {error}") from None
+    mark = fields.get("format") if isinstance(fields, dict) else None
+    if mark != REPAIR_PLAN.mark:
+        raise ValueError(REPAIR_PLAN.refusal(mark) or "it was not written by --output plan=FILE")
+    plan: SavedPlan = load(SavedPlan, fields, "plan")
+    for number, change in enumerate(fields["changes"], 1):
+        if change.get("checksum") != _checksum(change, fields):
+            raise ValueError(f"change {number} or the list of nodes was edited or damaged")
+    return plan
+
+
+def _checksum(change: Mapping[str, Any], plan: Mapping[str, Any]) -> str:
+    """Ties the words that a reviewer reads to the work. Each change has one, so it can be removed."""
+    covered = [{**change, "checksum": None}, plan["uses_ssh"], plan["nodes"]]
+    return sha256(json.dumps(covered, sort_keys=True).encode()).hexdigest()
+
+
+class Approvals:
+    """The changes of a saved plan that a run has not started yet. Each permits one job."""
+
+    def __init__(self, plan: SavedPlan) -> None:
+        self.unused = list(plan.changes)
+
+    def refusal(self, job: Job) -> str:
+        """Returns why a job is not applied; empty if it is approved."""
+        if any(change.covers(job) for change in self.unused):
+            return ""
+        if any(change.has_work_of(job) for change in self.unused):
+            return "not applied: it now has effects that the approved plan does not name"
+        if any((change.title, change.node) == (job.title, job.node) for change in self.unused):
+            return "not applied: its steps have changed since the approved plan"
+        return "not applied: it is not in the approved plan"
+
+    def use(self, job: Job) -> None:
+        self.unused.remove(next(change for change in self.unused if change.covers(job)))

@@ -1,0 +1,44 @@
+"""With the real planner and gate, saved plans repair what a terminal repairs, and apply only their work."""
+
+import json
+import random
+
+import pytest
+
+from hadoctor.repair.permit.consent import Consent
+from hadoctor.repair.permit.saved_plan import SavedChange, SavedPlan, plan_fields, read_plan
+from tests.repair.fake_clock import fake_clock
+
+from .model import Model
+from .runs import connect_to, fix
+from .state import STATES
+
+__all__ = ["fake_clock"]
+
+
+@pytest.mark.parametrize("ssh", [True, False])
+@pytest.mark.parametrize("state", random.Random(1).sample(STATES, 20), ids=str)
+def test_plan_and_approve(state, ssh, monkeypatch):
+    connect_to(model := Model(state), monkeypatch)
+
+    def run(**options):
+        return fix(model, "n2", ssh=ssh, consent=Consent(**options))
+
+    for _ in range(4):
+        planned = run(dry_run=True, plan_file="repair.json")
+        assert planned.shown == run(dry_run=True).shown
+        if not planned.shown:
+            break
+        changes = tuple(SavedChange.of(job, planned.last_plan, ()) for job in planned.shown)
+        plan = read_plan(json.dumps(plan_fields(SavedPlan(changes, ssh, ()))).encode())
+        outcome = run(approved=plan)
+        assert (
+            set() < {item.job.title for item in outcome.results} <= {item.title for item in changes}
+        )
+        assert (outcome.failed, model.harms) == (False, set())
+        # The wrong CIB only shows after the key is copied. The gate then refuses the approved start.
+        assert not outcome.missed or state.has_newer_cib
+        again = run(approved=plan)
+        assert (again.results, again.missed) == ((), outcome.missed)
+    assert not planned.shown
+    assert model.is_one_cluster or not ssh
