@@ -17,6 +17,7 @@ TESTED = {
     r"ansible-playbook .* diagnose|cat hadoctor-reports/": (
         "lab/test_playbook.py::test_the_worst_cluster_comes_first"
     ),
+    r"ansible-playbook repair": "lab/test_approved_plan.py::test_the_playbook_repairs_the_tutorial",
     r"hadoctor check --pre-commit": "cli/test_pre_commit.py::test_every_commit_checks_all_clusters",
 }
 """How a command begins, and the test that runs it."""

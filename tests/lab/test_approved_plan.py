@@ -1,0 +1,56 @@
+"""The real ansible-playbook repairs the tutorial's cluster with the manual's playbook."""
+
+import re
+import time
+
+import pexpect
+import pytest
+
+from .fixtures import lab
+from .inside import ENVIRONMENT
+from .node import CHECKOUT
+from .test_dormant_differences import resources, with_address
+from .test_playbook import _ansible, install_hadoctor
+from .test_tutorial import tutorial_cluster
+
+__all__ = ["_ansible", "lab"]
+pytestmark = pytest.mark.lab
+PLAYBOOK = CHECKOUT / "packaging/ansible/repair.yml"
+
+
+def play(desk, *options):
+    """Types yes at each pause, and returns the number of changed tasks."""
+    program, *words = [
+        *desk.enter(),
+        "ansible-playbook",
+        str(PLAYBOOK),
+        "-e",
+        "node=primary",
+        *options,
+    ]
+    environment = ENVIRONMENT | {"LC_ALL": "C.UTF-8", "TERM": "xterm", "ANSIBLE_NOCOLOR": "1"}
+    with pexpect.spawn(
+        program, words, cwd="/", env=environment, encoding="utf-8", timeout=600
+    ) as terminal:
+        while terminal.expect([pexpect.EOF, "Type yes to apply this plan:"]):
+            print(terminal.before)
+            # After its prompt, Ansible discards what has been typed, and only then reads.
+            terminal.waitnoecho(5)
+            time.sleep(2)
+            terminal.send("yes\r")
+        print(terminal.before)
+        assert terminal.wait() == 0
+        return int(re.search(r"changed=(\d+)", terminal.before)[1])
+
+
+def test_the_playbook_repairs_the_tutorial(lab):
+    with tutorial_cluster(lab) as cluster:
+        install_hadoctor(cluster.desk)
+        assert play(cluster.desk, "--check") == 0
+        assert all(node.run("test", "-e", "/var/lib/hadoctor").code for node in cluster.nodes)
+        assert play(cluster.desk) > 0
+        for node in cluster.nodes:
+            assert "Online: [ primary secondary ]" in node.run("crm_mon", "-1").out
+            assert resources(node) == {"virtual_public_ip"}
+        assert len(with_address(cluster)) == 1
+        assert play(cluster.desk) == 0
