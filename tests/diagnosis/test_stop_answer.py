@@ -468,7 +468,7 @@ def printed(plan):
     return ["".join(text for _, text in row) for row in lines(plan, verbose=False)]
 
 
-TRIED, UNTRIED = "yes, tried with 'db': ", "no obstacle found; not tried: "
+TRIED, UNTRIED = "tried with 'db'", "not tried"
 
 
 @table(
@@ -496,10 +496,15 @@ TRIED, UNTRIED = "yes, tried with 'db': ", "no obstacle found; not tried: "
     }
 )
 def test_the_first_line_says_what_was_shown(ask, row):
-    answer, start, handover, requests = row
+    answer, words, handover, requests = row
     plan = ask(cluster(3), "n1", crm=DATABASE, handover=handover, on={"n2": [requests]})
-    assert (plan.answer, document(plan)["tried"]) == (answer, start == TRIED)
-    assert printed(plan)[0].startswith(start)
+    assert (plan.answer, document(plan)["tried"]) == (answer, words == TRIED)
+    first = printed(plan)[0]
+    if answer is NO:
+        assert first.startswith(words)
+    else:
+        assert first.startswith("n1 may be stopped, ")
+        assert first.split("; ")[1] == words
 
 
 @pytest.mark.parametrize("status", [200, 404])
@@ -530,7 +535,7 @@ def test_one_service_does_not_answer_for_another(ask):
         before=PROMOTION.before | WEB_MOVES.before, after=PROMOTION.after | WEB_MOVES.after
     )
     plan = ask(cluster(3), "n1", asked(ANSWERED), crm=DATABASE + WEB, handover=both)
-    assert printed(plan)[0].startswith("no obstacle found; not tried with 'web': ")
+    assert printed(plan)[0].split("; ")[1] == "not tried with 'web'"
     assert (document(plan)["tried"], document(plan)["not_tried"]) == (False, ("web",))
 
 

@@ -43,8 +43,10 @@ def lines(plan: StopPlan, verbose: bool) -> Iterator[list[Piece]]:
         yield []
     for label, style, text in rows:
         yield [(style, f"  {label:13}"), HANG, ("", printable(text))]
-    for title, commands in _procedures(plan):
-        yield from ([], [HANG, ("path", printable(title))])
+    for number, (title, commands) in enumerate(_procedures(plan)):
+        if not number or title == _RETURN_TITLE:
+            yield []
+        yield [HANG, ("path", printable(title))]
         for command in commands:
             yield [("", f"  $ {printable(_command_line(command))}")]
 
@@ -138,11 +140,12 @@ def _headline(plan: StopPlan) -> str:
     if plan.answer is StopAnswer.UNKNOWN:
         return f"cannot tell whether {nodes} may be stopped"
     moves = "with these moves" if plan.answer is StopAnswer.MOVES else "without any move"
-    text = f"{_what_was_shown(plan)}: {nodes} may be stopped, {moves}"
+    text = f"{nodes} may be stopped, {moves}"
     text += "" if plan.live else ", as far as the input shows"
     unseen = {node for change in plan.changes if change.unknown for node in change.nodes}
     if unseen:
         text += f" ({listed(sorted(unseen))} not examined)"
+    text += f"; {_what_was_tried(plan)}"
     if plan.down_now:
         text += f"; down now: {quoted(plan.down_now, MAX_LISTED)}"
     stuck = [reboot.node for reboot in plan.reboots if reboot.comes_back is False]
@@ -155,11 +158,11 @@ def _headline(plan: StopPlan) -> str:
     return text
 
 
-def _what_was_shown(plan: StopPlan) -> str:
+def _what_was_tried(plan: StopPlan) -> str:
     if plan.is_tried:
-        return f"yes, tried with {quoted(plan.tried, MAX_LISTED)}"
+        return f"tried with {quoted(plan.tried, MAX_LISTED)}"
     partly = f" with {quoted(plan.untried, MAX_LISTED)}" if plan.tried else ""
-    return f"no obstacle found; not tried{partly}"
+    return f"not tried{partly}"
 
 
 def _rows(plan: StopPlan, verbose: bool) -> Iterator[Row]:
