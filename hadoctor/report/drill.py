@@ -5,10 +5,10 @@ address or port, a `DrillOutage` holds the longest time without a reply (`Silenc
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
-from hadoctor.facts.node.requests import Outcome
+from hadoctor.facts.node.requests import Outcome, RequestResult
 from hadoctor.phrase import listed, quoted
 from hadoctor.report.text import HANG, Lines, Piece, printable
 
@@ -18,6 +18,8 @@ if TYPE_CHECKING:
     from hadoctor.repair.drill.drill import DrillOutcome, DrillPhase, DrillPlan
     from hadoctor.scheduler.moves import Move
     from hadoctor.scheduler.stopped import DownResource
+
+    Measurement = tuple[DrillOutage, Silence]
 
 
 def preview_lines(plan: DrillPlan, notes: Iterable[str]) -> Lines:
@@ -33,8 +35,8 @@ def preview_lines(plan: DrillPlan, notes: Iterable[str]) -> Lines:
     elif not (answer.objections or answer.unknown or plan.examination.unexamined):
         moves = "" if handover.moves else "nothing moves, "
         yield [("plain", f"    {moves}nothing stays down")]
-    for address in plan.addresses:
-        yield [("dim", f"  measured: {address.target} ({printable(address.resource)})")]
+    if targets := dict.fromkeys(address.target for address in plan.addresses):
+        yield [("dim", "  measured: "), HANG, ("dim", ", ".join(targets))]
     for result in plan.examination.requests.of_clients:
         yield [("dim", "  now: "), HANG, ("dim", printable(result.description))]
     for note in notes:
@@ -65,23 +67,18 @@ def outcome_lines(outcome: DrillOutcome) -> Lines:
     node = printable(outcome.node)
     if outcome.away is not None:
         yield from _phase_lines(f"{node} on standby", outcome.away)
-        yield from (_outage_line(gap, gap.away, gap.seen_from) for gap in outcome.gaps)
+        yield from _answer_lines(outcome.away)
+        yield from _outage_lines([(gap, gap.away) for gap in outcome.gaps])
     if outcome.back is not None:
         yield from _phase_lines(f"{node} online again", outcome.back)
-        for gap in outcome.gaps:
-            if gap.back is not None:
-                # A remark may follow the name of the node after a comma; it only applies to the first phase,
-                # so it is dropped here.
-                yield _outage_line(gap, gap.back, gap.seen_from.partition(",")[0])
-        for move in outcome.elsewhere:
-            previous = f" (was on {', '.join(move.origin)})" if move.origin else ""
-            role = "promoted on" if move.promoted else "on"
-            stays = f"  {move.resource} stays {role} {', '.join(move.to)}{previous}"
-            yield [
-                HANG,
-                ("plain", printable(stays)),
-                ("dim", ": the cluster does not move it back"),
-            ]
+        yield from _answer_lines(
+            outcome.back, outcome.away.requests.results if outcome.away else ()
+        )
+        # A remark may follow the name of the node after a comma; it only applies to the first phase, so it
+        # is dropped here.
+        gaps = (gap._replace(seen_from=gap.seen_from.partition(",")[0]) for gap in outcome.gaps)
+        yield from _outage_lines([(gap, gap.back) for gap in gaps if gap.back])
+        yield from _stay_lines(outcome.elsewhere)
     for problem in outcome.problems:
         yield [("error", "  problem"), ("plain", ": "), HANG, ("plain", printable(problem))]
     for move in outcome.brought_back:
@@ -108,29 +105,91 @@ def _phase_lines(title: str, phase: DrillPhase) -> Lines:
         yield [HANG, ("plain", f"  {_format_move(move)}{after}")]
     for down in phase.down:
         yield [("warning", "  down"), ("plain", ": "), HANG, ("plain", _format_down(down))]
-    yield from _answer_lines(phase)
 
 
-def _answer_lines(phase: DrillPhase) -> Lines:
-    """Yields the requests that were not refused. The others are among the problems."""
+def _answer_lines(phase: DrillPhase, earlier: Collection[RequestResult] = ()) -> Lines:
+    """Yields the requests that were not refused. The others are among the problems. Good answers that were
+    shown `earlier` share a line."""
+    unchanged = []
     for result in phase.requests.of_clients:
-        if result.outcome is not Outcome.REFUSED:
+        if result.has_served and result in earlier:
+            unchanged.append(result.resource)
+        elif result.outcome is not Outcome.REFUSED:
             yield [HANG, ("plain", f"  {printable(result.description)}")]
+    if unchanged:
+        yield [HANG, ("plain", f"  the same answers from {_all_names(unchanged)}")]
 
 
-def _outage_line(gap: DrillOutage, silence: Silence | None, seen_from: str) -> list[Piece]:
-    """Returns the line that says how long a floating address or a port did not answer."""
-    head = f"  {gap.target} ({printable(gap.resource)}): "
-    if silence is None:
-        return [HANG, ("plain", f"{head}not measured: {printable(gap.why)}")]
-    longest = f"{silence.longest:.2f} s"
-    end = "" if silence.ended else ", and still none"
-    result = f"no answer for {longest}{end}" if silence.is_outage else f"no gap above {longest}"
-    return [
-        ("plain", f"{head}{result}"),
-        HANG,
-        ("dim", f" (resolution {silence.resolution:.2f} s; from {printable(seen_from)})"),
-    ]
+def _outage_lines(results: Sequence[tuple[DrillOutage, Silence | None]]) -> Lines:
+    """Yields the longest outage of each service in one phase, and every address or port that is still silent
+    or was not measured. The services without an outage share a line."""
+    measured = [(gap, silence) for gap, silence in results if silence]
+    steady: dict[str, float] = {}
+    for service, own in _by_service(measured).items():
+        worst = max(own, key=lambda pair: (pair[1].is_outage, pair[1].longest))
+        if not worst[1].is_outage:
+            steady[service] = worst[1].longest
+            continue
+        for gap, silence in [pair for pair in own if pair is worst or not pair[1].ended]:
+            end = "" if silence.ended else ", and still none"
+            text = f"  {gap.target} ({service}): no answer for {silence.longest:.2f} s{end}"
+            yield [HANG, ("plain", printable(text))]
+    if steady:
+        yield [
+            HANG,
+            ("plain", f"  {_all_names(steady)}: no gap above {max(steady.values()):.2f} s"),
+        ]
+    unmeasured = [gap for gap, silence in results if silence is None]
+    for why in dict.fromkeys(gap.why for gap in unmeasured):
+        names = _all_names(f"{gap.target} ({gap.resource})" for gap in unmeasured if gap.why == why)
+        yield [HANG, ("plain", f"  {names}: not measured: {printable(why)}")]
+    yield from _sender_lines(measured)
+
+
+def _by_service(measured: Sequence[Measurement]) -> dict[str, list[Measurement]]:
+    """Groups the measurements by service. An address counts for the services whose ports were measured at
+    it, or else for itself."""
+    services: dict[str, list[Measurement]] = {}
+    for gap, silence in measured:
+        users = [
+            other.resource for other, _ in measured if other.port and other.address == gap.address
+        ]
+        for name in dict.fromkeys(users if users and not gap.port else [gap.resource]):
+            services.setdefault(name, []).append((gap, silence))
+    return services
+
+
+def _sender_lines(measured: Sequence[Measurement]) -> Lines:
+    """Yields from where, and how exactly, the addresses were measured."""
+    senders: dict[str, list[Measurement]] = {}
+    for gap, silence in measured:
+        senders.setdefault(gap.seen_from, []).append((gap, silence))
+    for sender, own in senders.items():
+        which = f" ({_all_names(gap.address for gap, _ in own)})" if len(senders) > 1 else ""
+        resolution = max(silence.resolution for _, silence in own)
+        text = f"  resolution {resolution:.2f} s; each address{which} measured from {sender}"
+        yield [HANG, ("dim", printable(text))]
+
+
+def _stay_lines(moves: Iterable[Move]) -> Lines:
+    """Yields one line for all resources that have made the same move, and have not returned."""
+    places: dict[str, list[str]] = {}
+    for move in moves:
+        previous = f" (was on {', '.join(move.origin)})" if move.origin else ""
+        role = "promoted on" if move.promoted else "on"
+        places.setdefault(f"{role} {', '.join(move.to)}{previous}", []).append(move.resource)
+    for place, names in places.items():
+        subject = f"each of {_all_names(names)}" if names[1:] else names[0]
+        yield [
+            HANG,
+            ("plain", printable(f"  {subject} stays {place}")),
+            ("dim", ": the cluster does not move it back"),
+        ]
+
+
+def _all_names(names: Iterable[str]) -> str:
+    unique = dict.fromkeys(names)
+    return printable(listed(unique, len(unique)))
 
 
 def _verdict(outcome: DrillOutcome) -> Piece:

@@ -1,0 +1,51 @@
+"""The result of a drill has about one row for each service, and hides no failure."""
+
+from hadoctor.collect.probe.outage.meter import DrillOutage
+from hadoctor.collect.probe.outage.pollers import Silence
+from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
+from hadoctor.repair.drill.drill import DrillOutcome, DrillPhase
+from hadoctor.report.drill import outcome_lines
+from hadoctor.scheduler.moves import Move
+
+PHASE, STEADY = DrillPhase(2.0, {}, ()), Silence(0.05, 0.05)
+
+
+def gap(resource, host, port, seconds, *, ended=True):
+    away = Silence(seconds, 0.05, ended)
+    return DrillOutage(resource, f"192.0.2.{host}", away, STEADY, "n3", port=port)
+
+
+def rows(*fields):
+    lines = outcome_lines(DrillOutcome("n1", *fields))
+    return ["".join(text for _, text in line).strip() for line in lines][1:-1]
+
+
+def test_each_service_shows_its_longest_outage():
+    gaps = gap("ip", 1, 0, 1), gap("web", 1, 80, 2), gap("web", 1, 443, 3), gap("vip", 2, 0, 1)
+    moves = [Move(name, ("n1",), ("n2",)) for name in ("site", "vip")]
+    assert rows(PHASE, PHASE, gaps, moves) == [
+        "192.0.2.1:443 (web): no answer for 3.00 s",
+        "192.0.2.2 (vip): no answer for 1.00 s",
+        "resolution 0.05 s; each address measured from n3",
+        "n1 online again: settled after 2.0 s",
+        "web and vip: no gap above 0.05 s",
+        "resolution 0.05 s; each address measured from n3",
+        "each of site and vip stays on n2 (was on n1): the cluster does not move it back",
+    ]
+
+
+def test_no_silent_or_unmeasured_port_is_left_out():
+    mute = DrillOutage("web", "192.0.2.1", why="closed", port=443)
+    gaps = gap("ip", 1, 0, 9), gap("web", 1, 80, 2, ended=False), mute
+    assert rows(PHASE, None, gaps)[:-1] == [
+        "192.0.2.1 (web): no answer for 9.00 s",
+        "192.0.2.1:80 (web): no answer for 2.00 s, and still none",
+        "192.0.2.1:443 (web): not measured: closed",
+    ]
+
+
+def test_only_good_answers_are_not_repeated():
+    good = RequestResult("web", Outcome.ANSWERED, address="192.0.2.1", port=80, status=200)
+    bad = good._replace(resource="shop", status=404)
+    phase = PHASE._replace(requests=Requests((good, bad)))
+    assert rows(phase, phase)[-2:] == [bad.description, "the same answers from web"]
