@@ -18,6 +18,8 @@ from hadoctor.facts.node.running_services import RunningServices
 from hadoctor.facts.node.unexamined import unexamined_parts
 from hadoctor.facts.reasons import Reasons, WhyDownQuestion
 from hadoctor.facts.wanted_state import WantedState
+from hadoctor.model.pacemaker.agent_info import ADDRESS_AGENTS
+from hadoctor.model.pacemaker.floating_addresses import floating_addresses_by_service
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 if TYPE_CHECKING:
@@ -64,6 +66,8 @@ class Service(NamedTuple):
     promoted_on: tuple[str, ...] = ()
     parents: tuple[str, ...] = ()
     """The groups and clones that contain it."""
+    address_of: frozenset[str] | None = None
+    """For a floating address, its group and the resources that are colocated with it. Otherwise None."""
 
 
 class ServiceOverview(NamedTuple):
@@ -147,8 +151,11 @@ def overview_of_status(
     sees_all = state.quorate or all(
         node.online or node.name in examined for node in state.nodes if node.type == "member"
     )
+    users = _address_users(state, pacemaker)
     services = [
-        _service(resource, state, wanted, dead, sees_all=sees_all)
+        _service(resource, state, wanted, dead, sees_all=sees_all)._replace(
+            address_of=users.get(resource.id)
+        )
         for resource in with_bundles_merged(state)
         if not resource.is_fencing and any(instance.role for instance in resource.instances)
         if resource.nodes or not resource.first.orphaned
@@ -156,6 +163,22 @@ def overview_of_status(
     if not services:
         return ServiceOverview(why_none="only fence devices are configured")
     return ServiceOverview(tuple(sorted(services, key=lambda service: service.state.value)))
+
+
+def _address_users(
+    state: ClusterState, pacemaker: Pacemaker | Unknown
+) -> dict[str, frozenset[str]]:
+    """Returns `Service.address_of` for each floating address."""
+    users = {
+        resource.id: set(resource.parents)
+        for resource in state.resources
+        if resource.agent.rpartition(":")[2] in ADDRESS_AGENTS
+    }
+    if users and isinstance(pacemaker, Pacemaker):
+        for user, addresses in pacemaker.cached(floating_addresses_by_service).items():
+            for address in addresses:
+                users.setdefault(address.resource.id, set()).add(user)
+    return {address: frozenset(names) for address, names in users.items()}
 
 
 def _overview_without_status(snapshots: Snapshots) -> ServiceOverview:

@@ -64,11 +64,24 @@ def describe_services(overview: ServiceOverview) -> str:
 
 
 def _clause(services: Sequence[Service]) -> str:
+    if services[MAX_NAMES:]:
+        services = _without_their_addresses(services)
     first = services[0]
     names = listed((service.name for service in services), MAX_NAMES)
     singular, several = PHRASES[first.state]
     nodes = (f"{name} (promoted)" if name in first.promoted_on else name for name in first.nodes)
     return f"{names} {(several if services[1:] else singular).format(listed(nodes, MAX_NAMES))}"
+
+
+def _without_their_addresses(services: Sequence[Service]) -> list[Service]:
+    """Leaves out each floating address that belongs to another of these services."""
+    users = {
+        name
+        for service in services
+        if service.address_of is None
+        for name in (service.name, *service.parents)
+    }
+    return [service for service in services if users.isdisjoint(service.address_of or ())]
 
 
 def operation_line(diagnosis: Diagnosis) -> list[Piece]:

@@ -6,20 +6,28 @@ from hadoctor.collect.inputs.saved_facts import load_facts
 from hadoctor.collect.snapshots import Snapshots, local_snapshots, make_member
 from hadoctor.diagnosis.harm import outages_first, standby_first
 from hadoctor.diagnosis.related_incidents import related_incident
-from hadoctor.diagnosis.services import Service, ServiceOverview, ServiceState, service_overview
+from hadoctor.diagnosis.services import (
+    Service,
+    ServiceOverview,
+    ServiceState,
+    overview_of_status,
+    service_overview,
+)
 from hadoctor.engine import Account, Cause
-from hadoctor.facts import Missing, Unknown
+from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.running_services import RunningService, RunningServices
 from hadoctor.finding import Severity
 from hadoctor.hint import Hint, HintKind
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.report.services import describe_services, operation_line
 from hadoctor.scheduler import simulate
 from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.thing import node, resources
 from tests.cli.test_one_verdict import NODES, STATE, Case, diagnosed, state_of, written
+from tests.model.pacemaker.read import pacemaker
 from tests.report.html.pages import FIXTURES
 
 from .recorded import alone
@@ -94,6 +102,26 @@ DEAD = RunningServices((RunningService("web", "web.service", "failed"),))
 )
 def test_what_one_node_says(facts, said):
     assert services(facts) == said
+
+
+def test_a_long_list_leaves_out_the_addresses_that_run_with_their_services():
+    def address(name, host="n1"):
+        agent = "ocf:heartbeat:IPaddr2"
+        return ResourceState(f"{name}-ip", agent, "Started", (host,), parents=(f"g-{name}",))
+
+    servers = [web("n1")._replace(id=name, parents=(f"g-{name}",)) for name in "abc"]
+    nginx = web("n1")._replace(id="nginx"), address("nginx")._replace(parents=())
+    configuration = pacemaker(
+        "primitive nginx nginx\nprimitive nginx-ip IPaddr2 params ip=192.0.2.1\n"
+        "colocation together inf: nginx nginx-ip\n"
+    )
+    instances = *servers, *nginx, *map(address, "abx"), address("c", "n2")
+    overview = overview_of_status(
+        STATE._replace(resources=instances), Facts({Pacemaker: configuration})
+    )
+    assert describe_services(overview) == "a, b, c, nginx and x-ip run on n1; c-ip runs on n2"
+    assert len(overview.services) == len(instances)
+    assert services(status(*nginx)) == "nginx and nginx-ip run on n1"
 
 
 def test_each_partition_speaks_for_its_own_nodes():
