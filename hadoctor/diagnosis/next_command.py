@@ -1,7 +1,8 @@
 """Chooses the one command with which a report ends.
 
-On live nodes, that is `diagnose --fix`. Where that cannot help, it is a command that shows more. A command
-that is only safe under a condition stays in the advice that states the condition."""
+On live nodes, that is `diagnose --fix`. Where that cannot help, it is a command that shows more. During a
+planned standby, it is `plan --stop`. A command that is only safe under a condition stays in the advice that
+states the condition."""
 
 from __future__ import annotations
 
@@ -13,6 +14,7 @@ from hadoctor.condition import Condition
 from hadoctor.diagnosis.advice import nodes_to_confirm
 from hadoctor.diagnosis.graph import causal_role, prevents_fencing
 from hadoctor.diagnosis.hints.origins import is_deliberate
+from hadoctor.diagnosis.member_view import best_member_view
 from hadoctor.diagnosis.recent_incidents import bundle_paths
 from hadoctor.diagnosis.run import Diagnosis, source_arguments
 from hadoctor.diagnosis.services import ServiceState, service_overview
@@ -46,10 +48,13 @@ def next_command(diagnosis: Diagnosis, *, after_fix: bool = False) -> NextComman
     rule_page = NextCommand(sh("hadoctor rule {}", root.code))
     if snapshots.pasted:
         return next((NextCommand(*output) for output in snapshots.pasted.wanted_outputs), rule_page)
-    if not after_fix and _may_be_repaired(diagnosis):
+    standby = _planned_standby(diagnosis) if _is_live(diagnosis) else []
+    if not (after_fix or standby) and _may_be_repaired(diagnosis):
         return NextCommand(sh("hadoctor diagnose --fix {}", diagnosis.node_options).strip())
     if after_fix and snapshots.is_local_only and (idle := peers_without_pacemaker(diagnosis.facts)):
         return NextCommand(FIX_COMMAND, listed(idle))
+    if standby:
+        return _stop_question(standby, diagnosis) or rule_page
     elsewhere = "" if snapshots.local_member_name in root.on else next(iter(_hosts(root)), "")
     if more := _command_that_shows_more(causes[0], diagnosis, elsewhere):
         return more
@@ -59,13 +64,47 @@ def next_command(diagnosis: Diagnosis, *, after_fix: bool = False) -> NextComman
     return rule_page
 
 
+def _is_live(diagnosis: Diagnosis) -> bool:
+    return diagnosis.snapshots.is_local_only or bool(diagnosis.snapshots.ssh_results)
+
+
+def _planned_standby(diagnosis: Diagnosis) -> list[str]:
+    """Returns the nodes that somebody has put on standby, if that is the only current problem and no service
+    is down."""
+    roots = [
+        cause.finding for cause in diagnosis.report.causes if is_current_problem(cause.findings)
+    ]
+    if not roots or not all(map(_is_chosen_standby, roots)):
+        return []
+    overview = service_overview(diagnosis.snapshots)
+    if overview.outages or overview.why_unknown or overview.is_stack_down:
+        return []
+    things = (thing for root in roots for thing in root.finding.about)
+    return sorted({thing.name for thing in things if thing.kind is ThingKind.NODE})
+
+
+def _is_chosen_standby(root: Reported) -> bool:
+    """The same condition covers a standby after a failure, which has no intent, and maintenance."""
+    is_chosen = any(not intent.unwatched for intent in root.finding.intents)
+    return is_chosen and Condition.STANDBY in causal_role(root).shows
+
+
+def _stop_question(nodes: Sequence[str], diagnosis: Diagnosis) -> NextCommand | None:
+    """Returns `plan --stop` for these nodes, unless all are remote or guest nodes, which it refuses."""
+    view = best_member_view(diagnosis.snapshots)
+    members = {node.name for node in view.state.nodes if node.type == "member"} if view else set()
+    if stops := [f"--stop={node}" for node in nodes if node in members]:
+        return NextCommand(sh("hadoctor plan {} {}", stops, diagnosis.node_options or ["--all"]))
+    return None
+
+
 def _may_be_repaired(diagnosis: Diagnosis) -> bool:
     """A current problem needs no known repair, as `--fix` sees more than a diagnosis: it asks the other
     nodes, and plans again after each step."""
-    causes, snapshots = diagnosis.report.causes, diagnosis.snapshots
+    causes = diagnosis.report.causes
     current = [cause for cause in causes if is_current_problem(cause.findings)]
     if current and not any(map(nodes_to_confirm, current)):
-        return snapshots.is_local_only or bool(snapshots.ssh_results)
+        return _is_live(diagnosis)
     findings = [reported for cause in current or causes for reported in cause.findings]
     return any(remedy.is_automatic and remedy.cures_any(findings) for remedy in diagnosis.remedies)
 
