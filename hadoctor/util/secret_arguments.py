@@ -51,9 +51,10 @@ _COMMAND_INTRODUCTION = (
 _BEFORE_OPTION = (
     rb"(?<![\w./$-])(?=[\w./$-]{1,200}[}\"]{0,2}(?:[ \t]|\\\r?\n){1,200}-{1,2}[A-Za-z])"
     rb"(?!(?:no|the|with|use|try|option) )(?![\w./$-]+ +-(?:[A-Z][A-Z\d_]+|inf(?:inity)?)\b)"
+    rb"(?![\w./$-]+ -(?:[r-][w-][xsStT-]){3}(?![^\s,;)]| +-))"
 )
-"""The beginning of a word that an option follows. `-EIO` and `-INFINITY` are no options, and a
-sentence may mention one, as in "no -T specified"."""
+"""The beginning of a word that an option follows. `-EIO`, `-INFINITY` and `-rw-r--r--` are not options, and
+a sentence may mention one, as in "no -T specified"."""
 _COMMAND_WORD = (
     rb"(?:[ \t]|\\\r?\n)*(?!(?:[]|;]|&&|\|\||failed|returned|exited)[:,.]?(?!\S)|\(code=)"
     rb"([\w./${-]{1,200}\}?\"(?=[ \t]+-)|(?:-\w|[\w-]{1,99}=)?(?:%s)[^\s;:]*"

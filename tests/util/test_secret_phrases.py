@@ -77,6 +77,14 @@ def test_a_cause_stays(line):
     assert mask_line(line) == line
 
 
+@pytest.mark.parametrize("mode", ["-r--------", "-rw-r--r--", "--w-------", "-rwsr-xr-x"])
+def test_the_mode_of_a_file_is_not_an_option(mode):
+    line = f"now {mode} root:root"
+    assert mask_line(line) == Masks(()).line(line) == line
+    for command in (f"tool {mode} -p S3cret", f"tool {mode}=S3cret", f"{line}; tool -p S3cret"):
+        assert "S3cret" not in mask_line(command)
+
+
 def test_every_known_message_is_recognised_with_its_masks():
     lost = [
         line
