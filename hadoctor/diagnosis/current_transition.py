@@ -51,14 +51,7 @@ _SAME_TASKS = {"migrate": "move"}
 def with_transition(account: Account, snapshots: Snapshots) -> Account:
     """Returns the account with what the cluster is doing, if it has just lost a node or is moving
     resources."""
-    states = [
-        (member, state)
-        for member in snapshots.members
-        if isinstance(state := member.facts.get(ClusterState), ClusterState)
-    ]
-    # The quorate partition acts for the cluster, and its DC knows best.
-    states.sort(key=lambda entry: (not entry[1].quorate, entry[1].dc != entry[0].name))
-    member, state = states[0] if states else (snapshots.members[0], ClusterState(""))
+    member, state = _acting_view(snapshots)
     busy = state.in_transition or any(resource.is_in_transition for resource in state.resources)
     incident = account.incident
     if incident and account.history and not busy:
@@ -96,6 +89,25 @@ def with_transition(account: Account, snapshots: Snapshots) -> Account:
     if nodes and incident and not incident.lost and incident.trigger is not Trigger.FAILURE:
         account = account._replace(recent="")
     return account._replace(headline=headline, lost=lost, moves=moves)
+
+
+def headline_without_results(account: Account, snapshots: Snapshots) -> str:
+    """Returns the headline without where the resources have ended up, for a report that lists them anyway."""
+    if account.incident is None:
+        return account.headline
+    results = [*_result_clauses(account.incident, _acting_view(snapshots)[1])][:MAX_CLAUSES]
+    return account.headline.removesuffix("".join(f"; {clause}" for clause in results))
+
+
+def _acting_view(snapshots: Snapshots) -> tuple[Member, ClusterState]:
+    states = [
+        (member, state)
+        for member in snapshots.members
+        if isinstance(state := member.facts.get(ClusterState), ClusterState)
+    ]
+    # The quorate partition acts for the cluster, and its DC knows best.
+    states.sort(key=lambda entry: (not entry[1].quorate, entry[1].dc != entry[0].name))
+    return states[0] if states else (snapshots.members[0], ClusterState(""))
 
 
 def _node_clauses(

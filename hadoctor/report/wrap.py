@@ -104,6 +104,17 @@ def _unbreakable_parts(
             yield from ((word, word[1] < position) for word in words)
 
 
+def command_ranges(text: str) -> Iterator[TextRange]:
+    """Yields the range of each command in a sentence, without the punctuation around it."""
+    end = 0
+    for program in re.finditer(f"{PROGRAM}|{_COMMAND_IN_MESSAGE}", text):
+        if (start := program.start()) >= end:
+            opening = start - 1 if text.endswith(("'", "("), 0, start) else start
+            command = text[start : _command_words(text, opening, start)[-1][1]].rstrip(";,:)")
+            end = start + len(command.removesuffix(text[opening:start]))
+            yield start, end
+
+
 def _command_words(text: str, start: int, program: int) -> list[TextRange]:
     """Returns the ranges of a command's words, including adjacent punctuation.
 

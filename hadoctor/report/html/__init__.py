@@ -13,6 +13,7 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import TextIO
 
+from hadoctor.diagnosis.current_transition import headline_without_results
 from hadoctor.diagnosis.health import judge_health
 from hadoctor.diagnosis.next_command import next_command
 from hadoctor.diagnosis.run import Diagnosis
@@ -25,7 +26,17 @@ from hadoctor.report.html import findings
 from hadoctor.report.html.clusters import DrawnCluster, clusters_of
 from hadoctor.report.html.headline import as_sentence, statements
 from hadoctor.report.html.incidents import incident_section
-from hadoctor.report.html.markup import Html, bullets, collapsible, join, page, styled, tag
+from hadoctor.report.html.markup import (
+    Html,
+    bullets,
+    code,
+    collapsible,
+    join,
+    page,
+    prose,
+    styled,
+    tag,
+)
 from hadoctor.report.html.table import picture
 from hadoctor.report.next_step import next_line
 from hadoctor.report.pasted import (
@@ -76,6 +87,8 @@ def document(
         # What the cluster is doing comes first, but a healthy cluster may be moving resources too.
         others.insert(0, (tone, headline))
         tone, headline = tone if tone == "error" else "warning", report.account.headline
+        if diagnosis and not pasted:
+            headline = headline_without_results(report.account, diagnosis.snapshots)
     when = (
         describe_collection_time(diagnosis)
         if diagnosis and used_origins(diagnosis)
@@ -89,8 +102,8 @@ def document(
         _services(diagnosis),
         tag("h1", headline, class_=tone),
         *(tag("p", styled([piece])) for piece in others),
-        bullets([*gaps, recent] if recent else gaps, "warning"),
-        tag("p", styled(next_line(step))) if step else "",
+        bullets([*gaps, prose(recent)] if recent else gaps, "warning"),
+        tag("p", styled(next_line(step)[:-1]), code(step.command)) if step else "",
         bullets(filter(None, [uncounted_total(report)])),
         bullets(baseline_lines(report.baseline, verbose=False) if report.baseline else ()),
         tag("p", " · ".join(filter(None, about)), class_="dim"),

@@ -19,7 +19,7 @@ from hadoctor.report.hints import (
     redact_hint,
     style_detail,
 )
-from hadoctor.report.html.markup import Html, bullets, collapsible, join, styled, tag
+from hadoctor.report.html.markup import Html, bullets, collapsible, join, prose, styled, tag
 from hadoctor.report.text import plural
 from hadoctor.rule import When
 from hadoctor.thing import ThingKind
@@ -131,7 +131,7 @@ def _card(cause: FoldedCause, number: int) -> Html:
     paragraphs = (
         *(("Seen", text) for text in seen),
         ("Why", finding.why),
-        ("Fix", finding.fix.title if finding.fix else ""),
+        ("Fix", prose(finding.fix.title) if finding.fix else ""),
         ("Also", entry.format_covered(cause.shown.covered)),
     )
     follows = (

@@ -7,15 +7,18 @@ from collections.abc import Iterable, Iterator, Sequence
 from hadoctor import __version__
 from hadoctor.diagnosis.recent_incidents import main_incident
 from hadoctor.facts.logs.incidents import History, Incident, Line
+from hadoctor.phrase import listed
 from hadoctor.report.history import words
 from hadoctor.report.history.report import HistoryReport
 from hadoctor.report.history.series import find_series
 from hadoctor.report.history.words import TITLE
-from hadoctor.report.html.markup import Html, bullets, collapsible, join, page, tag
+from hadoctor.report.html.markup import Html, bullets, collapsible, join, page, prose, tag
 from hadoctor.report.html.timeline import Bar, EventMark, Lane, timeline_picture
 
 MAX_FULL_INCIDENTS, MAX_RESOURCES = 100, 12
 """The maximum numbers of incidents shown in full, and of resources in a picture."""
+MAX_TITLE = 100
+"""The length of the longest cause that can serve as a title."""
 CLUSTER_LANE = Lane("(cluster)")
 """The lane for incidents that are not about a particular node."""
 LEGEND = {
@@ -33,7 +36,7 @@ def document(report: HistoryReport) -> str:
         f"{words.incident_count(history).capitalize()} in {words.describe_logs(history)}"
     )
     is_single = len(incidents) == 1
-    headline = words.headline(incidents[0], history) if is_single else overview_text
+    headline, cause = _title(incidents[0], history) if is_single else (overview_text, Html())
     tone = "" if incidents else "warning" if report.gaps or history.suspicious_lines else "good"
     about = (
         overview_text if is_single else "",
@@ -43,10 +46,11 @@ def document(report: HistoryReport) -> str:
     header = tag(
         "header",
         tag("h1", headline, class_=tone),
+        cause,
         bullets(
             [
                 *report.gaps,
-                *(f"{label}: {text}" for label, text in words.explain_leads(history)),
+                *(prose(f"{label}: {text}") for label, text in words.explain_leads(history)),
                 *words.describe_leads(history),
                 *map(words.describe_skew, history.skews),
             ],
@@ -82,20 +86,32 @@ def incident_section(history: History, incident: Incident | None) -> Html:
     )
 
 
+def _title(incident: Incident, history: History) -> tuple[str, Html]:
+    """Returns the title of an incident, and a paragraph with its cause if that is too long for the title."""
+    if len(incident.cause) <= MAX_TITLE:
+        return words.headline(incident, history), Html()
+    what = f"incident on {incident.node}" if incident.node else "incident in the cluster"
+    if incident.fenced:
+        what = f"fencing of {listed(incident.fenced)}"
+    return f"{words.format_time(incident.start, history)}: {what}", tag("p", incident.cause)
+
+
 def _shown_numbers(chosen: int, history: History) -> list[int]:
     """Returns the numbers of the incidents that appear in full."""
     return sorted({chosen, *range(1, len(history.incidents) + 1)[-MAX_FULL_INCIDENTS:]})
 
 
 def _chosen_and_others(chosen: int, history: History) -> Html:
-    title = tag("h2", words.headline(history.incidents[chosen - 1], history))
+    title, cause = _title(history.incidents[chosen - 1], history)
     others = [
         _collapsed_incident(n, history)
         for n in reversed(_shown_numbers(chosen, history))
         if n != chosen
     ]
     return join(
-        tag("div", title, _full_incident(chosen, history), id=f"incident-{chosen}"),
+        tag(
+            "div", tag("h2", title), cause, _full_incident(chosen, history), id=f"incident-{chosen}"
+        ),
         tag("h2", "Other incidents") if others else "",
         *others,
     )
@@ -165,7 +181,7 @@ def _full_incident(number: int, history: History) -> Html:
     notes = (
         _titled_list("Outage", words.describe_outages(incident, history)),
         _titled_list("What the logs cannot show", incident.open_questions),
-        _titled_list("Next steps", words.next_steps(incident)),
+        _titled_list("Next steps", map(prose, words.next_steps(incident))),
     )
     return join(
         join(drawn, _legend({key: text for key, text in LEGEND.items() if key in used}))

@@ -9,6 +9,7 @@ from hashlib import sha256
 from html import escape
 
 from hadoctor.report.text import Piece, printable
+from hadoctor.report.wrap import command_ranges
 from hadoctor.util.package_files import read_text
 
 VOID_ELEMENTS = ("input", "meta", "link")
@@ -33,6 +34,22 @@ def tag(name: str, /, *children: str, **attributes: str | int | bool) -> Html:
             head += " " + key.rstrip("_").replace("_", "-")
             head += "" if value is True else f'="{escape(printable(str(value)))}"'
     return Html(f"<{head}>" if name in VOID_ELEMENTS else f"<{head}>{join(*children)}</{name}>")
+
+
+def code(command: str) -> Html:
+    """Returns a command as code. A browser would break a word at a hyphen, so such words get a box."""
+    words = (tag("span", word) if "-" in word else join(word) for word in command.split(" "))
+    return tag("code", Html(" ".join(words)))
+
+
+def prose(text: str) -> Html:
+    """Returns a sentence, with its commands set as code."""
+    parts: list[str] = []
+    position = 0
+    for start, end in command_ranges(text):
+        parts += text[position:start], code(text[start:end])
+        position = end
+    return join(*parts, text[position:])
 
 
 def bullets(items: Iterable[str], style: str = "") -> Html:
