@@ -25,7 +25,7 @@ class MissedChange(NamedTuple):
 def jobs_for_a_person(planner: RepairPlanner, shown: Iterable[Job]) -> tuple[Job, ...]:
     """Returns what a terminal would offer beyond the jobs that a script has been shown."""
     known = {key for job in shown for key in _aims(job)}
-    if planner.diagnosis.report.findings:
+    if planner.has_faults():
         # A failure here must not change the result of the repairs.
         with (
             suppress(RefusedError, ConnectionLostError, RemoteCallError),

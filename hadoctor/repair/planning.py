@@ -22,7 +22,7 @@ from hadoctor.repair.apply.sessions import local_access, read_only_access
 from hadoctor.repair.choose.copies import Proposal, proposals
 from hadoctor.repair.choose.lost_peers import has_sample_file, lost_peers
 from hadoctor.repair.choose.transfer import Transfer
-from hadoctor.repair.choose.wanted import PACKET_CODES
+from hadoctor.repair.choose.wanted import FOREIGN_BINDNETADDR, PACKET_CODES
 from hadoctor.repair.gate.gate import Gate, local_gate, opens_firewall_links
 from hadoctor.repair.gate.jobs import SELECTED_WITH, RepairPlan, repair_plan
 from hadoctor.repair.gate.prediction import Prediction
@@ -176,6 +176,11 @@ class RepairPlanner:
         """Returns whether the full diagnosis runs this rule."""
         rules = self._full_diagnoser.rules
         return any(code == other for kind in SCOPES for other, _ in rules.names(kind))
+
+    def has_faults(self) -> bool:
+        """Returns whether the diagnosis has a finding for which work may be planned."""
+        findings = self.diagnosis.report.findings
+        return any(self._is_shown(item) or item.code == FOREIGN_BINDNETADDR for item in findings)
 
     def plan(self, access: NodeAccess) -> RepairPlan:
         """Plans for the cluster once it is idle, and returns the jobs of the scope."""

@@ -413,6 +413,9 @@ class FakePlanner:
     def causes(self):
         return {}
 
+    def has_faults(self):
+        return bool(self._jobs)
+
     def checks(self, _code):
         return True
 
