@@ -308,8 +308,8 @@ class _Activation(NamedTuple):
 def manual_steps(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> Iterator[ManualStep]:
     if not (settled := _settled(transfers, hosts) if transfers else None):
         return
-    receivers = {copy.node for copy in transfers}
-    for host in (host for host in hosts if host.name in receivers):
+    receivers = dict.fromkeys(copy.node for copy in transfers)
+    for host in (host for name in receivers for host in hosts if host.name == name):
         text, action = _step_by_hand(*settled, host)
         writer = ShellWriter(
             settled[0].cluster._replace(local=host.name, peers=(), all_are_members=False)
