@@ -219,7 +219,7 @@ def _generate(
     if options.authkey and not cluster.encrypted:
         fail("--authkey: this cluster has no encryption, so it needs no key", Exit.USAGE)
     if options.diff is not None:
-        _print_differences(generated.files, options.diff)
+        _print_differences(generated.files, description_text.text, options.diff)
     files = {**generated.files, DESCRIPTION_FILE: description_text.text.encode()}
     for reported in generated.accepted_findings:
         print_text(f"chosen: {reported.code} {reported.finding.message}")
@@ -350,9 +350,10 @@ def _write_files(
     print_text(f"files written to {into}; next steps: README.md there")
 
 
-def _print_differences(files: Mapping[str, bytes], folder: str) -> NoReturn:
+def _print_differences(files: Mapping[str, bytes], description: str, folder: str) -> NoReturn:
     """Prints how the files differ from those in `folder`, and exits. The folder is one that this command
     has written, or the root directory of a node."""
+    from hadoctor.generate.drift import has_drifted
     from hadoctor.generate.installed import install_path, installed_content
     from hadoctor.report.text import difference
 
@@ -375,6 +376,17 @@ def _print_differences(files: Mapping[str, bytes], folder: str) -> NoReturn:
         for line in difference(before, wanted, path, name):
             print(line)
             differs = True
+    if differs and not is_root:
+        differs = has_drifted(
+            files,
+            DESCRIPTION_FILE,
+            description.encode(),
+            lambda name: _read_if_exists(os.path.join(folder, name)),
+        )
+        if not differs:
+            print_text(
+                "the folder is untouched, and describes the same cluster; -o updates it", sys.stderr
+            )
     sys.exit(Exit.FINDINGS if differs else Exit.CLEAN)
 
 

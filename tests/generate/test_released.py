@@ -56,3 +56,26 @@ def test_a_folder_is_generated_again(name: str, tmp_path: Path) -> None:
             assert (folder / kept).read_bytes() == (RELEASED / name / kept).read_bytes()
     sums = subprocess.run(["sha256sum", "--check", "--quiet", "SHA256SUMS"], cwd=folder)
     assert sums.returncode == 0
+
+
+@pytest.mark.parametrize(
+    "name", ["generate/web", "generate/lab", "5dcbf26/generate/web", "ad235615/generate/shop"]
+)
+def test_diff_passes_an_untouched_folder(name: str) -> None:
+    done = hadoctor("generate", "cluster.toml", "--diff", ".", cwd=RELEASED / name)
+    assert (done.returncode, "README.md" in done.stdout) == (0, True)
+
+
+@pytest.mark.parametrize("records_description", [True, False])
+@pytest.mark.parametrize("edited", ["cluster.toml", "corosync.conf", "install-n1.sh"])
+def test_diff_fails_after_an_edit(edited: str, records_description: bool, tmp_path: Path) -> None:
+    folder = shutil.copytree(RELEASED / "ad235615/generate/shop", tmp_path / "shop")
+    command = "generate", "cluster.toml", "--diff", "."
+    if not records_description:
+        lines = (folder / "SHA256SUMS").read_text().splitlines(keepends=True)
+        (folder / "SHA256SUMS").write_text(
+            "".join(line for line in lines if "cluster.toml" not in line)
+        )
+        assert hadoctor(*command, cwd=folder).returncode == 0
+    (folder / edited).write_text((folder / edited).read_text().replace("shop", "store"))
+    assert hadoctor(*command, cwd=folder).returncode == 1
