@@ -6,7 +6,8 @@
 
 This property is the time after which the cluster assumes that the watchdog has reset a lost node. If it is
 shorter than SBD_WATCHDOG_TIMEOUT, that is wrong: Pacemaker **shuts down** on a node that notices it, or that
-does not run SBD at all. If both times are equal, there is no margin.
+does not run SBD at all. If both times are equal, there is no margin. If a `fence_watchdog` device lists
+nodes, only those need SBD.
 
 ## When to ignore it
 
@@ -46,14 +47,14 @@ from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.edits import fix, set_value
+from hadoctor.model.pacemaker.fencing import watchdog_nodes
+from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.watchdog_fencing import is_sbd_running, watchdog_timeout
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import daemon, option
 
 
-# `corosync` is not used. The rule requests corosync.conf only because the SBD settings are often read from
-# the same folder.
 @rule(
     "FEN006",
     severity=Severity.ERROR,
@@ -67,7 +68,12 @@ def watchdog_timeout_mismatch(
     if setting is None or pacemaker.properties.depends_on_rule(setting.name):
         return
     have_watchdog = pacemaker.property("have-watchdog")
-    if have_watchdog is not None and is_sbd_running(pacemaker) is False:
+    # Pacemaker only requires SBD on the nodes that fence_watchdog lists, and have-watchdog may come from
+    # another one.
+    listed = watchdog_nodes(pacemaker)
+    nodes = NodeNames(pacemaker, corosync if isinstance(corosync, Corosync) else None)
+    all_need_sbd = not listed or (nodes.knows_all_nodes and listed.issuperset(nodes.members))
+    if all_need_sbd and have_watchdog is not None and is_sbd_running(pacemaker) is False:
         yield Finding(
             f"{setting.name} is '{setting.value}', but have-watchdog is '{have_watchdog.value}'",
             setting.at,

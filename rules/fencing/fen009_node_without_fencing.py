@@ -76,7 +76,7 @@ def node_without_fencing(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> 
     missing = [
         name for key, name in to_fence.items() if key not in covered and name not in misnamed
     ]
-    if missing and len(missing) < len(to_fence):
+    if missing:
         places = {cib_node.name: cib_node.name_at for cib_node in pacemaker.nodes}
         places.update(
             {

@@ -35,13 +35,14 @@ daemons/fenced/fenced_commands.c of Pacemaker 2.1.5
 """
 
 import re
+from collections.abc import Iterator, Sequence
 
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Fix, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.fence_parameters import commas_between_pairs
-from hadoctor.model.pacemaker.fencing import fence_devices
+from hadoctor.model.pacemaker.fencing import FenceDevice, fence_devices
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting
@@ -59,18 +60,7 @@ def host_list_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) -
     all_targets = {name for device in devices for name in device.targets or ()}
     for device in devices:
         reported: set[str] = set()
-        for parameter in ("pcmk_host_list", "pcmk_host_map"):
-            setting = device.param(parameter)
-            if setting is None:
-                continue
-            text = setting.value or ""
-            if parameter == "pcmk_host_map" and any(commas_between_pairs(text)):
-                continue  # FEN003 reports the syntax error.
-            listed = (
-                [entry.node for entry in device.host_map.entries]
-                if "map" in parameter
-                else device.host_list
-            )
+        for setting, listed in _node_lists(device):
             unknown = [
                 name
                 for name in dict.fromkeys(listed)
@@ -82,18 +72,31 @@ def host_list_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) -
             similar_name = nodes.similar_name(unknown[0])
             uncovered = similar_name is not None and similar_name.lower() not in all_targets
             yield Finding(
-                f"{parameter} of '{device.id}': unknown node{'s' if unknown[1:] else ''}"
+                f"{setting.name} of '{device.id}': unknown node{'s' if unknown[1:] else ''}"
                 f" {quoted(unknown, 6)}{did_you_mean(similar_name)}",
                 setting.at,
                 why=f"'{similar_name}' cannot be fenced under this name"
                 if uncovered
                 else "this entry has no effect",
                 severity=Severity.ERROR if uncovered else Severity.INFO,
+                # A plugin may also use the name to find the machine.
                 fix=_rename_fix(setting, {name: nodes.similar_name(name) for name in unknown})
-                if uncovered
+                if uncovered and setting.name.startswith("pcmk_")
                 else None,
                 about=(*resources(device.id), *((node(similar_name),) if similar_name else ())),
             )
+
+
+def _node_lists(device: FenceDevice) -> Iterator[tuple[Setting, Sequence[str]]]:
+    """Yields each parameter that names nodes, with those names."""
+    if host_list := device.param("pcmk_host_list"):
+        yield host_list, device.host_list
+    host_map = device.param("pcmk_host_map")
+    # FEN003 reports a map with commas.
+    if host_map and not any(commas_between_pairs(host_map.value or "")):
+        yield host_map, [entry.node for entry in device.host_map.entries]
+    if plugin_hosts := device.plugin_hosts:
+        yield plugin_hosts
 
 
 def _rename_fix(setting: Setting, meant: dict[str, str | None]) -> Fix | None:

@@ -120,9 +120,27 @@ class FenceDevice:
         return "status" if "status" in actions else "none"
 
     @property
+    def plugin_hosts(self) -> tuple[Setting, tuple[str, ...]] | None:
+        """Returns the parameter in which a plugin of cluster-glue names its nodes, and those nodes; None if
+        it does not decide which nodes the device fences."""
+        if not self.type.startswith("external/") or self.host_check != "dynamic-list":
+            return None
+        agent = agent_metadata(self.resource)
+        name = "hostname" if agent and "hostname" in agent.parameters else "hostlist"
+        setting = self.param(name) if agent and name in agent.parameters else None
+        # With AUTO, rackpdu asks the device. With a map, the list has the names of ports.
+        if setting is None or not setting.value or setting.value == "AUTO" or self.host_map.ports:
+            return None
+        # libvirt and xen0 also accept NODE:GUEST.
+        entries = setting.value.replace(",", " ").split()
+        return setting, tuple(entry.partition(":")[0] for entry in entries)
+
+    @property
     def targets(self) -> frozenset[str] | None:
         """Returns the nodes that the device can fence, in lower case; None if the configuration does not
         name them."""
+        if plugin_hosts := self.plugin_hosts:
+            return frozenset(name.lower() for name in plugin_hosts[1])
         if self.host_check != "static-list":
             return None
         return frozenset(name.lower() for name in (*self.host_list, *self.host_map.ports))
@@ -168,6 +186,18 @@ def fence_devices(pacemaker: Pacemaker) -> tuple[FenceDevice, ...]:
         FenceDevice(fence_device, pacemaker.target) for fence_device in pacemaker.fence_devices
     )
     return tuple(device for device in devices if device.type != WATCHDOG_AGENT)
+
+
+def watchdog_nodes(pacemaker: Pacemaker) -> frozenset[str]:
+    """Returns the nodes to which the pseudo device limits fencing by watchdog, in lower case; empty if there
+    is no limit."""
+    devices = (FenceDevice(resource, pacemaker.target) for resource in pacemaker.fence_devices)
+    return frozenset(
+        name.lower()
+        for device in devices
+        if device.type == WATCHDOG_AGENT
+        for name in device.host_list
+    )
 
 
 class DeviceTimeout(NamedTuple):

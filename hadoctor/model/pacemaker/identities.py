@@ -328,9 +328,6 @@ def _levels(pacemaker: Pacemaker) -> tuple[dict[str, set[str]], set[tuple[str, s
 def _fenced_nodes(device: FenceDevice, in_levels: set[str]) -> frozenset[str]:
     """Returns the nodes for which the configuration certainly uses a device."""
     nodes = device.targets
-    if nodes is None and device.type.startswith("external/"):
-        names = device.text("hostname") or device.text("hostlist") or ""
-        nodes = frozenset(names.lower().replace(",", " ").split())
     if nodes is None:
         return frozenset(in_levels if len(in_levels) == 1 else ())
     return nodes & in_levels if in_levels else nodes
