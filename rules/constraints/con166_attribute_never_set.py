@@ -47,6 +47,7 @@ from fnmatch import fnmatchcase
 from hadoctor.facts import Unknown
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Finding, FindingKind, Severity, Unchecked
+from hadoctor.model.pacemaker.node_attributes import attributes_in_parameters
 from hadoctor.model.pacemaker.pacemaker import HiddenParts, Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import setting_text
@@ -80,7 +81,7 @@ def attribute_never_set(pacemaker: Pacemaker, file: PacemakerFile | Unknown) -> 
     defined = transient_attribute_names(file) | {
         name for node in pacemaker.nodes for name in node.attributes.names()
     }
-    named = {name for service in pacemaker.services for name in _attributes_in_parameters(service)}
+    named = {name for service in pacemaker.services for name in attributes_in_parameters(service)}
     unknown_service = next(filter(_has_unknown_agent, pacemaker.services), None)
     for name, (rule_element, expression) in used.items():
         if (
@@ -130,15 +131,6 @@ def _patterns_set_by_agent(resource: Resource) -> Iterator[str]:
         params = {param.name: setting_text(param) for param in resource.own_params}
         # The pattern has placeholders for the id and the parameters. One without a value matches anything.
         yield pattern.format_map(defaultdict(lambda: "*", params, id=resource.id))
-
-
-def _attributes_in_parameters(resource: Resource) -> Iterator[str]:
-    """Yields the values of the parameters that name a node attribute."""
-    if not resource.agent_metadata:
-        return
-    for parameter in resource.agent_metadata.parameters.values():
-        if parameter.name == "name" or "attr" in parameter.name:
-            yield setting_text(resource.param(parameter.name)) or parameter.default or ""
 
 
 def _has_unknown_agent(resource: Resource) -> bool:

@@ -48,6 +48,15 @@ def ping_resources(pacemaker: Pacemaker) -> dict[str, Resource]:
     return by_attribute
 
 
+def attributes_in_parameters(resource: Resource) -> Iterator[str]:
+    """Yields the values of the parameters that name a node attribute."""
+    if not resource.agent_metadata:
+        return
+    for parameter in resource.agent_metadata.parameters.values():
+        if parameter.name == "name" or "attr" in parameter.name:
+            yield setting_text(resource.param(parameter.name)) or parameter.default or ""
+
+
 class MarkerAttribute(NamedTuple):
     """The node attribute with which a resource of ocf:pacemaker:attribute marks the node where it runs."""
 

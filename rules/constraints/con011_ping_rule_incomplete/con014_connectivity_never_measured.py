@@ -6,8 +6,8 @@ A rule uses a connectivity attribute that no resource sets.
 
 `ocf:pacemaker:ping` counts the hosts that answer, and writes the number to a node attribute, which is `pingd`
 unless `name` changes it. If the resource is missing or uses another name, nothing sets the attribute:
-`not_defined pingd` is then true on every node and stops the resource, and `pingd lte 0` is false and has no
-effect.
+`not_defined pingd` and `pingd ne 1` are then true on every node and stop the resource. `pingd lte 0` is false
+and has no effect.
 
 ## When to ignore it
 
@@ -37,12 +37,13 @@ property stonith-enabled=true
 
 ## Sources
 * Pacemaker Explained, "Moving Resources Due to Connectivity Changes"
-* crm_simulate of 2.1.5: a comparison with an attribute that is not set is false
+* crm_simulate of 2.1.5: a comparison with an attribute that is not set is false, except for `ne`
 """
 
 from hadoctor.finding import Finding, FindingKind, Note, Severity
 from hadoctor.model.pacemaker.node_attributes import (
     attribute_readers,
+    attributes_in_parameters,
     members_placed_by,
     ping_resources,
 )
@@ -63,10 +64,12 @@ def connectivity_never_measured(pacemaker: Pacemaker) -> Findings:
             name == "pingd" or (name.startswith("ping") and not pings_by_attribute)
         ):
             continue
+        if any(name in attributes_in_parameters(service) for service in pacemaker.services):
+            continue
         other_name = next(iter(pings_by_attribute), None)
         members = members_placed_by(pacemaker, readers)
         stops_resources = any(
-            (reader.get("operation") or "") == "not_defined" for reader in readers
+            reader.get("operation") in ("not_defined", "ne") for reader in readers
         )
         yield Finding(
             f"a rule uses the node attribute '{name}', but "
