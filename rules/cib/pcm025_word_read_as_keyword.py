@@ -1,12 +1,15 @@
 """# PCM025 word-read-as-keyword
 
-The shell reads the beginning of this word as a keyword, and drops the rest.
+The shell misreads this word: its beginning as a keyword, or an option of pcs as a name.
 
 ## Why
 
 Where `params`, `meta`, `op_params` or `attributes` are possible, the shell checks only how a word begins:
 `metadata=x` starts a list of meta attributes, and `data=x` is silently dropped. So the intended parameter is
 not set.
+
+The shell also accepts an option of pcs, such as `--group web`. It stores both words as names without a value,
+and creates no group.
 
 ## When to ignore it
 
@@ -29,7 +32,7 @@ crmsh 4.4.1, which takes the text and stores it without the word.
 """
 
 from hadoctor.facts.pacemaker_file import PacemakerFile
-from hadoctor.finding import Finding, FindingKind, Reach, Severity
+from hadoctor.finding import Finding, FindingKind, Reach, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
@@ -39,6 +42,11 @@ KEYWORDS = {
     "utilization": ("utilization",),
 }
 """The keywords of the crm shell that begin a list of attributes, by the tag of that list in the CIB."""
+INSTEAD_OF_PCS_OPTIONS = {
+    "--group": ", and add a 'group' statement",
+    "--clone": ", and add a 'clone' statement",
+    "--disabled": ", and add 'meta target-role=Stopped'",
+}
 
 
 @rule(
@@ -51,6 +59,13 @@ def word_read_as_keyword(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     if file.notation != "crm":
         return
     for element in pacemaker.elements:
+        if element.tag == "nvpair" and (name := element.get("name") or "").startswith("--"):
+            yield Finding(
+                f"the crm shell has no option '{name}'; it looks like one of pcs",
+                element.place("name"),
+                why="the shell stores the word as a name, which has no effect",
+                fix=guided(f"remove it{INSTEAD_OF_PCS_OPTIONS.get(name, '')}"),
+            )
         keywords = KEYWORDS.get(element.tag)
         # An element with a negative offset has no place in the text.
         if keywords is None or element.start < 0:
