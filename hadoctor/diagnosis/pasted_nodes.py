@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from typing import Any, TypeVar
@@ -36,7 +37,6 @@ from hadoctor.diagnosis.bundle_facts import snapshot_of_bundle, undecided_rules
 from hadoctor.diagnosis.history.node_names import stated_names
 from hadoctor.diagnosis.pasted_comparison import with_partitions
 from hadoctor.diagnosis.pasted_parts import ParsedPart, applies_to_all_nodes, parts_by_node
-from hadoctor.engine.corosync_2 import as_corosync_2
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.events import NodeLog
 from hadoctor.facts.node.cluster import ClusterState, NoCluster, without_instance_number
@@ -50,13 +50,15 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.scheduler.transition import ClusterAction
 from hadoctor.source import Source
-from hadoctor.target import DEFAULT_TARGETS, Targets
+from hadoctor.target import COROSYNC_2, DEFAULT_TARGETS, Targets
 
 Key = TypeVar("Key")
 NOT_PASTED = Unknown("not in the pasted text")
 UNNAMED = "an unnamed node"
 _CLUSTER_WIDE_FACTS: tuple[type, ...] = (ClusterState, FenceHistory)
 _CONFIG_PATHS = {CONF: CONF_FILE, HOSTS: "etc/hosts", SBD: SBD_PATHS[0].lstrip("/")}
+_OUTPUT_OF_COROSYNC_2 = r"(?m)^(?:RING ID \d|runtime\.totem\.pg\.|Current DC: \S+ \(version 1\.)"
+"""Lines of its corosync-cfgtool and its cmap, and the status of Pacemaker 1, which was shipped with it."""
 
 
 def pasted_members(
@@ -87,12 +89,26 @@ def pasted_members(
             collected, [*shared_parts, *node_parts], configurations, "" if prefix else name
         )
         member = _build_member(
-            node, prefix, configurations, targets(installed_targets(node)), is_alone=len(parts) == 1
+            node,
+            prefix,
+            configurations,
+            targets(_shown_targets(node, [*shared_parts, *node_parts])),
         )
         # The rules from `undecided_rules`, and all rules about name resolution (the layer "names"), may miss
         # defects in pasted text. If they find nothing, they are reported as skipped.
         codes = dict.fromkeys((*undecided_rules(collected), "names"), NOT_PASTED.why)
         yield member._replace(undecided_rules=codes)
+
+
+def _shown_targets(node: NodeSnapshot, parts: Sequence[ParsedPart]) -> Targets:
+    """Returns the releases that the output of a node's programs shows. The style of its corosync.conf is no
+    evidence: it may be the reason why corosync 3 does not start."""
+    targets = installed_targets(node)
+    outputs = (part.source.part.text for part in parts if not part.source.config)
+    runs_corosync_2 = any(re.search(_OUTPUT_OF_COROSYNC_2, text) for text in outputs)
+    if runs_corosync_2 and targets.corosync.assumed:
+        return targets._replace(corosync=COROSYNC_2._replace(origin="node"))
+    return targets
 
 
 def pasted_logs(parts: Sequence[ParsedPart], current_time: float) -> Iterator[NodeLog]:
@@ -241,11 +257,9 @@ def _build_member(
     prefix: str,
     configurations: Mapping[str, PastedConfig],
     targets: Targets,
-    *,
-    is_alone: bool,
 ) -> Member:
     """Returns a node with the subjects that the rules check. `prefix` precedes the names of its files,
-    unless it is empty. `is_alone` says that the text has only one part."""
+    unless it is empty."""
     conf, pacemaker = configurations.get(CONF), _pacemaker_excerpt(configurations)
     partial = []
     readers: dict[str, Callable[[Source, Targets], Subject | Input]] = (
@@ -253,13 +267,6 @@ def _build_member(
     )
     if conf:
         source = Source(f"{prefix}:{conf.path}" if prefix else conf.path, conf.data)
-        # If only corosync 2 can run the file, check the node against that release.
-        for_corosync_2 = as_corosync_2(corosync.corosync_subject(source, targets.corosync), targets)
-        targets = (for_corosync_2 and for_corosync_2.targets) or targets
-        # Nothing shows that a file on its own is in use, so it also gets the findings for corosync 3.
-        if for_corosync_2 and is_alone and conf.file and not conf.file.alterations:
-            both_releases: Subject = for_corosync_2
-            readers[CONF] = lambda *_: both_releases
         # The rules about the node would treat an excerpt as the whole file, so it is checked separately.
         if not conf.is_complete:
             excerpt = conf.read(source, targets)

@@ -9,12 +9,11 @@ and `site_pages` tests them. `old_names` and `old_answers` keep those of earlier
 
 The steps of `pipeline`, in their order:
 
-1. `corosync_2` recognises a file for that release. `scheduler_reasons` and `takeovers` add the scheduler's
+1. `releases` decides the release of each file. `scheduler_reasons` and `takeovers` add the scheduler's
    answers to the facts of nodes, and `running_keys` what the other members show about their key.
 2. `readings` passes each reading of a group of inputs to `run`, which runs the rules once, with
    `apply_rule` and `answer_cache`. There are several readings for corosync 2 and for `templates`, whose
-   findings `template_agreement` merges. `ignored` drops the findings that do not apply, and `pacemaker_1`
-   marks those that need a newer release.
+   findings `template_agreement` merges. `ignored` drops the findings that do not apply.
 3. `uncertain_inputs` weighs the findings about fragments and examples, with `partial_texts` and
    `other_releases`.
 4. `invariants` evaluates the invariants of a healthy cluster.

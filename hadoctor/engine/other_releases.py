@@ -1,8 +1,10 @@
-"""Finds out whether a fragment or an example is valid for another release than the one it was checked for."""
+"""Finds out whether a fragment or an example is valid for another release than the one it was checked for.
+
+One release for the whole file is not enough here: a guide may show the commands of several."""
 
 from __future__ import annotations
 
-from hadoctor.defect import ForNewerRelease, ForOlderRelease
+from hadoctor.defect import EffectiveInPacemaker1, ForNewerRelease, ForOlderRelease
 from hadoctor.engine.readings import run_on_readings
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.run import RuleRunner
@@ -44,6 +46,8 @@ class OtherReleases:
         # This also covers corosync 1 and Pacemaker 1, which cannot be chosen as targets.
         if reported.upgrade or isinstance(reported.finding.data, ForOlderRelease | ForNewerRelease):
             return True
+        if isinstance(reported.finding.data, EffectiveInPacemaker1):
+            return any(other.finding.data == ForOlderRelease("pacemaker") for other in findings)
         # The other releases are only tried on this one file.
         if any(member.input.path != subject.input.path for member in group.members):
             return False

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from hadoctor.engine.corosync_2 import read_for_its_release, run_for_both_releases
 from hadoctor.engine.ignored import without_ignored
+from hadoctor.engine.readings import run_for_its_release
 from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.engine.template_agreement import Agreement
 from hadoctor.facts.groups import Group, group_subjects
@@ -49,7 +49,7 @@ def run_on_template(runner: RuleRunner, group: Group, template: Template) -> Res
 
 
 def _run_on_reading(runner: RuleRunner, subject: Subject) -> Results:
-    subjects = (read_for_its_release(subject, is_template=True), *subject.parts)
+    subjects = (subject, *subject.parts)
     return _run_on_groups(runner, group_subjects(subjects, runner.settings.platform))
 
 
@@ -57,7 +57,7 @@ def _run_on_groups(runner: RuleRunner, input_groups: Iterable[Group | Input]) ->
     total = Results()
     for group in input_groups:
         if isinstance(group, Group):
-            group_results = run_for_both_releases(runner, group)
+            group_results = run_for_its_release(runner, group)
             group_results.findings = without_ignored(group_results.findings, group, runner.settings)
             total.add(group_results)
     return total

@@ -13,11 +13,12 @@ from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.collect.inputs.partial_configs import as_partial
 from hadoctor.defect import ForOlderRelease
 from hadoctor.edit import apply
-from hadoctor.engine.corosync_2 import read_for_its_release
 from hadoctor.engine.pipeline import run
 from hadoctor.engine.registry import RuleSelection
+from hadoctor.engine.releases import read_for_its_release
 from hadoctor.engine.results import Change, Report, Upgrade, location_key
 from hadoctor.engine.settings import Settings
+from hadoctor.facts.input_facts import AsCorosync3
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.subject import COROSYNC, NODE, PACEMAKER, Subject
 from hadoctor.finding import Reported, Severity
@@ -124,7 +125,9 @@ class _UpgradeChecker:
                 continue
             releases = defaults if releases.distribution else releases
             if new := _read_again(subject, releases):
-                yield read_for_its_release(new, releases)
+                guessed = read_for_its_release(new, releases)
+                # The distribution's previous release beats a guess, unless only corosync 2 runs the file.
+                yield guessed if isinstance(guessed.facts.get(AsCorosync3), AsCorosync3) else new
 
     def _leaves_corosync_2(self, today: Subject) -> bool:
         old = today.scope == COROSYNC and (today.targets or DEFAULT_TARGETS).corosync.before("3")

@@ -4,7 +4,6 @@ valid, but would hide the other findings of a folder. Machine-readable formats k
 from __future__ import annotations
 
 import os
-from collections import Counter
 from collections.abc import Sequence
 from typing import NamedTuple
 
@@ -55,14 +54,12 @@ def _program(reported: Reported) -> str:
     )
 
 
-def mark_upgrades(
-    findings: Sequence[Reported], targets: Targets, *, min_findings: int
-) -> tuple[Reported, ...]:
+def _mark_upgrades(findings: Sequence[Reported], targets: Targets) -> tuple[Reported, ...]:
     """Returns the findings, with `upgrade` set on those that only apply to newer releases.
 
     A rule marks such a finding with `ForOlderRelease`. The flag is only set if some finding proves that a
     file in the same folder was written for the older release, and if the user has not chosen a release with
-    --target. A program needs at least `min_findings` such findings, as fewer are not worth combining."""
+    --target."""
 
     def key(reported: Reported) -> tuple[str, str]:
         return os.path.dirname(reported.finding.at.source.name), _program(reported)
@@ -81,13 +78,7 @@ def mark_upgrades(
         chosen = getattr(targets, _program(reported)).origin == "chosen"
         return reported.upgrade or (is_for_older_release and key(reported) in proven and not chosen)
 
-    numbers = Counter(map(_program, filter(is_dated, findings)))
-    return tuple(
-        reported._replace(upgrade=True)
-        if is_dated(reported) and numbers[_program(reported)] >= min_findings
-        else reported
-        for reported in findings
-    )
+    return tuple(reported._replace(upgrade=is_dated(reported)) for reported in findings)
 
 
 def omit_upgrade_findings(
@@ -95,7 +86,7 @@ def omit_upgrade_findings(
 ) -> tuple[tuple[Reported, ...], str]:
     """Returns the findings without those for newer releases, and a line that summarises the omitted ones,
     if any. This is for files that do not affect the exit code."""
-    flagged = mark_upgrades(findings, targets, min_findings=1)
+    flagged = _mark_upgrades(findings, targets)
     upgrades = [
         reported for reported in flagged if reported.upgrade and reported.severity > Severity.INFO
     ]

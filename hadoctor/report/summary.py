@@ -33,7 +33,7 @@ _NOTATIONS = {
 # The words before a release that say where it comes from, by `Target.origin`.
 _ORIGINS = {
     "cib": "the CIB's ",
-    "file": "the file's ",
+    "file": "guessed from the syntax: ",
     "installed": "installed ",
     "default": "default ",
 }

@@ -72,8 +72,9 @@ def schema_version(file: PacemakerFile) -> Findings:
             at,
         )
     elif is_outdated_schema(schema, target):
+        name = target.words if target.known else target.name
         yield Finding(
-            f"outdated schema '{schema}'; Pacemaker {target.words} has '{newest_supported}'",
+            f"outdated schema '{schema}'; Pacemaker {name} has '{newest_supported}'",
             at,
             why="'cibadmin --upgrade' converts the CIB permanently",
             severity=Severity.INFO,

@@ -44,7 +44,7 @@ from hadoctor.defect import ForOlderRelease
 from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.phrase import REJECTED, TO_KNET
+from hadoctor.phrase import TO_KNET
 from hadoctor.rule import Condition, Findings, rule
 
 
@@ -65,7 +65,7 @@ def crypto_on_udp(corosync: Corosync) -> Findings:
         f" {corosync.crypto.hash})",
         at=crypto_entries[0].span if crypto_entries else transport.span,
         notes=(Note(transport.span, "only knet supports it"),) if crypto_entries else (),
-        why=f"{REJECTED}; if the file is for corosync 2, check it with --target corosync=2.4",
+        why="corosync 3 rejects the whole file; if it is for corosync 2, check it with --target corosync=2.4",
         blocks=Blocks.LOAD,
         fix=Fix(
             TO_KNET,

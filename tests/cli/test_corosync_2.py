@@ -86,7 +86,7 @@ def test_people_see_one_info_finding(check):
     assert "for corosync 2" in first
     assert "--target corosync=3.1" in first
     assert "no errors or warnings" in done.out
-    assert "corosync 2.4)" in done.out
+    assert "(target: guessed from the syntax: corosync 2.4)" in done.out
     for option in ("-v", "--full"):
         out = check(OLD, option).out
         assert out.count("corosync 3 would reject this file") == 1
@@ -194,18 +194,60 @@ def test_a_chosen_target_counts(check):
 def test_corosync_2_is_not_suggested_instead_of_a_chosen_target(check, target):
     leftovers = "rrp_mode: none\ninterface {\nringnumber: 0\nbindnetaddr: 10.0.0.0\n}"
     text = NAMED.replace("transport: udpu", leftovers)
-    assert "--target corosync=2.4" in check(text, "-v").out
+    # corosync 2 rejects this file too, so it is no candidate even without a target.
+    out = check(text, "-v").out
+    assert ("default corosync 3.1" in out, "corosync=2.4" in out) == (True, False)
     assert "corosync=2.4" not in check(text, f"--target {target}").out
 
 
-def test_the_file_of_this_node_is_for_its_release(check, monkeypatch, tmp_path):
+@pytest.fixture
+def corosync_3(monkeypatch):
     monkeypatch.delenv(local_releases.IGNORE_INSTALLED, raising=False)
     monkeypatch.setattr(local_releases, "_installed", lambda: {"corosync": "3.1.7"})
-    assert "for corosync 2" in check(OLD).out.splitlines()[0]
+
+
+@pytest.mark.usefixtures("corosync_3")
+def test_the_installed_release_beats_a_guess(check):
+    done = check(OLD)
+    assert (done.code, done.out.startswith("corosync will not start")) == (1, True)
+    assert "installed corosync 3.1.7" in done.out
+    assert check(OLD, "--target corosync=2.4").code == 0
+
+
+@pytest.mark.usefixtures("corosync_3")
+def test_only_the_file_of_this_node_is_migrated_to_its_release(check, monkeypatch, tmp_path):
+    check(OLD, "--fix --unsafe-fixes -v")
+    assert Path("corosync.conf").read_text() == OLD
     monkeypatch.setattr(
         "hadoctor.collect.inputs.local_files.LOCAL_CONFS", (str(tmp_path / "corosync.conf"),)
     )
     assert check(OLD).out.startswith("corosync will not start")
+    check(OLD, "--fix --unsafe-fixes -v")
+    assert "rrp_mode" not in Path("corosync.conf").read_text()
+
+
+RINGS = """\
+# corosync-cfgtool -s
+Printing ring status.
+Local node ID 1
+RING ID 0
+\tid\t= 10.0.0.1
+\tstatus\t= ring 0 active with no faults
+RING ID 1
+\tid\t= 10.0.1.1
+\tstatus\t= Marking ringid 1 interface 10.0.1.1 FAULTY
+"""
+
+
+def test_diagnose_needs_evidence_for_corosync_2(cli):
+    one_ring = (line for line in NO_RRP.splitlines(keepends=True) if "ring1" not in line)
+    Path("corosync.conf").write_text("".join(one_ring))
+    assert cli("check corosync.conf").code == 0
+    done = cli("diagnose corosync.conf")
+    assert (done.code, "corosync 3 rejects" in done.out) == (1, True)
+    Path("paste.txt").write_text(f"{RINGS}# cat /etc/corosync/corosync.conf\n{OLD}")
+    assert "TOT005" not in cli("diagnose -v paste.txt").out
+    assert "TOT005" in cli("diagnose -v paste.txt --target corosync=3.1").out
 
 
 def test_only_a_target_lets_fixes_migrate_the_file(check):

@@ -9,13 +9,13 @@ property expected-quorum-votes=2 default-resource-stickiness=100
 """
 
 
-def test_one_finding_for_all_files_that_count(tmp_path):
+def test_files_that_count_are_reported_as_if_they_were_named(tmp_path):
     for name in ("a.crm", "b.crm"):
         (tmp_path / name).write_text(OLD.replace("vip", name[0]))
     done = check(tmp_path, ".", "--output=json=report.json")
     assert done.returncode == 1
-    assert done.stdout.startswith("./a.crm and ./b.crm are for Pacemaker 1")
-    assert done.stdout.count("Pacemaker 2 would reject") == 1
+    assert done.stdout.startswith("the crm shell rejects ./a.crm")
+    assert check(tmp_path, "./a.crm", "./b.crm").stdout.startswith("the crm shell rejects ./a.crm")
     assert "cidr_netmaks" in done.stdout
     findings = json.loads((tmp_path / "report.json").read_text())["findings"]
     assert [one["code"] for one in findings].count("PCM022") == 4

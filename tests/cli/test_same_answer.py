@@ -45,7 +45,11 @@ def errors(tmp_path, monkeypatch, capsys):
         paths = (name if name == "-" else str(tmp_path / name),)
         if name != "-":
             Path(paths[0]).write_bytes(data)
-        options = Options(paths=paths if command == "check" else (), no_config=True, format="json")
+        # Only `check` would guess that a file is for corosync 2.
+        given = (
+            {"paths": paths, "target": ("corosync=3.1",)} if command == "check" else {"paths": ()}
+        )
+        options = Options(**given, no_config=True, format="json")
         with pytest.raises(SystemExit) as ended:
             run_check(options) if command == "check" else run_diagnose(options, None, paths)
         (tmp_path / name).unlink(missing_ok=True)

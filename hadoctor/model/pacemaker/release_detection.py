@@ -9,6 +9,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.syntax.element import Element
 from hadoctor.target import (
     CRMSH_TARGETS,
+    DEFAULT_TARGETS,
     PACEMAKER_TARGETS,
     Release,
     Target,
@@ -31,6 +32,8 @@ def targets_for_crm(data: bytes, targets: Targets) -> Targets:
     This searches the raw bytes, because parsing the text depends on the targets."""
     match = re.search(_DC_VERSION, data) if b"dc-version=" in data else None
     written_by = leading_release(match[1].decode()) if match else ()
+    if targets.pacemaker.assumed and written_by[:1] == (1,):
+        return _with_pacemaker_1(targets, written_by)
     if not targets.pacemaker.assumed or not supported("pacemaker", written_by):
         return targets
     pacemaker, crmsh = nearest_target("pacemaker", written_by, "cib"), targets.crmsh
@@ -57,6 +60,8 @@ def targets_for_cib(
     if not targets.pacemaker.assumed:
         return targets
     written_by = _dc_version(configuration)
+    if written_by[:1] == (1,):
+        return _with_pacemaker_1(targets, written_by)
     if not written_by and cib is not None:
         written_by = first_release_with_feature_set(
             leading_release(cib.get("crm_feature_set") or "")
@@ -76,6 +81,12 @@ def targets_for_cib(
         series._replace(origin="cib") if series else nearest_target("pacemaker", written_by, "cib")
     )
     return targets._replace(pacemaker=target)
+
+
+def _with_pacemaker_1(targets: Targets, written_by: Release) -> Targets:
+    """hadoctor has no model of Pacemaker 1. The default release stands in for it, whatever is installed."""
+    stated = DEFAULT_TARGETS.pacemaker._replace(origin="cib", exact=written_by)
+    return targets._replace(pacemaker=stated)
 
 
 def _dc_version(configuration: Element | None) -> Release:
