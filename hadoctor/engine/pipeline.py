@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING, NamedTuple
 from hadoctor import __version__
 from hadoctor.collect.inputs.notations import CONF, NOTATIONS
 from hadoctor.collect.inputs.read_once import shared_reads
-from hadoctor.engine.corosync_2 import read_for_their_releases
 from hadoctor.engine.dropped_input import dropped_from
 from hadoctor.engine.duplicates import deduplicate
 from hadoctor.engine.readings import run_on_readings
 from hadoctor.engine.registry import RuleSelection
+from hadoctor.engine.releases import read_for_their_releases
 from hadoctor.engine.results import ClusterFiles, Report
 from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.engine.settings import Settings

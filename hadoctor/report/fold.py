@@ -38,17 +38,12 @@ _MAX_NOTES = 5
 _MAX_CANDIDATES = 20
 """The number of similar entries that an entry is compared with, as a folder can have thousands."""
 
-COROSYNC_3_WORDS = ("knet", "linknumber")
-"""Words that never occur in a file for corosync 2."""
-
 
 class ShownFinding(NamedTuple):
     """A finding to display, with the findings that it covers."""
 
     reported: Reported
     covered: tuple[Reported, ...] = ()
-    is_for_corosync_2: bool = False
-    """Whether it shows that the whole file was written for corosync 2."""
     repeats: tuple[Reported, ...] = ()
     """The findings that say the same in other files."""
 
@@ -374,14 +369,6 @@ def _merge_group(group: Sequence[ShownFinding]) -> ShownFinding:
         for setting, reported in zip(settings, findings, strict=True)
     )
     first = findings[0]
-    text = first.finding.at.source.text
-    # The file counts as written for corosync 2 if it has several settings that corosync 3 dropped, and
-    # nothing that only corosync 3 knows.
-    is_for_corosync_2 = (
-        program == "corosync"
-        and sum(release(setting.since) >= (3,) for setting in settings) > 1
-        and not any(word in text for word in COROSYNC_3_WORDS)
-    )
     finding = Finding(
         f"{len(findings)} settings have no effect since {program} {since}: {names}",
         first.finding.at,
@@ -392,9 +379,7 @@ def _merge_group(group: Sequence[ShownFinding]) -> ShownFinding:
     )
     severity = max(reported.severity for reported in findings)
     covered = (*findings[1:], *(other for entry in group for other in entry.covered))
-    return ShownFinding(
-        first._replace(severity=severity, finding=finding), covered, is_for_corosync_2
-    )
+    return ShownFinding(first._replace(severity=severity, finding=finding), covered)
 
 
 def _merge_fixes(findings: Iterable[Reported]) -> Fix | None:

@@ -35,7 +35,6 @@ MIN_BLOCKING_SHOWN = 3
 """The number of blocking findings that are shown in full even if there is not enough room."""
 MAX_REJECTED_FILES = 5
 """The maximum number of rejected files that are named at the beginning."""
-FOR_COROSYNC_2 = "this looks like a file for corosync 2; to check it as one: --target corosync=2.4"
 
 
 class DisplayOptions(NamedTuple):
@@ -84,9 +83,8 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
     findings = report.findings if remaining is None else remaining
     uncounted, older_release_line = report.uncounted_findings, ""
     if report.searched and not infos:
-        from hadoctor.report.older_releases import mark_upgrades, omit_upgrade_findings
+        from hadoctor.report.older_releases import omit_upgrade_findings
 
-        findings = mark_upgrades(findings, report.targets, min_findings=2)
         uncounted, older_release_line = omit_upgrade_findings(uncounted, report.targets)
     # A hook fails on the mistakes in a file, but not on the advice that is a part of them.
     uncounted = tuple(without_covered(uncounted, findings))
@@ -165,9 +163,6 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
     yield from dropped_lines(report, verbose=options.verbose)
     if options.verbose:
         yield from skipped_lines(report)
-    has_chosen_release = report.upgrade or report.targets.corosync.origin == "chosen"
-    if not has_chosen_release and any(entry.is_for_corosync_2 for entry in folded):
-        yield [HANG, ("plain", FOR_COROSYNC_2)]
     has_compact_list = counted_in_full < len(shown) or uncounted_in_full < len(visible_uncounted)
     yield from summary(
         report,

@@ -101,20 +101,6 @@ def test_obsolete_settings_are_one_finding_a_file() -> None:
     assert together.reported.finding.message == (
         "2 settings have no effect since corosync 3.1: ringnumber (line 6), rrp_mode (line 7)"
     )
-    assert together.is_for_corosync_2
-
-
-def test_a_file_that_knows_knet_is_not_for_corosync_2() -> None:
-    source = Source("three", b"transport: knet\n" * 9)
-    found_in_it = (found("A", n, source=source, data=Obsolete(f"key{n}", "3")) for n in (1, 2))
-    (together,) = fold(found_in_it)
-    assert not together.is_for_corosync_2
-
-
-def test_settings_that_corosync_2_ignored_too_do_not_make_a_file_for_it() -> None:
-    first, second = (found("A", n, data=Obsolete(f"key{n}", "2")) for n in (1, 2))
-    (together,) = fold([first, second])
-    assert not together.is_for_corosync_2
 
 
 def test_a_mistake_is_not_merged_under_advice() -> None:

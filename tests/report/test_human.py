@@ -8,7 +8,6 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hadoctor.defect import Obsolete
 from hadoctor.facts.node.wording import evidence
 from hadoctor.facts.subject import Input
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Reported, Severity
@@ -291,17 +290,3 @@ def test_fixes_of_saved_facts_are_not_offered() -> None:
     assert "--fix" in shown(TEXT)
     assert "--fix" not in stream.getvalue()
     assert "1 warning in 1 node (target" in stream.getvalue()
-
-
-def test_a_file_for_corosync_2_is_told_so() -> None:
-    """Also where the settings themselves are only counted."""
-
-    @rule("COR905", severity=Severity.INFO)
-    def old_settings(corosync: Corosync) -> Findings:
-        for word in ("ringnumber", "rrp_mode"):
-            yield Finding(word, corosync.source.span(0, 5), data=Obsolete(word, "3"))
-
-    for verbose in (False, True):
-        stream = io.StringIO()
-        render(check(TEXT, rules=(old_settings,)), stream, verbose=verbose)
-        assert stream.getvalue().count("--target corosync=2.4") == 1
