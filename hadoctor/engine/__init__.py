@@ -13,7 +13,8 @@ The steps of `pipeline`, in their order:
    answers to the facts of nodes, and `running_keys` what the other members show about their key.
 2. `readings` passes each reading of a group of inputs to `run`, which runs the rules once, with
    `apply_rule` and `answer_cache`. There are several readings for corosync 2 and for `templates`, whose
-   findings `template_agreement` merges. `ignored` drops the findings that do not apply.
+   findings `template_agreement` merges. `ignored` drops the findings that do not apply, and `upgrade_marks`
+   marks those that need a newer release.
 3. `uncertain_inputs` weighs the findings about fragments and examples, with `partial_texts` and
    `other_releases`.
 4. `invariants` evaluates the invariants of a healthy cluster.

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from hadoctor.engine.ignored import without_ignored
-from hadoctor.engine.readings import run_for_its_release
 from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.engine.template_agreement import Agreement
+from hadoctor.engine.upgrade_marks import run_for_its_release
 from hadoctor.facts.groups import Group, group_subjects
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.facts.templates import Template
