@@ -11,7 +11,7 @@ finds nothing there, it is not run on the whole fact."""
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from enum import Enum
+from enum import Enum, Flag, auto
 from typing import Any, NamedTuple
 
 from hadoctor.condition import Condition as Condition
@@ -119,6 +119,43 @@ class When(Enum):
     NOW_WITHOUT_OUTAGE = 3
 
 
+class Trait(Flag):
+    """What a rule's findings are like. That decides how they are weighed in a script, guide or template, and
+    when they are fixed."""
+
+    NONE = 0
+    TRANSIENT_STATE = auto()
+    """A leftover or unfinished work. A guide has that on purpose, and so has a script that only operates a
+    cluster."""
+    CONTRADICTION = auto()
+    """Statements that contradict each other, as alternatives may."""
+    UNDEFINED_ID = auto()
+    """An id that another file may define."""
+    ALSO_IN_PROSE = auto()
+    """A syntax error that a remark or a gap in a guide causes too."""
+    PLACEHOLDER = auto()
+    """A placeholder, which some tool probably fills in."""
+    WRONG_TARGET = auto()
+    """The wrong name in a constraint, which no further statement corrects. The finding has a note if the
+    right name is only defined later."""
+    SAMPLE_VALUE = auto()
+    """A value that a guide may have made up."""
+    MISSING_PARAMETER = auto()
+    """A parameter that a guide may have left out."""
+    UNKNOWN_PARAMETER = auto()
+    """A parameter that may be a missing one, misspelt."""
+    FENCING_SWITCH = auto()
+    """Fencing is off, and a later step may turn it on."""
+    NEEDS_PROMOTION = auto()
+    """The resource in the first note is not promotable, which a later step may change."""
+    READS_SWITCHES = auto()
+    """It also depends on the commands that enable or disable something, and on fence devices."""
+    BREAKS_PARSING = auto()
+    """A syntax error in corosync.conf, after which other lines may only seem useless."""
+    FIXED_FIRST = auto()
+    """A misspelt key. Unless it is fixed first, another fix adds the key that seems to be missing."""
+
+
 class Rule(NamedTuple):
     """A check function with its code and metadata, as created by the `rule` decorator."""
 
@@ -142,7 +179,7 @@ class Rule(NamedTuple):
     when: When = When.SETUP
     covers: Selector = ()
     """The findings that add nothing next to a finding of this rule. The report for people lists them under it
-    ("also: FEN001 line 1") instead of showing them separately; formats for machines keep them. Both findings
+    (after "also:") instead of showing them separately; formats for machines keep them. Both findings
     must be in the same file, and if both have `about`, they must share one of its things. A covered finding
     that is more severe, or blocks, is still shown."""
     samples: tuple[tuple[str, Sampler], ...] = ()
@@ -174,6 +211,7 @@ class Rule(NamedTuple):
     """The defect that the rule reports, for the `explains`, `covers` and `clues` of other rules."""
     reports: FindingKind = FindingKind.ADVICE
     """Whether its findings are mistakes or advice. By default, only errors are mistakes."""
+    traits: Trait = Trait.NONE
 
     def kind_of(self, finding: Finding) -> FindingKind:
         """Returns the kind of one of its findings. What the real program rejects is always a mistake, and a
@@ -231,6 +269,7 @@ def rule(
     depends_only_on: Reach = Reach.FILE,
     reach: Reach | None = None,
     finds: Condition = Condition.NONE,
+    traits: Trait = Trait.NONE,
 ) -> Callable[[Check], Rule]:
     """Returns a decorator that turns a check function into a rule. The function's annotations must be
     types, not strings. The arguments are documented as fields of Rule. `depends_only_on` sets the field
@@ -263,6 +302,7 @@ def rule(
             depends_only_on if reach is None else reach,
             finds | Condition.CONF_FAULTY if code.startswith(_CONF_FAMILIES) else finds,
             reports or FindingKind.usual_for(severity),
+            traits,
         )
 
     return make

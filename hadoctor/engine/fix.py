@@ -15,11 +15,12 @@ from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.edit import apply
 from hadoctor.engine.apply_rule import MAX_FINDINGS
 from hadoctor.engine.pipeline import run
-from hadoctor.engine.registry import RuleSelection, is_selected, rule_of
+from hadoctor.engine.registry import RuleSelection, has_trait, is_selected, rule_of
 from hadoctor.engine.results import Report
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject_streams import mark_uncounted, split_uncounted
 from hadoctor.finding import Applicability, Edit, Fix, Reported, Severity
+from hadoctor.rule import Trait
 from hadoctor.source import decode_for_display
 from hadoctor.target import Targets
 
@@ -28,8 +29,6 @@ MAX_PASSES = 50
 other."""
 MAX_INTERACTIVE_PASSES = 5000
 """The maximum number of passes if the user confirms each fix, which then has a pass of its own."""
-SYNTAX_ERROR_CODES = ("COR001", "COR002", "COR003", "COR004", "COR019", "COR020", "COR038")
-"""The rules about lines that corosync cannot read."""
 
 Check = Callable[[bytes], Report]
 """A function that returns the report on a text."""
@@ -107,8 +106,8 @@ def fix(
             if harmless or Applicability.UNSAFE not in applicabilities:
                 waiting = harmless
         if confirm is None:
-            # A misspelt key comes first, or another fix would add the key that seems to be missing.
-            waiting = [reported for reported in waiting if reported.code == "COR005"] or waiting
+            first = [reported for reported in waiting if has_trait(reported, Trait.FIXED_FIRST)]
+            waiting = first or waiting
         batch = non_overlapping(waiting)
         if not batch:
             held_back = open_findings()
@@ -137,7 +136,7 @@ def fix(
 def _has_syntax_errors(report: Report) -> bool:
     """Returns whether corosync rejects the form of a line, so that it is not known what the text means."""
     return any(
-        reported.finding.blocks and reported.code in SYNTAX_ERROR_CODES
+        reported.finding.blocks and has_trait(reported, Trait.BREAKS_PARSING)
         for reported in report.findings
     )
 
@@ -147,7 +146,7 @@ def _removes_lines(reported: Reported) -> bool:
     removed = (
         edit for edit in _edits([reported]) if edit.span.text.count("\n") > edit.text.count("\n")
     )
-    return reported.code not in SYNTAX_ERROR_CODES and any(removed)
+    return not has_trait(reported, Trait.BREAKS_PARSING) and any(removed)
 
 
 def without_unused_suppressions(fixed: Fixed, check: Check) -> Fixed:

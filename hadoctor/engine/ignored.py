@@ -3,16 +3,14 @@ steps."""
 
 from __future__ import annotations
 
+from hadoctor.engine.registry import has_trait
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.groups import Group
 from hadoctor.facts.subject import COROSYNC, Subject
 from hadoctor.finding import Reach, Reported, Severity
+from hadoctor.rule import Trait
 from hadoctor.source import Span
 from hadoctor.syntax.derived import original_span
-
-_CONTRADICTION_RULES = (
-    "CON005 FEN012 FEN015 FEN044 FEN055 OPS004 PCM011 PCM018 PCM023 RES011 RES035".split()
-)
 
 
 def without_ignored(findings: list[Reported], group: Group, settings: Settings) -> list[Reported]:
@@ -45,4 +43,4 @@ def _applies_to(reported: Reported, subject: Subject) -> bool:
     for number, step in enumerate(steps):
         if step and step.source.name != subject.input.path and (not number or conditions[number]):
             return False
-    return code not in _CONTRADICTION_RULES or len(set(conditions)) == 1
+    return not has_trait(reported, Trait.CONTRADICTION) or len(set(conditions)) == 1

@@ -9,22 +9,17 @@ from functools import cached_property
 from os.path import dirname
 
 from hadoctor.engine.other_releases import logical_line
+from hadoctor.engine.registry import has_trait
 from hadoctor.facts.groups import Group
 from hadoctor.facts.pacemaker_file import UndefinedName
 from hadoctor.facts.subject import COROSYNC, PACEMAKER, Certainty, Subject
 from hadoctor.facts.subject_streams import with_parts
 from hadoctor.facts.templates import Template
 from hadoctor.finding import Finding, Reach, Reported, Severity
+from hadoctor.rule import Trait
 from hadoctor.source import Span
 from hadoctor.thing import ThingKind
 
-_UNDEFINED_ID_RULES = frozenset({"CON001", "PCM012"})
-_SYNTAX_RULES = frozenset({"COR002", "COR003", "COR004", "COR019", "COR038", "PCM001"})
-_PLACEHOLDER_RULES = frozenset({"COR270", "PCM275"})
-_WRONG_TARGET_RULES = frozenset({"CON008"})
-"""The rules whose warnings are about the name in a constraint, which no further statement corrects."""
-_SAMPLE_RULES = frozenset({"RES002", "RES005"})
-"""The rules about the parameters that a guide leaves out, and the addresses that it makes up."""
 _SYNOPSIS = (
     r"[\[<|]|\.\.\.|\xe2\x80\xa6|\w_(?:id|name|type|options)\b(?!=)|\b(?!INFINITY\b)[A-Z]{4,}\b(?!=)"
     r"|\b(?:option|name|key|property)=value"
@@ -49,7 +44,7 @@ _END_OF_BRANCH = r"(?m);;|^[ \t-]*(?:else|elif|fi|hosts:)(?!\S)"
 def _is_local(reported: Reported, certainty: Certainty) -> bool:
     """Returns whether a finding holds whatever else is added to a fragment or left out of an example."""
     finding = reported.finding
-    if finding.reach is Reach.FILE or reported.code in _UNDEFINED_ID_RULES:
+    if finding.reach is Reach.FILE or has_trait(reported, Trait.UNDEFINED_ID):
         return False
     if len(paths_of(finding)) > 1:
         return False
@@ -58,7 +53,7 @@ def _is_local(reported: Reported, certainty: Certainty) -> bool:
     # An example may be abridged and have values to replace. That explains neither a wrong word with a known
     # correction, nor statements in one block that contradict each other.
     if finding.reach is Reach.WORD:
-        return finding.fix is not None and reported.code not in _SYNTAX_RULES
+        return finding.fix is not None and not has_trait(reported, Trait.ALSO_IN_PROSE)
     is_conflict = finding.reach is Reach.REPORTED_STATEMENTS and bool(finding.notes)
     return is_conflict and not _spans_commands(finding)
 
@@ -82,7 +77,7 @@ class PartialTexts:
         may_miss_something = finding.reach is Reach.FILE or (
             finding.reach is Reach.REPORTED_STATEMENTS
             and reported.severity < Severity.ERROR
-            and reported.code not in _WRONG_TARGET_RULES
+            and not has_trait(reported, Trait.WRONG_TARGET)
         )
         if may_miss_something and self._may_be_completed(finding, subject):
             return False
@@ -94,15 +89,17 @@ class PartialTexts:
             return False  # Nothing says that these files are used together.
         if subject.scope == COROSYNC:
             return not is_example and _is_whole_conf(subject)
-        if (is_example or is_note) and reported.code == "CON013":
+        if (is_example or is_note) and has_trait(reported, Trait.NEEDS_PROMOTION):
             return self._is_never_promotable(finding, subject)
         if is_example or is_note:
             return _is_in_real_command(reported)
         return not _may_be_alternatives(finding, subject)
 
-    def turns_fencing_on_elsewhere(self, subject: Subject) -> bool:
-        """Returns whether a text is a guide, and another one in its folder turns fencing on. The reader of
+    def turns_fencing_on_elsewhere(self, reported: Reported, subject: Subject) -> bool:
+        """Returns whether a guide turns fencing off, and another one in its folder turns it on. The reader of
         scripts and playbooks looks for their later steps itself."""
+        if not has_trait(reported, Trait.FENCING_SWITCH):
+            return False
         path = subject.input.path
         return subject.certainty is Certainty.EXAMPLE and any(
             other.input.path != path and dirname(other.input.path) == dirname(path)
@@ -236,7 +233,7 @@ def _is_about_placeholder(reported: Reported) -> bool:
     """Returns whether a finding says that a placeholder is not filled in. Some tool probably does that."""
     source, start, _ = reported.finding.at
     is_tag = source.data.startswith((b"{{", b"{%", b"<%"), start)
-    return is_tag or reported.code in _PLACEHOLDER_RULES
+    return is_tag or has_trait(reported, Trait.PLACEHOLDER)
 
 
 def _is_whole(subject: Subject) -> bool:
@@ -266,7 +263,8 @@ def _is_in_real_command(reported: Reported) -> bool:
     """Returns whether a finding in a guide is about one command with real values, and not about a summary of
     the syntax, a sample value or the commands around it."""
     finding = reported.finding
-    if reported.code in _SYNTAX_RULES | _SAMPLE_RULES or finding.reach is Reach.WORD:
+    usual_in_guides = Trait.ALSO_IN_PROSE | Trait.SAMPLE_VALUE | Trait.MISSING_PARAMETER
+    if has_trait(reported, usual_in_guides) or finding.reach is Reach.WORD:
         return False
     if finding.reach is Reach.FILE and not _resource_names(finding):
         return False

@@ -20,7 +20,7 @@ from typing import NamedTuple
 from hadoctor.condition import Condition
 from hadoctor.facts.subject import COROSYNC, NODE, PACEMAKER, PAIR, PEERS, SCOPES, Input
 from hadoctor.finding import Reported
-from hadoctor.rule import Rule, Selector, group_code
+from hadoctor.rule import Rule, Selector, Trait, group_code
 from hadoctor.util.package_files import is_zipped, list_folder, read_text
 
 _LOADING = threading.RLock()
@@ -216,6 +216,12 @@ def all_rules() -> tuple[Rule, ...]:
 def rule_of(code: str) -> Rule | None:
     """Returns the rule with this code, without loading any other."""
     return _find_built_in(code) or getattr(sys.modules.get(SITE_PACKAGE), code, None)
+
+
+def has_trait(reported: Reported, traits: Trait) -> bool:
+    """Returns whether the rule of a finding has any of these traits."""
+    rule = rule_of(reported.code)
+    return rule is not None and bool(rule.traits & traits)
 
 
 def is_selected(reported: Reported, selector: Selector) -> bool:

@@ -7,9 +7,11 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import accumulate
 
+from hadoctor.engine.registry import has_trait
 from hadoctor.engine.results import Skipped
 from hadoctor.facts.templates import Doubt, Reading, Template, Topic
 from hadoctor.finding import Blocks, Finding, Fix, Reach, Reported, guided
+from hadoctor.rule import Trait
 from hadoctor.source import Span
 from hadoctor.syntax.derived import original_span
 
@@ -17,13 +19,12 @@ _RESOURCES = Topic.LOCATIONS | Topic.RELATIONS | Topic.SETTINGS
 _TOPICS_BY_RULES = {
     **dict.fromkeys(("COR", "TOT"), Topic(0)),
     **dict.fromkeys(("CON", "NET", "PCM", "RES", "SAP"), _RESOURCES),
-    **dict.fromkeys(("PCM004", "RES022"), _RESOURCES | Topic.SWITCHES | Topic.FENCE_DEVICES),
     **dict.fromkeys(("OPS", "SEC"), Topic.SETTINGS),
     "CLD": _RESOURCES | Topic.FENCE_DEVICES,
     "FEN": Topic.FENCE_DEVICES | Topic.LOCATIONS,
     "QUO": Topic.FENCE_DEVICES,
 }
-"""What rules depend on besides nodes and properties, by their code or its letters. Any other rule may depend
+"""What rules depend on besides nodes and properties, by the letters of their code. Any other rule may depend
 on everything."""
 
 
@@ -162,9 +163,11 @@ class Agreement:
 
 def _may_change(doubt: Doubt, reported: Reported, reading: Reading) -> bool:
     """Returns whether a finding of a reading depends on something that is in doubt."""
-    topics = _TOPICS_BY_RULES.get(reported.code, _TOPICS_BY_RULES.get(reported.code[:3]))
+    topics = _TOPICS_BY_RULES.get(reported.code[:3])
     if topics is None or Topic.ANYTHING in doubt.topics:
         return True
+    if has_trait(reported, Trait.READS_SWITCHES):
+        topics |= Topic.SWITCHES | Topic.FENCE_DEVICES
     if not topics & doubt.topics or not doubt.resources:
         return bool(topics & doubt.topics)
     from hadoctor.model.pacemaker.pacemaker import Pacemaker

@@ -10,17 +10,15 @@ from hadoctor.defect import ForOlderRelease
 from hadoctor.engine.duplicates import deduplicate
 from hadoctor.engine.other_releases import OtherReleases, logical_line
 from hadoctor.engine.partial_texts import PartialTexts, paths_of
-from hadoctor.engine.registry import RuleSelection
+from hadoctor.engine.registry import RuleSelection, has_trait
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.groups import Group
 from hadoctor.facts.pacemaker_file import UndefinedName
 from hadoctor.facts.subject import Certainty, Subject
 from hadoctor.finding import Finding, FindingKind, Occurrence, Reported, Severity, guided
+from hadoctor.rule import Trait
 from hadoctor.target import Targets
 
-_TRANSIENT_STATE_RULES = frozenset({"CON002", "PCM004", "PCM005", "RES007", "RES022"})
-"""The rules about leftovers and unfinished work. A guide shows such states on purpose, and so does a script
-that only operates a cluster."""
 _NOT_DEFINED_HERE = "another file or the cluster may define it"
 _UNLESS_OTHER_RELEASE = "unless it is for another release"
 
@@ -64,7 +62,7 @@ class Weigher:
                 kept.append(reported)
             elif _is_intended(reported, subject) or _repeats_typo(reported, findings, subject):
                 continue
-            elif reported.code == "FEN001" and self._texts.turns_fencing_on_elsewhere(subject):
+            elif self._texts.turns_fencing_on_elsewhere(reported, subject):
                 lowered = reported.with_severity(Severity.INFO)
                 kept.append(self._settings.apply_to(lowered))
             elif _may_be_for_other_release(reported, subject) and self._other_releases.accept(
@@ -128,21 +126,24 @@ def release_notices(accepted_by_other_release: Iterable[Reported]) -> Iterator[R
 def _is_intended(reported: Reported, subject: Subject) -> bool:
     """Returns whether a guide or a script is likely to have on purpose what a finding objects to."""
     is_example = subject.certainty is Certainty.EXAMPLE
-    if reported.code in _TRANSIENT_STATE_RULES:
+    if has_trait(reported, Trait.TRANSIENT_STATE):
         text = reported.finding.at.source.text
         return is_example or not re.search(r"\bprimitive |\bresource create ", text)
-    # CON008 has a note if the clone comes after the constraint. A guide then shows a later step, in which
+    # There is a note if the clone comes after the constraint. A guide then shows a later step, in which
     # the crm shell updates the constraint, or an independent example.
-    return is_example and reported.code == "CON008" and bool(reported.finding.notes)
+    return is_example and has_trait(reported, Trait.WRONG_TARGET) and bool(reported.finding.notes)
 
 
 def _repeats_typo(reported: Reported, findings: list[Reported], subject: Subject) -> bool:
     """Returns whether a guide's command lacks a parameter, and has a misspelt one."""
-    if reported.code != "RES002" or subject.certainty is not Certainty.EXAMPLE:
+    if (
+        not has_trait(reported, Trait.MISSING_PARAMETER)
+        or subject.certainty is not Certainty.EXAMPLE
+    ):
         return False
     command = logical_line(reported.finding.at)
     return any(
-        other.code == "RES003"
+        has_trait(other, Trait.UNKNOWN_PARAMETER)
         and other.finding.fix
         and command.start <= other.finding.at.start < command.end
         for other in findings

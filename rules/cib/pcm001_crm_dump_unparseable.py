@@ -38,10 +38,12 @@ The parser of crmsh 4.4.1 and 5.1.0, which is asked by the tests.
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Reach, Severity, Unchecked
 from hadoctor.model.refusal import RefusalTopic
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 
-@rule("PCM001", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
+@rule(
+    "PCM001", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT, traits=Trait.ALSO_IN_PROSE
+)
 def crm_dump_unparseable(file: PacemakerFile) -> Findings:
     if file.notation == "crm":
         # The file is a template, or copying has damaged it, e.g. with line numbers or as UTF-16.

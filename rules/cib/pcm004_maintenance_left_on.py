@@ -42,7 +42,7 @@ from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import boolean
 from hadoctor.phrase import quoted
-from hadoctor.rule import Condition, Findings, When, rule
+from hadoctor.rule import Condition, Findings, Trait, When, rule
 
 PROPERTY_EFFECTS = {
     "maintenance-mode": "no resource is started, stopped, monitored or recovered",
@@ -50,7 +50,13 @@ PROPERTY_EFFECTS = {
 }
 
 
-@rule("PCM004", severity=Severity.WARNING, when=When.NOW, shows=Condition.MAINTENANCE)
+@rule(
+    "PCM004",
+    severity=Severity.WARNING,
+    when=When.NOW,
+    shows=Condition.MAINTENANCE,
+    traits=Trait.TRANSIENT_STATE | Trait.READS_SWITCHES,
+)
 def maintenance_left_on(pacemaker: Pacemaker) -> Findings:
     for name, effect in PROPERTY_EFFECTS.items():
         setting = pacemaker.property(name)

@@ -44,10 +44,16 @@ from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import boolean
 from hadoctor.phrase import quoted
-from hadoctor.rule import Condition, Findings, When, rule
+from hadoctor.rule import Condition, Findings, Trait, When, rule
 
 
-@rule("PCM005", severity=Severity.WARNING, when=When.NOW, shows=Condition.STANDBY)
+@rule(
+    "PCM005",
+    severity=Severity.WARNING,
+    when=When.NOW,
+    shows=Condition.STANDBY,
+    traits=Trait.TRANSIENT_STATE,
+)
 def standby_left_on(pacemaker: Pacemaker) -> Findings:
     in_standby = [
         (node, setting)

@@ -33,10 +33,12 @@ crmsh 4.4.1 and the schema of Pacemaker 2.1.5, which are asked by the tests.
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Reach, Severity
 from hadoctor.model.refusal import RefusalTopic
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 
-@rule("PCM011", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
+@rule(
+    "PCM011", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT, traits=Trait.CONTRADICTION
+)
 def duplicate_id(file: PacemakerFile) -> Findings:
     for finding in file.findings(RefusalTopic.ID):
         if file.notation == "crm" and finding.at.text.lstrip("\"'").startswith("#health"):

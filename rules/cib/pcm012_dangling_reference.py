@@ -33,9 +33,9 @@ crmsh 4.4.1 and the schema of Pacemaker 2.1.5, which are asked by the tests.
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Reach, Severity
 from hadoctor.model.refusal import RefusalTopic
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 
-@rule("PCM012", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
+@rule("PCM012", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT, traits=Trait.UNDEFINED_ID)
 def dangling_reference(file: PacemakerFile) -> Findings:
     yield from file.findings(RefusalTopic.REFERENCE)

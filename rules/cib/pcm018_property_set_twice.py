@@ -34,10 +34,10 @@ from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.pacemaker.edits import fix, is_repeated_name, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 
-@rule("PCM018", severity=Severity.WARNING, reports=FindingKind.MISTAKE)
+@rule("PCM018", severity=Severity.WARNING, reports=FindingKind.MISTAKE, traits=Trait.CONTRADICTION)
 def property_set_twice(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
     by_name: dict[str, list[Setting]] = {}
     for setting in pacemaker.properties.all:

@@ -34,10 +34,12 @@ crmsh 4.4.1 and 5.1.0, which are asked by the tests.
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.finding import Reach, Severity
 from hadoctor.model.refusal import RefusalTopic
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 
-@rule("PCM023", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
+@rule(
+    "PCM023", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT, traits=Trait.CONTRADICTION
+)
 def statements_do_not_fit(file: PacemakerFile) -> Findings:
     yield from file.findings(RefusalTopic.FIT)
     yield from file.findings(RefusalTopic.MEMBER)

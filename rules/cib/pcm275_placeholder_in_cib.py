@@ -37,12 +37,12 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.templates import Template
 from hadoctor.finding import Severity
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 
 # `_file` is not used: it only declares which kind of input the rule checks. The finding was already made
 # while the placeholders were read.
-@rule("PCM275", severity=Severity.ERROR)
+@rule("PCM275", severity=Severity.ERROR, traits=Trait.PLACEHOLDER)
 def placeholder_in_cib(_file: PacemakerFile | Unknown, template: Template | Unknown) -> Findings:
     if isinstance(template, Template) and template.placeholder_finding:
         yield template.placeholder_finding

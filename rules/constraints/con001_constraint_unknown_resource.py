@@ -35,14 +35,14 @@ import re
 from hadoctor.facts.pacemaker_file import PacemakerFile, UndefinedName
 from hadoctor.finding import Finding, Reach, Severity, Unchecked
 from hadoctor.model.refusal import ConfigRefusal, RefusalStage, RefusalTopic
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 from hadoctor.spelling import suggest
 
 MAX_SUGGESTIONS = 100
 """Each search for a similar name takes time."""
 
 
-@rule("CON001", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
+@rule("CON001", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT, traits=Trait.UNDEFINED_ID)
 def constraint_unknown_resource(file: PacemakerFile) -> Findings:
     yield from file.findings(RefusalTopic.CONSTRAINT)
     defined = _names_in_session(file)

@@ -49,7 +49,7 @@ from hadoctor.model.pacemaker.bans import single_node_and_score
 from hadoctor.model.pacemaker.constraints import INFINITY, Location
 from hadoctor.model.pacemaker.edits import fix, remove
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Findings, Trait, When, rule
 
 
 @rule(
@@ -57,6 +57,7 @@ from hadoctor.rule import Findings, When, rule
     severity=Severity.WARNING,
     when=When.NOW,
     advice="wait until it expires, or remove the constraint",
+    traits=Trait.TRANSIENT_STATE,
 )
 def leftover_cli_constraint(pacemaker: Pacemaker, identity: Identity | Unknown) -> Findings:
     for location in pacemaker.locations:

@@ -66,7 +66,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resource_graph import Cycle, is_group_option_on
 from hadoctor.model.pacemaker.resource_pairs import colocation_pairs
 from hadoctor.model.pacemaker.settings import setting_text
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Trait, rule
 from hadoctor.thing import resources
 
 
@@ -77,6 +77,7 @@ from hadoctor.thing import resources
     causes=Condition.RESOURCE_DOWN,
     covers=Condition.NEVER_STARTS | Condition.NEVER_SETTLES,
     advice="remove one of these constraints",
+    traits=Trait.CONTRADICTION,
 )
 def contradictory_constraints(pacemaker: Pacemaker) -> Findings:
     """Checks for cycles and opposed colocations. Tested with crm_simulate of Pacemaker 2.1.5."""

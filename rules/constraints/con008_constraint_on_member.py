@@ -42,7 +42,7 @@ from hadoctor.model.pacemaker.constraints import Colocation, Constraint, Constra
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 
 @rule(
@@ -50,6 +50,7 @@ from hadoctor.rule import Findings, rule
     severity=Severity.WARNING,
     reports=FindingKind.MISTAKE,
     depends_only_on=Reach.REPORTED_STATEMENTS,
+    traits=Trait.WRONG_TARGET,
 )
 def constraint_on_member(pacemaker: Pacemaker) -> Findings:
     for constraint in pacemaker.constraints:

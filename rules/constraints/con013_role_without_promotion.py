@@ -51,7 +51,7 @@ from hadoctor.model.pacemaker.constraints import (
 )
 from hadoctor.model.pacemaker.edits import add_attribute, fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Trait, rule
 from hadoctor.source import Span
 from hadoctor.thing import resources
 
@@ -63,6 +63,7 @@ from hadoctor.thing import resources
     finds=Condition.NOT_PROMOTABLE,
     covers=Condition.NEVER_STARTS,
     causes=Condition.RESOURCE_STOPPED,
+    traits=Trait.NEEDS_PROMOTION,
 )
 def role_without_promotion(pacemaker: Pacemaker) -> Findings:
     for constraint in pacemaker.constraints:

@@ -66,12 +66,12 @@ from hadoctor.model.invalid_values import is_secret_key
 from hadoctor.model.outline import outline
 from hadoctor.model.stray_characters import find_template_tag
 from hadoctor.phrase import REJECTED
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 from hadoctor.source import Span
 from hadoctor.syntax.corosync_tree import Pair, Problem, Section, SyntaxProblemKind
 
 
-@rule("COR001", severity=Severity.ERROR)
+@rule("COR001", severity=Severity.ERROR, traits=Trait.BREAKS_PARSING)
 def unclosed_section(corosync: CorosyncFile) -> Findings:
     problems = [
         problem

@@ -58,7 +58,7 @@ from hadoctor.model.line_faults import repetition_notes
 from hadoctor.model.outline import pairs
 from hadoctor.model.stray_characters import ends_with_brace, find_template_tag, replace_look_alikes
 from hadoctor.phrase import REJECTED
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 from hadoctor.source import Span
 from hadoctor.syntax.corosync_tree import Pair, Problem, SyntaxProblemKind
 
@@ -66,7 +66,12 @@ _KEY = re.compile(r"[\w.-]+[ \t]*:")
 """Matches a key with its colon."""
 
 
-@rule("COR002", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
+@rule(
+    "COR002",
+    severity=Severity.ERROR,
+    depends_only_on=Reach.STATEMENT,
+    traits=Trait.ALSO_IN_PROSE | Trait.BREAKS_PARSING,
+)
 def text_beside_brace(corosync: CorosyncFile | Unknown, altered: AlteredConf | Unknown) -> Findings:
     # The other rules check the text that hadoctor has restored from the template.
     if isinstance(altered, AlteredConf) and altered.cause == "template":

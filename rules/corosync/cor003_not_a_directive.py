@@ -57,7 +57,7 @@ from hadoctor.model.line_faults import LineFault, merge_faults
 from hadoctor.model.outline import TreePosition, junk_lines
 from hadoctor.model.stray_characters import find_template_tag, is_junk
 from hadoctor.phrase import REJECTED
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 from hadoctor.syntax.corosync_tree import Junk, Section, SyntaxProblemKind
 
 _KEY_EQUALS_VALUE = r"([\w.-]+)([ \t]*=>?[ \t]*)(.*)"
@@ -68,7 +68,12 @@ command."""
 _CONFLICT_MARKERS = ("<<<<<<<", "|||||||", "=======", ">>>>>>>")
 
 
-@rule("COR003", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
+@rule(
+    "COR003",
+    severity=Severity.ERROR,
+    depends_only_on=Reach.STATEMENT,
+    traits=Trait.ALSO_IN_PROSE | Trait.BREAKS_PARSING,
+)
 def not_a_directive(corosync: CorosyncFile, altered: AlteredConf | Unknown) -> Findings:
     # The other rules check the text that hadoctor has restored, without the lines around the configuration.
     if isinstance(altered, AlteredConf) and altered.cause == "lines":

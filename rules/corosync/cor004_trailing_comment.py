@@ -62,7 +62,7 @@ from hadoctor.model.invalid_values import is_secret_key, rejected_values
 from hadoctor.model.option import Kind, Option
 from hadoctor.model.outline import is_known_section, pairs
 from hadoctor.model.stray_characters import comment_start
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 from hadoctor.syntax.corosync_tree import Pair
 
 _WHY = {
@@ -72,7 +72,12 @@ _WHY = {
 }
 
 
-@rule("COR004", severity=Severity.ERROR, depends_only_on=Reach.WORD)
+@rule(
+    "COR004",
+    severity=Severity.ERROR,
+    depends_only_on=Reach.WORD,
+    traits=Trait.ALSO_IN_PROSE | Trait.BREAKS_PARSING,
+)
 def trailing_comment(corosync: CorosyncFile) -> Findings:
     data = corosync.source.data
     if b"#" not in data and b"//" not in data:

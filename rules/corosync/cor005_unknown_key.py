@@ -68,7 +68,7 @@ from hadoctor.model.options.suggestions import describe_supporting_releases, sug
 from hadoctor.model.outline import TreePosition, pairs
 from hadoctor.model.stray_characters import illegal_characters
 from hadoctor.phrase import IGNORED, did_you_mean, either
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Trait, rule
 from hadoctor.syntax.corosync_tree import Pair
 from hadoctor.thing import option
 
@@ -103,6 +103,7 @@ class Diagnosis(NamedTuple):
     reports=FindingKind.MISTAKE,
     covers=Condition.OPTION_MISSING,
     depends_only_on=Reach.WORD,
+    traits=Trait.FIXED_FIRST,
 )
 def unknown_key(corosync: Corosync) -> Findings:
     yield from merge_faults(_find_faults(corosync))

@@ -69,7 +69,7 @@ from hadoctor.model.stray_characters import (
     replace_look_alikes,
 )
 from hadoctor.phrase import REJECTED, too_long
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Trait, rule
 from hadoctor.source import Span
 from hadoctor.syntax.corosync_lines import LINE_BUFFER_SIZE
 from hadoctor.syntax.corosync_tree import Junk, Pair, Section, SyntaxProblemKind
@@ -93,6 +93,7 @@ class OddText(NamedTuple):
     severity=Severity.WARNING,
     explains=Condition.SECTION_INCOMPLETE,
     depends_only_on=Reach.STATEMENT,
+    traits=Trait.ALSO_IN_PROSE | Trait.BREAKS_PARSING,
 )
 def odd_bytes(corosync: CorosyncFile, altered: AlteredConf | Unknown) -> Findings:
     # The other rules check the text that hadoctor has restored, without the damaged characters.

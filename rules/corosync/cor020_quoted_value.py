@@ -49,7 +49,7 @@ from hadoctor.model.invalid_values import rejected_values
 from hadoctor.model.option import Kind, Option
 from hadoctor.model.outline import is_known_section, pairs
 from hadoctor.model.stray_characters import text_in_quotes
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 from hadoctor.syntax.corosync_tree import Pair
 
 _WHY = {
@@ -59,7 +59,7 @@ _WHY = {
 }
 
 
-@rule("COR020", severity=Severity.ERROR, depends_only_on=Reach.WORD)
+@rule("COR020", severity=Severity.ERROR, depends_only_on=Reach.WORD, traits=Trait.BREAKS_PARSING)
 def quoted_value(corosync: CorosyncFile) -> Findings:
     data = corosync.source.data
     if b'"' not in data and b"'" not in data:

@@ -53,7 +53,7 @@ from hadoctor.model.stray_characters import (
     replace_look_alikes,
 )
 from hadoctor.phrase import REJECTED
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 from hadoctor.source import decode_for_display
 from hadoctor.syntax.corosync_tree import Pair, SyntaxProblemKind
 
@@ -63,7 +63,12 @@ _PROMPT = r"\[?[\w.-]+@[\w.-]+|[$%>] "
 _CONFLICT_MARKERS = ("<<<<<<<", "|||||||", ">>>>>>>")
 
 
-@rule("COR038", severity=Severity.ERROR, depends_only_on=Reach.WORD)
+@rule(
+    "COR038",
+    severity=Severity.ERROR,
+    depends_only_on=Reach.WORD,
+    traits=Trait.ALSO_IN_PROSE | Trait.BREAKS_PARSING,
+)
 def illegal_key_name(corosync: CorosyncFile) -> Findings:
     yield from merge_faults(_find_faults(corosync))
 

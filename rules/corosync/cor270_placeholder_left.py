@@ -49,12 +49,12 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.templates import Template
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 
 # `_file` is not used: it only declares which kind of input the rule checks. The finding was already made
 # while the placeholders were read.
-@rule("COR270", severity=Severity.ERROR)
+@rule("COR270", severity=Severity.ERROR, traits=Trait.PLACEHOLDER)
 def placeholder_left(_file: CorosyncFile | Unknown, template: Template | Unknown) -> Findings:
     if isinstance(template, Template) and template.placeholder_finding:
         yield template.placeholder_finding

@@ -44,7 +44,7 @@ from hadoctor.model.pacemaker.agent_info import is_agent, loses_data_if_run_twic
 from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Trait, rule
 
 SHARED_STORAGE_AGENTS = (
     "ocf:pacemaker:controld",
@@ -61,6 +61,7 @@ SHARED_STORAGE_AGENTS = (
     depends_only_on=Reach.REPORTED_STATEMENTS,
     finds=Condition.FENCING_OFF,
     is_often_intentional=True,
+    traits=Trait.FENCING_SWITCH,
 )
 def fencing_disabled(pacemaker: Pacemaker) -> Findings:
     fencing_setting = pacemaker.fencing_enabled_setting

@@ -51,10 +51,10 @@ from hadoctor.model.pacemaker.fencing import (
     racing_devices,
 )
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 
-@rule("FEN012", severity=Severity.WARNING)
+@rule("FEN012", severity=Severity.WARNING, traits=Trait.CONTRADICTION)
 def equal_static_delays(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     conf = corosync if isinstance(corosync, Corosync) else None
     if (

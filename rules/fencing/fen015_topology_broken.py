@@ -47,7 +47,7 @@ from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import NOT_USED, did_you_mean, quoted
-from hadoctor.rule import Condition, Findings, Reach, rule
+from hadoctor.rule import Condition, Findings, Reach, Trait, rule
 from hadoctor.spelling import suggest
 from hadoctor.syntax.element import Element
 from hadoctor.thing import node
@@ -55,7 +55,9 @@ from hadoctor.thing import node
 MAX_LEVEL = 9
 
 
-@rule("FEN015", severity=Severity.ERROR, causes=Condition.FENCING_FAILED)
+@rule(
+    "FEN015", severity=Severity.ERROR, causes=Condition.FENCING_FAILED, traits=Trait.CONTRADICTION
+)
 def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     nodes = NodeNames(pacemaker, corosync if isinstance(corosync, Corosync) else None)
     reported: set[tuple[str, str]] = set()

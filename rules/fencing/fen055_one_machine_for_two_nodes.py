@@ -37,11 +37,17 @@ primitive fence-b stonith:fence_ipmilan params ip=10.0.1.2 pcmk_host_list=b
 from hadoctor.finding import Finding, Note, Reach, Severity, guided
 from hadoctor.model.pacemaker.identities import shared_machines
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 from hadoctor.thing import node, resources
 
 
-@rule("FEN055", severity=Severity.ERROR, since="0.4", depends_only_on=Reach.REPORTED_STATEMENTS)
+@rule(
+    "FEN055",
+    severity=Severity.ERROR,
+    since="0.4",
+    depends_only_on=Reach.REPORTED_STATEMENTS,
+    traits=Trait.CONTRADICTION,
+)
 def one_machine_for_two_nodes(pacemaker: Pacemaker) -> Findings:
     reported = set()
     for what, first, second in shared_machines(pacemaker):

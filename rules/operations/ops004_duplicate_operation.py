@@ -36,13 +36,15 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.model.pacemaker.timing import cached_interval
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 ONE_TIME_ACTIONS = ("start", "stop", "promote", "demote")
 """Actions that a resource needs once, without an interval."""
 
 
-@rule("OPS004", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT)
+@rule(
+    "OPS004", severity=Severity.ERROR, depends_only_on=Reach.STATEMENT, traits=Trait.CONTRADICTION
+)
 def duplicate_operation(pacemaker: PacemakerResources) -> Findings:
     seen: set[int] = set()
     for resource in pacemaker.primitives:

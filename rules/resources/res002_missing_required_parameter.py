@@ -38,7 +38,7 @@ from hadoctor.model.pacemaker.misspellings import is_modified_copy
 from hadoctor.model.pacemaker.resources import Resource, has_dangling_reference
 from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.phrase import AGENT_ERROR, quoted
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Trait, rule
 from hadoctor.thing import resources
 
 
@@ -47,6 +47,7 @@ from hadoctor.thing import resources
     severity=Severity.ERROR,
     causes=Condition.RESOURCE_DOWN | Condition.FENCING_BROKEN,
     depends_only_on=Reach.STATEMENT,
+    traits=Trait.MISSING_PARAMETER,
 )
 def missing_required_parameter(pacemaker: PacemakerResources, understood: Understood) -> Findings:
     yield from understood.unchecked()

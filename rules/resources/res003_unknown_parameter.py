@@ -41,7 +41,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import configured_parameters
 from hadoctor.model.pacemaker.sampling import PacemakerResources
 from hadoctor.phrase import did_you_mean
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 from hadoctor.source import Span
 from hadoctor.syntax.pcs import parse_commands
 
@@ -49,7 +49,13 @@ INTERNAL_PREFIXES = ("CRM_meta_", "OCF_", "trace_", "$")
 """Parameters with these prefixes are not expected in the meta-data of an agent."""
 
 
-@rule("RES003", severity=Severity.WARNING, reports=FindingKind.MISTAKE, depends_only_on=Reach.WORD)
+@rule(
+    "RES003",
+    severity=Severity.WARNING,
+    reports=FindingKind.MISTAKE,
+    depends_only_on=Reach.WORD,
+    traits=Trait.UNKNOWN_PARAMETER,
+)
 def unknown_parameter(pacemaker: PacemakerResources) -> Findings:
     for resource, setting in configured_parameters(pacemaker.primitives):
         agent = agent_metadata(resource)

@@ -45,7 +45,7 @@ from hadoctor.model.pacemaker.floating_addresses import (
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting, setting_text
 from hadoctor.phrase import AGENT_ERROR, must_be, too_long
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Trait, rule
 from hadoctor.thing import resources
 
 MAX_LABEL = 15
@@ -63,6 +63,7 @@ UNREACHABLE = "no other host can reach it"
     severity=Severity.ERROR,
     causes=Condition.RESOURCE_DOWN,
     depends_only_on=Reach.REPORTED_STATEMENTS,
+    traits=Trait.SAMPLE_VALUE,
 )
 def vip_invalid(pacemaker: Pacemaker) -> Findings:
     for address in floating_addresses(pacemaker):

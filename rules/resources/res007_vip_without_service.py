@@ -52,10 +52,10 @@ from hadoctor.model.pacemaker.resource_pairs import (
 )
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import quoted
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 
-@rule("RES007", severity=Severity.WARNING)
+@rule("RES007", severity=Severity.WARNING, traits=Trait.TRANSIENT_STATE)
 def vip_without_service(pacemaker: Pacemaker) -> Findings:
     is_complete = is_complete_configuration(pacemaker)
     if not is_complete and not is_self_contained(pacemaker):

@@ -39,7 +39,7 @@ from hadoctor.finding import Finding, FindingKind, Note, Reach, Severity
 from hadoctor.model.pacemaker.identities import LOCAL_DEVICE, shared_things
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
-from hadoctor.rule import Condition, Findings, rule
+from hadoctor.rule import Condition, Findings, Trait, rule
 from hadoctor.thing import resources
 
 
@@ -49,6 +49,7 @@ from hadoctor.thing import resources
     depends_only_on=Reach.REPORTED_STATEMENTS,
     causes=Condition.RESOURCE_DOWN,
     explains=Condition.VIP_USED_TWICE,
+    traits=Trait.CONTRADICTION,
 )
 def unique_parameter_conflict(pacemaker: Pacemaker) -> Findings:
     shared = pacemaker.cached(shared_things)

@@ -58,7 +58,7 @@ from hadoctor.model.pacemaker.settings import AttributeSets, Setting, setting_te
 from hadoctor.model.pacemaker.storage import DRBD_AGENT
 from hadoctor.model.pacemaker.timing import cached_interval
 from hadoctor.phrase import quoted
-from hadoctor.rule import Condition, Findings, When, rule
+from hadoctor.rule import Condition, Findings, Trait, When, rule
 from hadoctor.thing import option, resources
 
 
@@ -97,6 +97,7 @@ class Switch(NamedTuple):
     finds=Condition.SWITCHED_OFF,
     when=When.NOW,
     explains=Condition.WAITS_FOR_RESOURCE,
+    traits=Trait.TRANSIENT_STATE | Trait.READS_SWITCHES,
 )
 def left_stopped_or_unmanaged(
     pacemaker: Pacemaker, corosync: Corosync | Unknown, reasons: Reasons

@@ -33,10 +33,12 @@ from hadoctor.finding import Finding, FindingKind, Severity
 from hadoctor.model.pacemaker.agent_info import agent_metadata
 from hadoctor.model.pacemaker.fencing import FenceDevice, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, Reach, Trait, rule
 
 
-@rule("FEN044", severity=Severity.WARNING, depends_only_on=Reach.STATEMENT)
+@rule(
+    "FEN044", severity=Severity.WARNING, depends_only_on=Reach.STATEMENT, traits=Trait.CONTRADICTION
+)
 def host_list_conflict(pacemaker: Pacemaker) -> Findings:
     for device in fence_devices(pacemaker):
         yield from _check_device(device)

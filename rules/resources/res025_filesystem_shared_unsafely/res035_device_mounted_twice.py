@@ -32,10 +32,10 @@ primitive fs2 Filesystem params device=/dev/vg/b directory=/srv/b fstype=ext4
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.identities import LOCAL_DEVICE, shared_things
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Findings, Trait, rule
 
 
-@rule("RES035", severity=Severity.ERROR)
+@rule("RES035", severity=Severity.ERROR, traits=Trait.CONTRADICTION)
 def device_mounted_twice(pacemaker: Pacemaker) -> Findings:
     for identity, ((first, first_device), *others) in pacemaker.cached(shared_things):
         for resource, device in others:
