@@ -236,6 +236,8 @@ class Finding(NamedTuple):
     a measured defect of the same nodes."""
     kind: FindingKind | None = None
     """Overrides the kind that the rule reports. The engine fills it in: see `Rule.kind_of`."""
+    is_in_optional_input: bool = False
+    """Whether it is in a kind of file that only counts on request. The engine fills it in."""
 
     def quoting(self, program: str, log_text: str) -> Finding:
         """Returns this finding with a program's log text appended to its message. It still counts as the

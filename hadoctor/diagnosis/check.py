@@ -8,11 +8,10 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.engine import Report, pipeline
 from hadoctor.engine.failed_actions import failed_actions
-from hadoctor.engine.hook import with_advice_uncounted, with_mistakes_counted
+from hadoctor.engine.hook import divided
 from hadoctor.engine.inputs import Inputs
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
-from hadoctor.engine.uncounted import with_uncounted_files
 from hadoctor.facts.subject import Subject
 from hadoctor.facts.subject_streams import split_uncounted, with_parts
 from hadoctor.target import Targets
@@ -62,23 +61,19 @@ def check_inputs(
             verdicts += tuple(verdict for verdict in further if not verdict.unchecked)
 
     report = pipeline.run(
-        counted, rules, targets, settings, on_final_findings=on_final_findings, neighbours=uncounted
+        counted, rules, targets, settings, on_final_findings=on_final_findings, optional=uncounted
     )
-    if uncounted:
-        report = with_uncounted_files(
-            report, pipeline.run(uncounted, rules, targets, settings, neighbours=subjects)
-        )
-    if steps.is_hook:
-        report = with_mistakes_counted(report)
     report = _with_inputs(report, inputs, subjects)
     if verdicts is not None:
         from hadoctor.diagnosis.running_verdicts import with_present_state
 
         report = report._replace(verdicts=with_present_state(verdicts, report))
     if steps.baseline:
-        report = steps.baseline.apply(report, inputs.given_names)
-    # This follows the baseline, which may have recorded that advice.
-    report = with_advice_uncounted(report, inputs.scripts_and_notes)
+        # A baseline is shared with `check DIR`, for which the advice in `scripts_and_notes` counts.
+        new = steps.baseline.apply(divided(report, is_hook=steps.is_hook), inputs.given_names)
+        findings = (*new.findings, *new.uncounted_findings)
+        report = report._replace(findings=findings, baseline=new.baseline)
+    report = divided(report, is_hook=steps.is_hook, scripts_and_notes=inputs.scripts_and_notes)
     if steps.find_causes and any(subject.saved_facts_path for subject in subjects):
         from hadoctor.diagnosis.saved_nodes import with_causes
 

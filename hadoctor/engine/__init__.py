@@ -21,8 +21,8 @@ The steps of `pipeline`, in their order:
 5. `duplicates` merges findings, and `suppressions` applies the comments in the inputs.
 6. `dropped_input` collects what was left out of the inputs.
 
-`diagnosis/check.py` begins with `names_across_files`, and continues with `uncounted`, `hook`,
-`failed_actions`, `baseline_file` (with `baseline`) and `upgrade`.
+`diagnosis/check.py` begins with `names_across_files`, and continues with `failed_actions`,
+`baseline_file` (with `baseline`), `hook` (which findings count) and `upgrade`.
 `outcome` says whether the result passes. `fingerprint` identifies a finding from one run to
 the next.
 

@@ -1,8 +1,10 @@
-"""Decides which findings fail the hook: mistakes in any file, and advice only in a configuration file."""
+"""Decides which findings count, which means that they affect the exit code of a check or of the hook."""
 
 from __future__ import annotations
 
 from collections.abc import Container
+from functools import partial
+from itertools import filterfalse
 
 from hadoctor.engine.results import Report
 from hadoctor.finding import FindingKind, Reported
@@ -13,48 +15,34 @@ def is_mistake(reported: Reported) -> bool:
     return reported.kind is FindingKind.MISTAKE
 
 
-def with_mistakes_counted(report: Report) -> Report:
-    """Returns the report with the mistakes of the uncounted files among its own findings."""
-    if (uncounted := report.uncounted) is None:
-        return report
-    mistakes = tuple(filter(is_mistake, uncounted.findings))
-    advice = tuple(reported for reported in uncounted.findings if not is_mistake(reported))
-    with_advice = _paths(advice)
-    with_only_advice = with_advice - _paths(mistakes)
-    inputs = tuple(item for item in uncounted.inputs if item.path in with_advice)
+def counts(reported: Reported, *, is_hook: bool, scripts_and_notes: Container[str] = ()) -> bool:
+    """Returns whether a finding affects the exit code. `Inputs` explains `scripts_and_notes`."""
+    if is_hook and is_mistake(reported):
+        return True
+    finding = reported.finding
+    return not finding.is_in_optional_input and finding.at.source.name not in scripts_and_notes
+
+
+def divided(report: Report, *, is_hook: bool, scripts_and_notes: Container[str] = ()) -> Report:
+    """Returns the pipeline's report in its public form, in which `uncounted` has the findings that do not
+    count."""
+    is_counted = partial(counts, is_hook=is_hook, scripts_and_notes=scripts_and_notes)
+    counted = tuple(filter(is_counted, report.findings))
+    others = tuple(filterfalse(is_counted, report.findings))
+    optional = report.uncounted or Report(report.version, report.targets, (), (), (), (), 0, 0, ())
+    optional = optional._replace(findings=others)
+    if not is_hook:
+        return report._replace(findings=counted, uncounted=optional if report.uncounted else None)
+    # Any file can fail the hook, so only those with advice are listed apart.
+    inputs, with_advice = (*report.inputs, *optional.inputs), _paths(others)
+    with_only_advice = with_advice - _paths(counted)
+    apart = tuple(item for item in inputs if item.path in with_advice)
     return report._replace(
-        findings=(*report.findings, *mistakes),
-        inputs=(
-            *report.inputs,
-            *(item for item in uncounted.inputs if item.path not in with_only_advice),
-        ),
-        releases=tuple(dict.fromkeys((*report.releases, *uncounted.releases))),
-        targets=report.targets if report.inputs else uncounted.targets,
-        uncounted=uncounted._replace(findings=advice, inputs=inputs) if advice else None,
-    )
-
-
-def with_advice_uncounted(report: Report, paths: Container[str]) -> Report:
-    """Returns the report with the advice on these files among the uncounted findings."""
-
-    def is_moved(reported: Reported) -> bool:
-        return reported.finding.at.source.name in paths and not is_mistake(reported)
-
-    if not (advice := tuple(filter(is_moved, report.findings))):
-        return report
-    remaining = tuple(reported for reported in report.findings if not is_moved(reported))
-    with_advice = _paths(advice)
-    with_only_advice = with_advice - _paths(remaining)
-    inputs = (item for item in report.inputs if item.path in with_advice)
-    uncounted = report.uncounted or Report(
-        report.version, report.targets, (), (), (), (), 0, 0, (), releases=report.releases
-    )
-    return report._replace(
-        findings=remaining,
-        inputs=tuple(item for item in report.inputs if item.path not in with_only_advice),
-        uncounted=uncounted._replace(
-            findings=(*advice, *uncounted.findings), inputs=(*inputs, *uncounted.inputs)
-        ),
+        findings=counted,
+        inputs=tuple(item for item in inputs if item.path not in with_only_advice),
+        releases=tuple(dict.fromkeys((*report.releases, *optional.releases))),
+        targets=report.targets if report.inputs else optional.targets,
+        uncounted=optional._replace(inputs=apart) if others else None,
     )
 
 

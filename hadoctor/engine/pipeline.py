@@ -13,7 +13,7 @@ from hadoctor.engine.duplicates import deduplicate
 from hadoctor.engine.readings import run_on_readings
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.releases import read_for_their_releases
-from hadoctor.engine.results import ClusterFiles, Report
+from hadoctor.engine.results import ClusterFiles, Report, Skipped
 from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.engine.settings import Settings
 from hadoctor.engine.suppressions import Suppressions
@@ -41,7 +41,7 @@ def run(
     settings: Settings = Settings(),  # noqa: B008 an immutable value
     *,
     per_node: bool = False,
-    neighbours: Sequence[Subject] = (),
+    optional: Sequence[Subject] = (),
     on_final_findings: FindingsListener | None = None,
     routes: Mapping[str, SshRoute] | None = None,
     why_arguments: tuple[str, ...] | None = None,
@@ -49,9 +49,10 @@ def run(
     """Checks all inputs.
 
     `targets` are the releases for inputs that do not bring their own. With `per_node`, a finding that
-    several nodes share is reported once for each of them. `neighbours` are not checked, but may complete an
-    input. `on_final_findings` is called with findings as soon as they are final; the report has them too. For
-    `routes` and `why_arguments`, see `with_reasons`."""
+    several nodes share is reported once for each of them. `optional` are the inputs that only count on
+    request. Their findings are marked, and `uncounted` has the rest of their report: see `hook.divided`.
+    `on_final_findings` is called with the other findings as soon as they are final; the report has them too.
+    For `routes` and `why_arguments`, see `with_reasons`."""
     items = tuple(with_parts(inputs))
     subjects = tuple(item for item in items if isinstance(item, Subject))
     has_nodes = any(subject.scope == NODE for subject in subjects)
@@ -66,12 +67,17 @@ def run(
         subjects = with_reasons(subjects, routes or {}, why_arguments)
         subjects = with_takeovers(subjects, routes or {})
 
-    runner = RuleRunner(rules, settings, subjects)
-    suppressions = Suppressions(subjects, runner.answer_cache)
-    weigher = Weigher(subjects, rules, targets, settings, neighbours)
+    optional = tuple(part for subject in optional for part in (subject, *subject.parts))
+    optional = read_for_their_releases(optional, targets)
+    everything = (*subjects, *optional)
+    runner = RuleRunner(rules, settings, everything)
+    suppressions = Suppressions(everything, runner.answer_cache)
+    weigher = Weigher(everything, rules, targets, settings)
     # The weigher reads files again, for other releases.
     with shared_reads():
         checked = _check_groups(subjects, runner, weigher, suppressions, on_final_findings)
+        # They are grouped apart, as a comparison with them must not fail a file that counts.
+        further = _check_groups(optional, runner, weigher, suppressions, None)
     groups, results = checked.groups, checked.results
 
     findings, health = results.findings, None
@@ -80,17 +86,16 @@ def run(
 
         health = health_of(groups)
         findings = without_explained_breaches(results, groups, settings, one_cluster=per_node)
+    findings = [*findings, *map(_as_optional, further.results.findings)]
     findings = deduplicate(findings, () if per_node else _node_prefixes_by_cluster(groups))
-    filtered = suppressions.apply(
-        findings, _template_paths(subjects) | checked.paths_for_other_release
-    )
+    for_other_release = checked.paths_for_other_release | further.paths_for_other_release
+    filtered = suppressions.apply(findings, _template_paths(everything) | for_other_release)
     # A suppression that is needed with `--verdict` is not unused in a run without a simulation.
-    not_simulated = {code for code, _ in rules.names(VERDICT)} - results.completed_codes
+    completed = results.completed_codes | further.results.completed_codes
+    not_simulated = {code for code, _ in rules.names(VERDICT)} - completed
+    unused = (comment for comment in filtered.unused if not_simulated.isdisjoint(comment.codes))
 
-    releases = tuple(sorted(set(_releases(subjects, targets))))
-    return Report(
-        version=__version__,
-        targets=_common_targets(subjects, targets)._replace(**dict(releases)),
+    return _report_on(subjects, checked, targets, filtered.remaining)._replace(
         inputs=(
             *dict.fromkeys(item.input if isinstance(item, Subject) else item for item in items),
             *checked.duplicate_inputs,
@@ -98,20 +103,51 @@ def run(
             *results.first_error_by_site_rule.values(),
         ),
         findings=tuple(filtered.remaining),
+        skipped=(*results.skipped, *_as_harmless_gaps(further.results)),
+        suppressed=filtered.suppressed_count,
+        # The counted and the optional part of a file both have all its comments.
+        unused=tuple(dict.fromkeys(unused)),
+        health=health,
+        uncounted=_report_on(optional, further, targets, filtered.remaining) if optional else None,
+    )
+
+
+def _report_on(
+    subjects: tuple[Subject, ...],
+    checked: _CheckedGroups,
+    targets: Targets,
+    findings: list[Reported],
+) -> Report:
+    """Returns a report that says what was checked, without any finding."""
+    results = checked.results
+    releases = tuple(sorted(set(_releases(subjects, targets))))
+    return Report(
+        version=__version__,
+        targets=_common_targets(subjects, targets)._replace(**dict(releases)),
+        inputs=tuple(dict.fromkeys(subject.input for subject in subjects)),
+        findings=(),
         skipped=tuple(results.skipped),
         broken=tuple(results.broken),
         passed=results.passed_count,
-        suppressed=filtered.suppressed_count,
-        unused=tuple(
-            comment for comment in filtered.unused if not_simulated.isdisjoint(comment.codes)
-        ),
+        suppressed=0,
+        unused=(),
         checked=frozenset(results.completed_codes),
-        clusters=_cluster_files(groups),
+        clusters=_cluster_files(checked.groups),
         unseen=tuple(_unexamined_parts(subjects)),
         releases=releases,
-        health=health,
-        dropped=dropped_from(subjects, filtered.remaining),
+        dropped=dropped_from(subjects, findings),
     )
+
+
+def _as_optional(reported: Reported) -> Reported:
+    return reported._replace(finding=reported.finding._replace(is_in_optional_input=True))
+
+
+def _as_harmless_gaps(results: Results) -> Iterator[Skipped]:
+    """Yields the skipped, cut off and crashed checks in a form that does not fail the run."""
+    yield from (skipped._replace(cut_off=None) for skipped in results.skipped)
+    for code, name, error, input_name in results.broken:
+        yield Skipped(code, name, f"the rule failed: {error}", input_name)
 
 
 class _CheckedGroups(NamedTuple):

@@ -31,7 +31,7 @@ class Weighed(NamedTuple):
 
 
 class Weigher:
-    """Weighs findings by the certainty of their inputs. `neighbours` are the files of another run."""
+    """Weighs findings by the certainty of their inputs."""
 
     def __init__(
         self,
@@ -39,9 +39,8 @@ class Weigher:
         rules: RuleSelection,
         targets: Targets,
         settings: Settings,
-        neighbours: Sequence[Subject] = (),
     ) -> None:
-        self._texts = PartialTexts((*subjects, *neighbours))
+        self._texts = PartialTexts(subjects)
         self._settings = settings
         self._other_releases = OtherReleases(rules, targets, settings)
         self._uncertain = {
