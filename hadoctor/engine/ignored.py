@@ -6,10 +6,10 @@ from __future__ import annotations
 from hadoctor.engine.registry import has_trait
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.groups import Group
+from hadoctor.facts.script_commands import exclude_each_other
 from hadoctor.facts.subject import COROSYNC, Subject
 from hadoctor.finding import Reach, Reported, Severity
 from hadoctor.rule import Trait
-from hadoctor.source import Span
 from hadoctor.syntax.derived import original_span
 
 
@@ -28,19 +28,14 @@ def _applies_to(reported: Reported, subject: Subject) -> bool:
     is_complete = code in subject.complete_for and finding.severity is not Severity.WARNING
     if code in subject.ignored_rules or (subject.excerpt and needs_rest and not is_complete):
         return False
-    if not (alternatives := subject.alternatives):
+    if not subject.alternatives:
         return True
-
-    def step_at(at: Span) -> Span | None:
-        same_file = (step for step in alternatives if step.source.name == at.source.name)
-        return next((step for step in same_file if step.start <= at.start < step.end), None)
-
-    steps = [
-        step_at(original_span(at)) for at in (finding.at, *(note.at for note in finding.notes))
-    ]
-    conditions = [alternatives[step] if step else () for step in steps]
+    places = finding.at, *(note.at for note in finding.notes)
+    steps = [subject.step_at(original_span(at)) for at in places]
     # Each file of a role reports its own findings, and cannot rely on a conditional step of another.
-    for number, step in enumerate(steps):
-        if step and step.source.name != subject.input.path and (not number or conditions[number]):
+    for number, (step, guards) in enumerate(steps):
+        if step and step.source.name != subject.input.path and (not number or guards):
             return False
-    return not has_trait(reported, Trait.CONTRADICTION) or len(set(conditions)) == 1
+    return not has_trait(reported, Trait.CONTRADICTION) or not exclude_each_other(
+        guards for _, guards in steps
+    )

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from functools import cached_property
 
-from hadoctor.engine.partial_texts import DEFINITION
+from hadoctor.collect.inputs.embedded.mentions import declared_names
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import PACEMAKER, Certainty, Input, Subject
 from hadoctor.facts.subject_streams import with_parts
@@ -99,6 +99,4 @@ class NamesAcrossFiles:
     @cached_property
     def _defined(self) -> list[str]:
         texts = (text for text, level in self._texts.values() if level is not Certainty.EXAMPLE)
-        return sorted(
-            {name for text in texts for name in re.findall(f"{DEFINITION}({_NAME})", text)}
-        )
+        return sorted({name for text in texts for name in declared_names(text)})

@@ -8,40 +8,27 @@ from collections.abc import Iterable
 from functools import cached_property
 from os.path import dirname
 
+from hadoctor.collect.inputs.embedded.mentions import (
+    MentionIndex,
+    declared_names,
+    file_text,
+    may_promote,
+)
+from hadoctor.collect.inputs.embedded.samples import has_real_values
 from hadoctor.engine.other_releases import logical_line
 from hadoctor.engine.registry import has_trait
 from hadoctor.facts.groups import Group
 from hadoctor.facts.pacemaker_file import UndefinedName
+from hadoctor.facts.script_commands import CommandList, exclude_each_other
 from hadoctor.facts.subject import COROSYNC, PACEMAKER, Certainty, Subject
-from hadoctor.facts.subject_streams import with_parts
 from hadoctor.facts.templates import Template
 from hadoctor.finding import Finding, Reach, Reported, Severity
 from hadoctor.rule import Trait
-from hadoctor.source import Span
+from hadoctor.source import Source, Span
 from hadoctor.thing import ThingKind
 
-_SYNOPSIS = (
-    r"[\[<|]|\.\.\.|\xe2\x80\xa6|\w_(?:id|name|type|options)\b(?!=)|\b(?!INFINITY\b)[A-Z]{4,}\b(?!=)"
-    r"|\b(?:option|name|key|property)=value"
-)
-"""The signs of a command that only shows its syntax."""
-DEFINITION = (
-    r"(?:\b(?:create|primitive|group(?: add)?|clone|ms|master|promotable|tag|rsc_template)\s+"
-    r"""|\b(?:id|name)(?:=|:\s+))["']?"""
-)
-"""What comes before the name of a new resource, in any notation."""
-_CONFIGURES = (
-    r"\b(?:create|primitive|constraint|colocation|order|location|property|defaults|update|meta|level"
-    r"|clone|promotable|group|fencing_topology)\b|\b(?:pcs|pacemaker|ha_cluster)_\w"
-)
-"""A sign that a text changes the configuration, and does not merely operate the cluster."""
-_FENCING_SWITCH = r"""\b(?:stonith|fencing)-enabled=["']?(\w+)"""
-_DELETION = r"\b(?:configure|resource|stonith|constraint(?: \w+)?) (?:delete|remove|erase)\b"
-_WORD = r"[^\W_]+"
-_END_OF_BRANCH = r"(?m);;|^[ \t-]*(?:else|elif|fi|hosts:)(?!\S)"
 
-
-def _is_local(reported: Reported, certainty: Certainty) -> bool:
+def _is_local(reported: Reported, certainty: Certainty, *, spans_commands: bool) -> bool:
     """Returns whether a finding holds whatever else is added to a fragment or left out of an example."""
     finding = reported.finding
     if finding.reach is Reach.FILE or has_trait(reported, Trait.UNDEFINED_ID):
@@ -49,13 +36,13 @@ def _is_local(reported: Reported, certainty: Certainty) -> bool:
     if len(paths_of(finding)) > 1:
         return False
     if certainty is Certainty.FRAGMENT:
-        return finding.reach is Reach.WORD or not _spans_commands(finding)
+        return finding.reach is Reach.WORD or not spans_commands
     # An example may be abridged and have values to replace. That explains neither a wrong word with a known
     # correction, nor statements in one block that contradict each other.
     if finding.reach is Reach.WORD:
         return finding.fix is not None and not has_trait(reported, Trait.ALSO_IN_PROSE)
     is_conflict = finding.reach is Reach.REPORTED_STATEMENTS and bool(finding.notes)
-    return is_conflict and not _spans_commands(finding)
+    return is_conflict and not spans_commands
 
 
 class PartialTexts:
@@ -63,6 +50,15 @@ class PartialTexts:
 
     def __init__(self, subjects: Iterable[Subject]) -> None:
         self._subjects = tuple(subjects)
+        self._lists: dict[Source | None, CommandList] = {}
+
+    def commands_of(self, subject: Subject) -> CommandList:
+        if (source := subject.source) not in self._lists:
+            from hadoctor.collect.inputs.embedded.script_parts import statements_in
+
+            statements = statements_in(source) if source and subject.scope == PACEMAKER else ()
+            self._lists[source] = CommandList(subject.commands or tuple(statements))
+        return self._lists[source]
 
     def holds(self, reported: Reported, certainty: Certainty, group: Group) -> bool:
         """Returns whether a mistake is one whatever the rest of the configuration may be."""
@@ -82,7 +78,10 @@ class PartialTexts:
         if may_miss_something and self._may_be_completed(finding, subject):
             return False
         is_note = subject.input.path.endswith(".txt") and not _is_whole(subject)
-        if _is_local(reported, certainty):
+        commands, places = self.commands_of(subject), _places(finding)
+        steps = dict(map(subject.step_at, places))
+        spans_commands = len(steps) > 1 or commands.are_in_several_calls(places)
+        if _is_local(reported, certainty, spans_commands=spans_commands):
             return not (is_note and subject.scope == PACEMAKER and _is_reminder(finding))
         own_paths = _own_paths(subject)
         if not paths_of(finding) | {member.input.path for member in group.members} <= own_paths:
@@ -93,7 +92,7 @@ class PartialTexts:
             return self._is_never_promotable(finding, subject)
         if is_example or is_note:
             return _is_in_real_command(reported)
-        return not _may_be_alternatives(finding, subject)
+        return not (exclude_each_other(steps.values()) or commands.may_be_alternatives(places))
 
     def turns_fencing_on_elsewhere(self, reported: Reported, subject: Subject) -> bool:
         """Returns whether a guide turns fencing off, and another one in its folder turns it on. The reader of
@@ -113,20 +112,17 @@ class PartialTexts:
             for part in self._pacemaker_texts
             if part.certainty is not Certainty.WHOLE
             and not _is_whole(part)
-            and re.findall(_FENCING_SWITCH, part.source.text if part.source else "")[-1:]
-            == ["true"]
+            and self.commands_of(part).ends_with_fencing_on
         ]
 
     def _is_never_promotable(self, finding: Finding, subject: Subject) -> bool:
         """Returns whether a guide creates the resource in a finding's note once, with real values, and no
         text has a command that may make it promotable."""
         created_at = finding.notes[0].at
-        name = rf"{re.escape(created_at.text)}(?![\w.-])"
-        promotion = rf"\b(?:promotable|master|ms) +(?:\S+ +)?{name}|{name}.*\bpromotable\b"
         return (
-            len(re.findall(DEFINITION + name, _text_of(subject))) == 1
-            and _has_real_values(logical_line(created_at))
-            and not any(re.search(promotion, _text_of(part)) for part in self._pacemaker_texts)
+            declared_names(file_text(subject)).count(created_at.text) == 1
+            and has_real_values(logical_line(created_at))
+            and not any(may_promote(part, created_at.text) for part in self._pacemaker_texts)
         )
 
     def _is_defined_nowhere(
@@ -136,12 +132,11 @@ class PartialTexts:
             return True
         # pcs makes up the name of a clone from that of its resource.
         stem = re.sub(r"-(?:clone|master)$", "", name.text)
-        own, other = (
-            re.compile(rf"{DEFINITION}{re.escape(text)}(?![\w.-])") for text in (name.text, stem)
-        )
-        return name.is_misspelt and not any(
-            (own if part.input.path == subject.input.path else other).search(_text_of(part))
-            for part in self._pacemaker_index.candidates_for(stem)
+        index, own_path = self._pacemaker_index, subject.input.path
+        return (
+            name.is_misspelt
+            and own_path not in index.paths_declaring(name.text)
+            and all(path == own_path for path in index.paths_declaring(stem))
         )
 
     def _may_be_completed(self, finding: Finding, subject: Subject) -> bool:
@@ -151,25 +146,21 @@ class PartialTexts:
             return False
         if not (names := _resource_names(finding)):
             return self._has_additions(subject)
-        mention = re.compile(rf"(?<![\w-])(?:{'|'.join(map(re.escape, names))})(?![^\W_])")
+        paths = (path for name in names for path in self._additions_index.paths_naming(name))
         own_paths = _own_paths(subject)
-        return any(
-            other.input.path not in own_paths and mention.search(_text_of(other))
-            for name in names
-            for other in self._additions_index.candidates_for(name)
-        )
+        return any(path not in own_paths for path in paths)
 
     def _has_additions(self, subject: Subject) -> bool:
         own_paths = _own_paths(subject)
         return any(other.input.path not in own_paths for other in self._additions)
 
     @cached_property
-    def _additions_index(self) -> _WordIndex:
-        return _WordIndex(self._additions)
+    def _additions_index(self) -> MentionIndex:
+        return MentionIndex(self._additions)
 
     @cached_property
-    def _pacemaker_index(self) -> _WordIndex:
-        return _WordIndex(self._pacemaker_texts)
+    def _pacemaker_index(self) -> MentionIndex:
+        return MentionIndex(self._pacemaker_texts)
 
     @cached_property
     def _additions(self) -> list[Subject]:
@@ -180,32 +171,12 @@ class PartialTexts:
             for part in self._pacemaker_texts
             if part.certainty is not Certainty.EXAMPLE
             and not _is_whole(part)
-            and re.search(_CONFIGURES, part.source.text if part.source else "")
+            and self.commands_of(part).configures
         ]
 
     @cached_property
     def _pacemaker_texts(self) -> list[Subject]:
-        return [
-            part
-            for part in with_parts(self._subjects)
-            if isinstance(part, Subject) and part.scope == PACEMAKER
-        ]
-
-
-class _WordIndex:
-    """An index of texts by their runs of letters and digits, as a folder can have thousands."""
-
-    def __init__(self, subjects: list[Subject]) -> None:
-        self._subjects = subjects
-        self._by_word: dict[str, list[Subject]] = {}
-        for subject in subjects:
-            for word in set(re.findall(_WORD, _text_of(subject))):
-                self._by_word.setdefault(word, []).append(subject)
-
-    def candidates_for(self, name: str) -> list[Subject]:
-        """Returns the texts that have the rarest word of a name. No other text has the whole name."""
-        lists = (self._by_word.get(word, []) for word in re.findall(_WORD, name))
-        return min(lists, key=len, default=self._subjects)
+        return [part for part in self._subjects if part.scope == PACEMAKER]
 
 
 def paths_of(finding: Finding) -> set[str]:
@@ -214,10 +185,6 @@ def paths_of(finding: Finding) -> set[str]:
 
 def _places(finding: Finding) -> tuple[Span, ...]:
     return finding.at, *(note.at for note in finding.notes)
-
-
-def _text_of(subject: Subject) -> str:
-    return subject.source.file.text if subject.source else ""
 
 
 def _own_paths(subject: Subject) -> set[str]:
@@ -271,46 +238,10 @@ def _is_in_real_command(reported: Reported) -> bool:
     command = logical_line(finding.at)
     if not all(command.start <= at.start <= command.end for at in _places(finding)):
         return False
-    return _has_real_values(command)
-
-
-def _has_real_values(command: Span) -> bool:
-    # A prompt may have brackets.
-    words = re.sub(r"\A.*?\b(?=pcs |crm[ (])", "", command.text)
-    return re.search(r"=|\bINFINITY\b", words) is not None and not re.search(_SYNOPSIS, words)
+    return has_real_values(command)
 
 
 def _is_reminder(finding: Finding) -> bool:
     """Returns whether a finding is about the mere beginning of a command, such as `pcs resource create`."""
     words = logical_line(finding.at).text.removeprefix("sudo ").split()
     return finding.reach is Reach.STATEMENT and len(words) <= 3
-
-
-def _may_be_alternatives(finding: Finding, subject: Subject) -> bool:
-    """Returns whether the statements of a finding may never be in force together: something is deleted
-    between them, or they are in different branches."""
-    conditions = {
-        condition
-        for step, condition in (subject.alternatives or {}).items()
-        for at in _places(finding)
-        if condition and step.source.name == at.source.name and step.start <= at.start < step.end
-    }
-    if len(conditions) > 1:
-        return True
-    places = [at for at in _places(finding) if at.source.name == finding.at.source.name]
-    between = finding.at.source.text[
-        min(at.start for at in places) : max(at.start for at in places)
-    ]
-    indented = sum(logical_line(at).text.startswith((" ", "\t")) for at in places)
-    return bool(
-        re.search(_DELETION, between) or (indented > 1 and re.search(_END_OF_BRANCH, between))
-    )
-
-
-def _spans_commands(finding: Finding) -> bool:
-    """Returns whether another command or block begins between the places of a finding."""
-    starts = [at.start for at in _places(finding)]
-    # The text extends far enough to include a command at the last place. Its first character is skipped, so
-    # that the command at the first place does not match.
-    between = finding.at.source.text[min(starts) : max(starts) + len("pcs ")]
-    return re.search(r"\b(?:pcs|crm)[ \t(]|```", between[1:]) is not None

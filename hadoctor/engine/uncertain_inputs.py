@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
@@ -14,6 +13,7 @@ from hadoctor.engine.registry import RuleSelection, has_trait
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.groups import Group
 from hadoctor.facts.pacemaker_file import UndefinedName
+from hadoctor.facts.script_commands import CommandList
 from hadoctor.facts.subject import Certainty, Subject
 from hadoctor.finding import Finding, FindingKind, Occurrence, Reported, Severity, guided
 from hadoctor.rule import Trait
@@ -59,9 +59,13 @@ class Weigher:
             subject = self._least_certain_input(reported.finding)
             if subject is None:
                 kept.append(reported)
-            elif _is_intended(reported, subject) or _repeats_typo(reported, findings, subject):
                 continue
-            elif self._texts.turns_fencing_on_elsewhere(reported, subject):
+            commands = self._texts.commands_of(group.members[0])
+            if _is_intended(reported, subject, commands) or _repeats_typo(
+                reported, findings, subject
+            ):
+                continue
+            if self._texts.turns_fencing_on_elsewhere(reported, subject):
                 lowered = reported.with_severity(Severity.INFO)
                 kept.append(self._settings.apply_to(lowered))
             elif _may_be_for_other_release(reported, subject) and self._other_releases.accept(
@@ -122,12 +126,11 @@ def release_notices(accepted_by_other_release: Iterable[Reported]) -> Iterator[R
         yield first._replace(finding=finding, upgrade=False).with_severity(Severity.INFO)
 
 
-def _is_intended(reported: Reported, subject: Subject) -> bool:
+def _is_intended(reported: Reported, subject: Subject, commands: CommandList) -> bool:
     """Returns whether a guide or a script is likely to have on purpose what a finding objects to."""
     is_example = subject.certainty is Certainty.EXAMPLE
     if has_trait(reported, Trait.TRANSIENT_STATE):
-        text = reported.finding.at.source.text
-        return is_example or not re.search(r"\bprimitive |\bresource create ", text)
+        return is_example or not commands.creates_resources
     # There is a note if the clone comes after the constraint. A guide then shows a later step, in which
     # the crm shell updates the constraint, or an independent example.
     return is_example and has_trait(reported, Trait.WRONG_TARGET) and bool(reported.finding.notes)

@@ -3,12 +3,13 @@ folder of rules has one scope."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Mapping
+from collections.abc import Callable, Mapping
 from enum import IntEnum
 from typing import NamedTuple
 
 from hadoctor.dropped import Dropped
 from hadoctor.facts import Facts
+from hadoctor.facts.script_commands import Guards, ScriptCommand
 from hadoctor.finding import Edit
 from hadoctor.source import Source, Span
 from hadoctor.syntax.suppression_comments import SuppressionComment
@@ -56,9 +57,8 @@ class Certainty(IntEnum):
     """Text that is used as it is."""
 
 
-Alternatives = Mapping[Span, Hashable]
-"""The places of steps in the user's files, each with the condition under which it runs, or `()` if it always
-does. Steps with different conditions may exclude each other."""
+Alternatives = Mapping[Span, Guards]
+"""The places of steps in the user's files, each with the conditions under which it runs."""
 
 
 def allow_no_edit(_edit: Edit) -> bool:
@@ -112,6 +112,15 @@ class Subject(NamedTuple):
     """What its reader has left out, other than what `PacemakerFile` lists."""
     has_verdict: bool = False
     """Whether a simulation was requested. Its facts then have a `Simulation`, or why there is none."""
+    commands: tuple[ScriptCommand, ...] = ()
+    """All commands of its file, if it comes from a script, playbook or guide."""
+
+    def step_at(self, at: Span) -> tuple[Span | None, Guards]:
+        """Returns the task or block that has a place of the user's file, and its conditions."""
+        for step, guards in (self.alternatives or {}).items():
+            if step.source.name == at.source.name and step.start <= at.start < step.end:
+                return step, guards
+        return None, ()
 
     @property
     def prefix(self) -> str:

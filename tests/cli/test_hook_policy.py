@@ -174,12 +174,90 @@ def test_what_stops_a_commit(files, code, write):
         {"add.sh": f"{CRM_COMMAND}crm configure location l addr2 100: a\n"},
         {"notes.txt": f"{RESOURCES}pcs resource create\n"},
         {"add.sh": f"{RESOURCES}pcs resource delete smtp\n{SMTP_WITHOUT_ORDER}\n{REVERSED}"},
-        {"site.yml": playbook(ADDRESS) + "  when: a\n" + playbook(SAME_ADDRESS) + "  when: b\n"},
+        {
+            "site.yml": playbook(ADDRESS)
+            + "  when: a\n"
+            + playbook(SAME_ADDRESS)
+            + "  when: not a\n"
+        },
         {"add.sh": f"#!/bin/sh\n{CRM_COMMAND}"},
     ],
 )
 def test_what_does_not_stop_a_commit(files, write):
     assert stoppers(write(files)) == set()
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "are_branches"),
+    [
+        ("a.rc != 0", "b.rc != 0", False),
+        ("a.rc != 0", "a.rc != 0", False),
+        ("a | bool", "b | bool", False),
+        ("a", "[a, b is failed]", False),
+        ("\"'one' not in out.stdout\"", "\"'two' not in out.stdout\"", False),
+        ("a.rc == 0", "a.rc != 0", True),
+        ("cloud == 'aws' and a.rc != 0", "[b.rc != 0, cloud == 'gcp']", True),
+        ("release | int < 8", "release | int >= 8", True),
+        ("a is defined", "a is undefined", True),
+        ("ansible_os_family == 'Debian'", "ansible_distribution == 'Rocky'", True),
+        ("a", "false", True),
+    ],
+)
+def test_tasks_are_alternatives_as_branches_of_one_condition(first, second, are_branches, write):
+    text = f"{playbook(ADDRESS)}  when: {first}\n{playbook(SAME_ADDRESS)}  when: {second}\n"
+    assert stoppers(write({"site.yml": text})) == (set() if are_branches else {"RES011"})
+
+
+@pytest.mark.parametrize(
+    ("name", "form", "are_branches"),
+    [
+        ("a.sh", "if ! pcs resource config {0}; then\n  {1}\nfi\n", False),
+        ("a.sh", "if pcs resource config {0}; then :\nelse\n  {1}\nfi\n", False),
+        ("a.sh", 'if [ "$SITE" = {0} ]; then\n{1}\nfi\n', True),
+        ("a.sh", "case $1 in\n{0})\n  {1};;\nesac\n", True),
+        ("a.yml", "- hosts: {0}\n  tasks:\n  - command: {1}\n", True),
+        ("a.yml", "- hosts: all\n  tasks:\n  - command: {1}\n", False),
+        ("a.sls", "{0}:\n  cmd.run:\n  - name: {1}\n  - unless: pcs resource config {0}\n", False),
+        ("a.sls", "{0}:\n  cmd.run:\n  - name: {1}\n  - onlyif: test -e /{0}\n", True),
+    ],
+)
+def test_branches_in_other_notations(name, form, are_branches, write):
+    text = form.format("one", ADDRESS) + form.format("two", SAME_ADDRESS)
+    assert stoppers(write({name: text})) == (set() if are_branches else {"RES011"})
+
+
+def test_another_definition_of_an_id_may_be_the_one_that_runs(write):
+    plain, *others = NOT_PROMOTABLE.splitlines()
+    commands = enumerate((plain, f"{plain} promotable notify=true", *others))
+    text = "".join(f"{playbook(command)}  when: step{number}\n" for number, command in commands)
+    assert stoppers(write({"site.yml": text})) == set()
+
+
+@pytest.mark.parametrize(
+    "task", ["", "- include_role: {name: ip}", "- command: /opt/ip.sh", "- pacemaker_ip: {id: x}"]
+)
+def test_a_playbook_is_whole_unless_it_runs_something_unknown(task, write):
+    text = f"{playbook(SETUP + RESOURCES)}{task}\n{playbook(SIBLING)}"
+    assert stoppers(write({"site.yml": text})) == (set() if task else {"CON001"})
+
+
+@pytest.mark.parametrize("between", ["", "  ignore_errors: true", "- include_tasks: reset.yml"])
+def test_a_task_that_certainly_runs_twice(between, write):
+    text = f"{playbook(ADDRESS)}{between}\n{playbook(ADDRESS)}"
+    assert bool(stoppers(write({"site.yml": text}))) == (not between)
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "pcs constraint order = who starts first",
+        "pcs resource create - makes a resource",
+        "pcs constraint decides where it runs with score=100",
+        "crm configure primitive = one resource",
+    ],
+)
+def test_a_remark_about_a_command_does_not_stop_a_commit(line, write):
+    assert stoppers(write({"README.md": guide(ADDRESS, line)})) == set()
 
 
 def test_advice_stops_a_commit_on_request(write):

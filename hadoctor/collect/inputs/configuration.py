@@ -262,7 +262,7 @@ def _read_embedded(
     if isinstance(subject, Input):
         return subject
     subject = _with_damage(subject, part.shell_syntax_findings)
-    if not (part.alternatives or part.example_key or part.suppression_comments):
+    if not (part.commands or part.alternatives or part.example_key or part.suppression_comments):
         return subject
     # Later steps of a guide may add to a configuration that it shows.
     if part.example_key and part.kind != CONF:
@@ -272,6 +272,7 @@ def _read_embedded(
     first, *others = (
         member._replace(
             alternatives=part.alternatives,
+            commands=part.commands,
             excerpt=member.excerpt or part.is_excerpt,
             example_key=part.example_key,
         )

@@ -7,9 +7,10 @@ import re
 from collections.abc import Iterable, Iterator
 from itertools import islice
 
-from hadoctor.collect.inputs.embedded import is_script
+from hadoctor.collect.inputs.embedded import container_kind, is_script
 from hadoctor.collect.inputs.notations import CIB, CRM, NOTATIONS, PCS, PCS_CONFIG
 from hadoctor.collect.inputs.partial_configs import as_fragment
+from hadoctor.collect.inputs.read_once import read_once
 from hadoctor.collect.inputs.repeated_commands import refusals_of
 from hadoctor.facts import Facts
 from hadoctor.facts.pacemaker_file import PacemakerFile
@@ -230,16 +231,26 @@ def _is_whole(file: Source, loaded: LoadedPcs) -> bool:
     """Returns whether the commands are the complete configuration of a cluster.
 
     They must then have resources, and either set up the cluster or be a plain list with properties.
-    Documents and playbooks are never complete."""
+    Documents are never complete."""
     filled = {section.tag for section in loaded.configuration.children if section.children}
     if "resources" not in filled or is_numbered_step(file.name):
         return False
     plain = not is_script(file) and not re.search(_OTHER_LINE, file.data)
     if loaded.corosync_confs:
-        return len(loaded.corosync_confs) == 1 and (plain or is_script(file))
+        return len(loaded.corosync_confs) == 1 and (
+            plain or is_script(file) or _is_whole_playbook(file)
+        )
     # Without the setup, only the nodes that get attributes are known. Such a list of nodes may be
     # incomplete, and so is the configuration.
     return plain and has_properties(loaded.configuration) and "nodes" not in filled
+
+
+def _is_whole_playbook(file: Source) -> bool:
+    if container_kind(file) != "playbook":
+        return False
+    from hadoctor.collect.inputs.embedded.playbook import is_self_contained
+
+    return read_once(is_self_contained, file)
 
 
 def _pcs_suppression_comments(commands: Iterable[Invocation]) -> Iterator[SuppressionComment]:

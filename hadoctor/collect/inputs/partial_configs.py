@@ -7,6 +7,7 @@ import os
 import re
 from glob import escape
 
+from hadoctor.collect.inputs.embedded import YAML
 from hadoctor.collect.inputs.notations import NOTATIONS
 from hadoctor.collect.inputs.other_scripts import other_scripts
 from hadoctor.facts import Unknown
@@ -73,6 +74,7 @@ def as_partial(subject: Subject, *, hides_statements: bool = False) -> Subject:
 
 
 _DEFINES = r"\bpcs (?:-f \S+ )?(?:(?:resource|stonith) create|constraint (?:order|colocation) \w)"
+_DEFINING_MODULE = r"\b(?:pcs|pacemaker)_(?:resource|stonith|constraint)\w*:"
 _SCRIPTS = (".sh", ".bash", ".pcs")
 _MAX_SCRIPTS = 100
 
@@ -83,7 +85,8 @@ def partial_if_continued(subject: Subject, folder: str) -> Subject:
     pacemaker, file = subject.facts.get(Pacemaker), subject.facts.get(PacemakerFile)
     if isinstance(pacemaker, Unknown) or isinstance(file, Unknown) or pacemaker.is_partial:
         return subject
-    others = other_scripts(os.path.join(escape(folder), "*"), file.source, _SCRIPTS, _MAX_SCRIPTS)
+    suffixes = (*_SCRIPTS, *YAML) if file.source.name.endswith(YAML) else _SCRIPTS
+    others = other_scripts(os.path.join(escape(folder), "*"), file.source, suffixes, _MAX_SCRIPTS)
     if not any(_adds_to_cluster(code, has_own_setup=bool(file.written_confs)) for code in others):
         return subject
     part = as_fragment(file, pacemaker.configuration)
@@ -102,4 +105,4 @@ def _adds_to_cluster(code: str, *, has_own_setup: bool) -> bool:
         not has_own_setup and "property set" in code and "resource create" in code
     ):
         return False
-    return re.search(_DEFINES, code) is not None
+    return re.search(f"{_DEFINES}|{_DEFINING_MODULE}", code) is not None

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from itertools import groupby
 
-from hadoctor.collect.inputs.embedded import has_markup
+from hadoctor.collect.inputs.embedded import container_kind
 from hadoctor.collect.inputs.embedded.script_text import follow_script, runs_as_is
-from hadoctor.collect.inputs.embedded.shell_flow import Call
+from hadoctor.collect.inputs.embedded.shell_flow import Call, ShellFlow
 from hadoctor.finding import Note
 from hadoctor.model.pcs.repeats import Repeat
 from hadoctor.model.refusal import ConfigRefusal, RefusalStage, RefusalTopic
@@ -28,7 +29,7 @@ _PLAIN_CALL = re.compile(r"(?:sudo +)?\S*(?i:pcs)\S*[ \t](?![\s\S]*[2&]>)")
 def refusals_of(repeats: Sequence[Repeat], file: Source) -> Iterator[ConfigRefusal]:
     """Yields an error for each repeat that cannot be an alternative to the earlier command. `file` is the
     user's file."""
-    if not repeats or has_markup(file) or b"CIB_" in file.data:
+    if not repeats or b"CIB_" in file.data:
         return
     stretches = _stretches(file)
     for what, command, earlier in repeats:
@@ -45,13 +46,31 @@ def refusals_of(repeats: Sequence[Repeat], file: Source) -> Iterator[ConfigRefus
             )
 
 
+def _flows(file: Source) -> Iterator[ShellFlow]:
+    """Yields the scripts in a file. A document has none, as its reader may skip any command."""
+    kind = container_kind(file)
+    if kind == "playbook":
+        from hadoctor.collect.inputs.embedded.playbook import uninterrupted_scripts
+        from hadoctor.collect.inputs.embedded.script import join_steps
+
+        for steps in uninterrupted_scripts(file):
+            # A conditional task may delete, and its own repeats are alternatives.
+            for is_optional, run in groupby(steps, key=lambda step: step[1]):
+                if not is_optional:
+                    yield follow_script(*join_steps(file, run))
+    elif kind != "document":
+        yield follow_script(file)
+
+
 def _stretches(file: Source) -> dict[int, int | None]:
     """Numbers the stretches of a script in which nothing can be deleted. Returns the number of each call of
     pcs by the offset of the program's name; None if the call may not run, may fail, or is not fully known."""
-    flow, is_script = follow_script(file), runs_as_is(file)
+    is_script = runs_as_is(file) or container_kind(file) == "playbook"
     stretches: dict[int, int | None] = {}
-    number = 0
-    for step in flow.finish():
+    number, previous = 0, None
+    steps = ((flow, step) for flow in _flows(file) for step in flow.finish())
+    for flow, step in steps:
+        number, previous = number + (flow is not previous), flow
         if not isinstance(step, Call):
             # In notes, a comment may introduce an alternative.
             if step.kind != "comment" or not (is_script or file.name.endswith(".pcs")):
@@ -66,6 +85,7 @@ def _stretches(file: Source) -> dict[int, int | None]:
             is_certain = (
                 step.always_runs
                 and _PLAIN_CALL.match(step.text_with_prompt.text)
+                and not any("{{" in word.text.partition("=")[0] for word in arguments)
                 and all(word.is_fully_expanded or "=" in word.text for word in arguments)
             )
             start = step.program.word.written[0].start

@@ -141,7 +141,7 @@ def test_an_excerpt_is_checked_for_what_it_has():
 
 
 @pytest.mark.parametrize(
-    ("name", "form"), [("a.md", "```\n{}\n```\n"), ("a.yml", "- command: {}\n  when: x\n")]
+    ("name", "form"), [("a.md", "```\n{}\n```\n"), ("a.yml", "- command: {}\n  when: x == {}\n")]
 )
 def test_alternatives_are_no_contradiction(name, form):
     commands = (
@@ -151,7 +151,8 @@ def test_alternatives_are_no_contradiction(name, form):
         "pcs constraint order a then b",
         "pcs constraint order b then a",
     )
-    assert marked(name, "".join(map(form.format, commands)), ("PCM", "CON005", "RES011")) == []
+    text = "".join(form.format(command, number) for number, command in enumerate(commands))
+    assert marked(name, text, ("PCM", "CON005", "RES011")) == []
 
 
 @pytest.mark.parametrize(

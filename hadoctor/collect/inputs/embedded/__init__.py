@@ -8,7 +8,10 @@ to that file (`syntax/derived.py`). Nothing is ever executed.
   `script_faults` finds what a shell would not run as it is meant, with `continuations`.
 * `document` reads the `code_blocks` of a document.
 * `playbook` reads `ansible_tasks`, those of their `ansible_role`, `salt_states` and `yaml_values`.
-  `ansible_modules` has the pcs commands that modules run, in the notation of `command_forms`."""
+  `ansible_modules` has the pcs commands that modules run, in the notation of `command_forms`.
+
+All three give one list of commands (`facts/script_commands.py`), each with its `guards`. `samples` recognises
+the lines that only describe a command, and `mentions` searches the text around the commands."""
 
 from __future__ import annotations
 
@@ -22,6 +25,7 @@ from hadoctor.collect.inputs.unsupported import PROGRAM_SUFFIXES, SALT_COMMAND
 from hadoctor.source import Source, TooLargeError
 
 if TYPE_CHECKING:
+    from hadoctor.facts.script_commands import ScriptCommand
     from hadoctor.facts.subject import Alternatives
     from hadoctor.finding import Finding
     from hadoctor.syntax.suppression_comments import SuppressionComment
@@ -62,6 +66,7 @@ class EmbeddedPart(NamedTuple):
     alternatives: Alternatives | None = None
     is_excerpt: bool = False
     """Whether it has only some settings of a configuration."""
+    commands: tuple[ScriptCommand, ...] = ()
 
 
 def container_kind(source: Source) -> str:

@@ -25,7 +25,8 @@ from hadoctor.collect.inputs.embedded.ansible_tasks import (
 )
 from hadoctor.collect.inputs.file_content import head_of
 from hadoctor.collect.inputs.read_once import read_once
-from hadoctor.source import Source, Span
+from hadoctor.facts.script_commands import Guard, Guards
+from hadoctor.source import Source
 from hadoctor.syntax.derived import joined_text
 from hadoctor.syntax.yaml import Scalar
 
@@ -85,7 +86,7 @@ class _RoleScript:
         self._commands: list[TaskCommand] = []
         """Their conditions include those of their files."""
         self._numbers_by_path: dict[str, list[int]] = {}
-        self._conditions_by_path: dict[str, tuple[Span, ...]] = {}
+        self._conditions_by_path: dict[str, Guards] = {}
         self._paths_with_includes: set[str] = set()
         names = (
             glob(f"{escape(folder.path)}/*.y*ml") + glob(f"{escape(folder.path)}/*/*.y*ml")
@@ -98,7 +99,7 @@ class _RoleScript:
         self._ordered_count = len(self._commands)
         self._include_conditions = dict(self._conditions_by_path)
         for path in sorted(names):
-            self._follow(path, (Source(path, os.fsencode(path)).whole,))
+            self._follow(path, (Guard(path),))
 
     def is_valid_for(self, path: str, own: Sequence[TaskCommand]) -> bool:
         """Returns whether a script with these as the `own` commands would differ only in their position.
@@ -117,13 +118,13 @@ class _RoleScript:
         own_by_number = dict(zip(self._numbers_by_path.get(path, ()), own_commands, strict=True))
         if len(own_by_number) == len(self._commands):
             return list(own_by_number.values())
-        shared = set(map(_condition, self._include_conditions.get(path, ())))
+        shared = self._include_conditions.get(path, ())
 
         def command_at(number: int) -> TaskCommand:
             if number in own_by_number:
                 return own_by_number[number]
             pieces, text, task = self._commands[number]
-            others = tuple(at for at in task.conditions if _condition(at) not in shared)
+            others = tuple(guard for guard in task.conditions if guard not in shared)
             return TaskCommand(pieces, text, task._replace(conditions=others))
 
         def position(number: int) -> tuple[bool, int]:
@@ -138,7 +139,7 @@ class _RoleScript:
     def _index(self) -> _CommandIndex:
         return _CommandIndex(command.text for command in self._commands)
 
-    def _follow(self, path: str, conditions: tuple[Span, ...]) -> None:
+    def _follow(self, path: str, conditions: Guards) -> None:
         """Adds the commands of a file and of those that it includes. A file is read only once."""
         is_own, visited = path == self._own_path, self._conditions_by_path
         if path in visited or (len(visited) >= MAX_ROLE_FILES and not is_own):
@@ -223,10 +224,6 @@ def _commands_in(folder: _TaskFolder, path: str) -> Sequence[TaskCommand]:
         with suppress(OSError):
             return _stored_commands(name, head_of(path, _MAX_FILE_SIZE))
     return ()
-
-
-def _condition(at: Span) -> str:
-    return " ".join(at.text.split())
 
 
 @lru_cache(maxsize=MAX_ROLE_FILES)

@@ -10,7 +10,9 @@ from typing import NamedTuple
 
 from hadoctor.collect.inputs.embedded.ansible_modules import MODULE_FORMS, module_command
 from hadoctor.collect.inputs.embedded.command_forms import shell_quoted
+from hadoctor.collect.inputs.embedded.guards import ansible_guards
 from hadoctor.collect.inputs.embedded.salt_states import in_state_file, parse_states, state_commands
+from hadoctor.facts.script_commands import Guard, Guards, separate_step
 from hadoctor.source import Source, Span
 from hadoctor.syntax.derived import (
     Change,
@@ -71,8 +73,8 @@ class Task(NamedTuple):
     value: Node
     """The value of the key that names the module."""
     keys: YamlMapping
-    conditions: tuple[Span, ...] = ()
-    """The places of the conditions under which it runs, from the outside in."""
+    conditions: Guards = ()
+    """The conditions under which it runs, from the outside in."""
 
     def parameter(self, name: str) -> Node | None:
         return node_at(self.value, name) or node_at(self.keys, f"args.{name}")
@@ -143,16 +145,22 @@ def changing_tasks(node: Node | None) -> Iterator[Span]:
 
 def file_tasks(roots: list[Node]) -> list[Task]:
     # The renderings of a state file have most of their commands in common.
-    states = {
-        (task.at.start, text_at(task.value, "cmd")): task
+    renderings = [
+        {(task.at.start, text_at(task.value, "cmd")): task for task in _salt_tasks(root)}
         for root in roots
-        for task in _salt_tasks(root)
+    ]
+    states = {
+        key: task
+        if all(key in other for other in renderings)
+        else task._replace(conditions=(separate_step(task.at),))
+        for rendering in renderings
+        for key, task in rendering.items()
     }
     tasks = [task for root in roots for task in _tasks(root, ())]
     return tasks + sorted(states.values(), key=lambda task: task.at.start)
 
 
-def _tasks(node: Node | None, outer: tuple[Span, ...]) -> Iterator[Task]:
+def _tasks(node: Node | None, outer: Guards) -> Iterator[Task]:
     """Yields the tasks in a list of plays or tasks, in the order in which they run. `outer` has the
     conditions of the list."""
     if not isinstance(node, YamlSequence):
@@ -160,12 +168,14 @@ def _tasks(node: Node | None, outer: tuple[Span, ...]) -> Iterator[Task]:
     for task in node.items:
         if not isinstance(task, YamlMapping):
             continue
-        when = task.get("when") or ("never" in map(text_at, items_at(task, "tags")) and task)
-        conditions = (*outer, when.at) if when else outer
+        terms = map(text_at, items_at(task, "when"))
+        conditions = (*outer, *(guard for term in terms for guard in ansible_guards(term)))
+        if "never" in map(text_at, items_at(task, "tags")):
+            conditions += (separate_step(task.at),)
         for key in _UNCONDITIONAL_SECTIONS:
             yield from _tasks(task.get(key), conditions)
         for step in (step for key in _CONDITIONAL_SECTIONS for step in items_at(task, key)):
-            yield from _tasks(YamlSequence(step.at, (step,)), (*conditions, step.at))
+            yield from _tasks(YamlSequence(step.at, (step,)), (*conditions, separate_step(step.at)))
         for key, (_, value) in task.entries.items():
             module = _COLLECTION.sub("", _BUILT_IN.sub("", key))
             if module in (*COMMAND_MODULES, *_INCLUDE_MODULES, *MODULE_FORMS):
@@ -178,9 +188,11 @@ def _salt_tasks(root: Node) -> Iterator[Task]:
         return
     for name, state in root.entries.values():
         at = in_state_file(state.at)
+        # `unless` only makes a state repeatable, but `onlyif` may choose between states.
+        guard = separate_step(at) if "onlyif" in at.text else Guard("unless", frozenset({"state"}))
         for command in state_commands(name, state):
             arguments = YamlMapping(state.at, {"cmd": (name, command)})
-            yield Task(at, "shell", arguments, arguments, (at,))
+            yield Task(at, "shell", arguments, arguments, (guard,))
 
 
 def _task_commands(task: Task) -> Iterator[list[Piece]]:

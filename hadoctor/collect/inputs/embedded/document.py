@@ -7,7 +7,7 @@ from __future__ import annotations
 import re
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
-from itertools import pairwise, zip_longest
+from itertools import pairwise, starmap, zip_longest
 
 from hadoctor.collect.inputs.embedded import EmbeddedPart
 from hadoctor.collect.inputs.embedded.code_blocks import (
@@ -20,6 +20,7 @@ from hadoctor.collect.inputs.embedded.code_blocks import (
 from hadoctor.collect.inputs.embedded.continuations import program_continued_by
 from hadoctor.collect.inputs.embedded.script import ScriptStep, parts_of_steps
 from hadoctor.collect.inputs.notations import CIB, CONF, CRM, NOTATIONS, PCS
+from hadoctor.facts.script_commands import separate_step
 from hadoctor.source import Source
 from hadoctor.syntax.derived import DerivedSource, Piece, added_piece, copied_piece
 from hadoctor.syntax.suppression_comments import SuppressionComment
@@ -114,7 +115,7 @@ def _parts_in_blocks(source: Source, blocks: Sequence[CodeBlock]) -> list[Embedd
     code, steps, examples = _join_blocks(source, blocks)
     places = [(block.pieces[0].start, block.pieces[-1].end) for block in blocks]
     # Statements in different blocks may be alternatives, so contradictions between them are not reported.
-    alternatives = {source.span(*place): place for place in places}
+    alternatives = {at: (separate_step(at),) for at in starmap(source.span, places)}
     extracted = [
         part._replace(alternatives=alternatives, example_key=source.name)
         for part in parts_of_steps(code, steps)

@@ -3,9 +3,11 @@ the configurations in the file."""
 
 from __future__ import annotations
 
+import os
 import re
 from bisect import bisect_right
 from collections.abc import Iterator
+from itertools import groupby
 
 from hadoctor.collect.inputs.embedded import EmbeddedPart
 from hadoctor.collect.inputs.embedded.ansible_modules import (
@@ -23,6 +25,7 @@ from hadoctor.collect.inputs.embedded.ansible_tasks import (
 from hadoctor.collect.inputs.embedded.salt_states import in_state_file
 from hadoctor.collect.inputs.embedded.script import ScriptStep, parts_of_steps
 from hadoctor.collect.inputs.embedded.yaml_values import parts_in_values
+from hadoctor.facts.script_commands import Guard, exclude_each_other
 from hadoctor.source import Source, Span, TooLargeError
 from hadoctor.syntax.derived import (
     JoinedSource,
@@ -35,6 +38,8 @@ from hadoctor.syntax.yaml import (
     Scalar,
     YamlMapping,
     YamlSequence,
+    items_at,
+    node_at,
 )
 
 MAX_SCRIPT_BYTES = 4 * 1024 * 1024
@@ -42,13 +47,23 @@ MAX_SCRIPT_BYTES = 4 * 1024 * 1024
 _REMOVES = re.compile(
     r"\b(?:pcs|crm)\b[^\n]{0,200}?\s(?:delete|remove|erase|destroy|unclone|ungroup)\b"
 )
+_CREATION = re.compile(r"\b(?:resource|stonith) create +((?:\{\{[^{}]*\}\}|\S)+)")
+_UNKNOWN_TASK = re.compile(
+    r"\b(?:roles|include|(?:include|import)_(?:tasks|role|playbook)|script|(?:local_)?action"
+    r"|(?!pcs_auth)(?:pcs|pacemaker|crm|cib)\w*):"
+)
+"""The key of a task that may change the cluster in a way that is not read."""
+_UNKNOWN_COMMAND = re.compile(r"\A\s*\{\{|\.(?:sh|py)\b|\b(?:crm|cibadmin|bash|sh) ")
+_MAY_SKIP = re.compile(
+    r"\b(?:ignore_errors|failed_when|rescue|creates|removes|delegate_to|tags|chdir|set_fact)[:=]"
+)
 
 
 def parts(source: Source) -> list[EmbeddedPart]:
     """Returns the configurations in the tasks, in the variables of `ha_cluster`, and in strings."""
     roots = yaml_roots(source)
     tasks = file_tasks(roots)
-    found = _script_parts(source, tasks)
+    found = _with_hosts(_script_parts(source, tasks), _plays(roots))
     if not source.name.endswith(".sls"):
         found += parts_in_values(source, roots, {task.at: task for task in tasks})
     # The `hadoctor:` comments are collected for the whole file, so only the first part has them.
@@ -68,6 +83,68 @@ def commands(source: Source) -> tuple[list[ScriptStep], list[Span]]:
     known = {task.at for task in tasks}
     others = [at for root in roots for at in changing_tasks(root) if at not in known]
     return [(pieces, bool(task.conditions)) for pieces, _, task in found], others
+
+
+def is_self_contained(source: Source) -> bool:
+    """Returns whether a playbook is like a script: its tasks can all run together, and nothing that it
+    includes or calls may add to the cluster."""
+    is_part_of_role = re.search(r"/tasks/(?!main\.ya?ml$)", os.path.abspath(source.name))
+    if is_part_of_role or source.name.endswith(".sls"):
+        return False
+    roots = yaml_roots(source)
+    tasks = file_tasks(roots)
+    found = equivalent_commands(tasks, MAX_SCRIPT_BYTES) or []
+    own = [command for command in found if re.search(r"\bpcs ", command.text)]
+    known = {task.at for task in tasks if task.module in (*COMMAND_MODULES, *MODULE_FORMS)}
+    others = (at.text for root in roots for at in changing_tasks(root) if at not in known)
+    if any(map(_UNKNOWN_TASK.search, others)):
+        return False
+    if any(_UNKNOWN_COMMAND.search(command.text) for command in found):
+        return False
+    creations = {command.text: command.task for command in own if _CREATION.search(command.text)}
+    ids = [name for text in creations for name in _CREATION.findall(text)]
+    return (
+        bool(ids)
+        and len(ids) == len(set(ids))
+        and not exclude_each_other(task.conditions for task in creations.values())
+    )
+
+
+def uninterrupted_scripts(source: Source) -> Iterator[list[ScriptStep]]:
+    """Yields each run of commands within one play that no other task interrupts; none if the playbook may
+    skip a task or ignore its failure in another way than by `when`."""
+    if _MAY_SKIP.search(source.text):
+        return
+    steps, others = commands(source)
+    breaks = sorted(at.start for at in (*others, *_plays(yaml_roots(source))))
+    for _, run in groupby(steps, key=lambda step: bisect_right(breaks, step[0][0].start)):
+        yield list(run)
+
+
+def _plays(roots: list[Node]) -> dict[Span, Guard]:
+    return {
+        play.at: Guard(hosts.at.text, frozenset({"hosts"}))
+        for root in roots
+        for play in items_at(root)
+        if (hosts := node_at(play, "hosts"))
+    }
+
+
+def _with_hosts(found: list[EmbeddedPart], plays: dict[Span, Guard]) -> list[EmbeddedPart]:
+    """Adds the hosts of its play to the guards of each command, as other hosts may be another cluster."""
+    if len(plays) < 2 or not found:
+        return found
+
+    def hosts_at(at: Span) -> Iterator[Guard]:
+        for play, guard in plays.items():
+            if play.source is at.source and play.start <= at.start < play.end:
+                yield guard
+
+    listed = tuple(
+        command._replace(guards=(*hosts_at(command.at), *command.guards))
+        for command in found[0].commands
+    )
+    return [part._replace(commands=listed) if part.commands else part for part in found]
 
 
 def _script_parts(source: Source, tasks: list[Task]) -> list[EmbeddedPart]:
@@ -100,7 +177,6 @@ def _script_parts(source: Source, tasks: list[Task]) -> list[EmbeddedPart]:
             ]
         steps.append((pieces, bool(optional)))
 
-    # Conditional tasks may be alternatives, so contradictions with them are not reported.
     conditions = {task.at: task.conditions for *_, task in found}
     return [
         part._replace(alternatives=conditions)

@@ -24,7 +24,7 @@ from hadoctor.syntax.derived import DerivedSource, Piece, added_piece
 def parts(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> list[EmbeddedPart]:
     """Returns the configurations in a shell text. `blocks` is explained in `follow_script`."""
     flow = follow_script(source, blocks)
-    collector = PartCollector(flow.source, is_notes=not blocks and not is_script(source))
+    collector = PartCollector(flow, is_notes=not blocks and not is_script(source))
     steps = flow.finish()
     for step in steps:
         collector.add(step)

@@ -9,7 +9,11 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.collect.inputs.embedded import EmbeddedPart
-from hadoctor.collect.inputs.embedded.continuations import lost_backslashes, stray_backslashes
+from hadoctor.collect.inputs.embedded.continuations import (
+    lost_backslashes,
+    program_continued_by,
+    stray_backslashes,
+)
 from hadoctor.collect.inputs.embedded.script_text import (
     CLUSTER_COMMAND,
     LOGICAL_LINE,
@@ -129,6 +133,9 @@ def _early_ends(
     start = re.match(r"([ \t]*)(?:sudo )?(?:pcs|crm) ", line[0])
     assignment = rf"{start[1]}[ \t]+[a-z][\w-]*=[^\s$`(]+[ \t\\]*$" if start else "(?!)"
     parameters = r"[ \t]*(?:[\w-]+=\S* +)*(?:(?:op|meta|params) +[a-z]|--[a-z])"
+    following = LOGICAL_LINE.match(file.text, line.end())
+    if following and program_continued_by(line[0], following[0]):
+        parameters = ""  # The next line is already known to belong to the command.
     ends = {
         _SEMICOLON: r"(;)[\w.-]+:\S",
         _LOST_BACKSLASH: rf"(?m)[ \t]*(\\?)\r?\n(?:[ \t]*\r?\n)?(?:{parameters}|{assignment})",

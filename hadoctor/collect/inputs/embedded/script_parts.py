@@ -10,11 +10,19 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 
-from hadoctor.collect.inputs.embedded import EmbeddedPart
-from hadoctor.collect.inputs.embedded.script_text import CRM_STATEMENT_START
-from hadoctor.collect.inputs.embedded.shell_flow import Branch, Call, OtherLine, ShellInput
+from hadoctor.collect.inputs.embedded import EmbeddedPart, is_script
+from hadoctor.collect.inputs.embedded.samples import is_glossary_entry
+from hadoctor.collect.inputs.embedded.script_text import CRM_STATEMENT_START, LOGICAL_LINE
+from hadoctor.collect.inputs.embedded.shell_flow import (
+    Branch,
+    Call,
+    OtherLine,
+    ShellFlow,
+    ShellInput,
+)
 from hadoctor.collect.inputs.notations import CONF, CRM, NOTATIONS, PCS
-from hadoctor.model.crm.session import COMMANDS, statement_of
+from hadoctor.facts.script_commands import DEFINES, DELETES, ScriptCommand, separate_step
+from hadoctor.model.crm.session import COMMANDS, CRM_PROMPT, statement_of
 from hadoctor.source import Source
 from hadoctor.syntax.derived import DerivedSource, Piece, added_piece, original_span
 from hadoctor.syntax.suppression_comments import SUPPRESSION_PREFIX
@@ -45,16 +53,8 @@ _PCS_SHOWS = re.compile(
 _PCS_CHANGES = re.compile(r"(?!cluster (?:cib|destroy)|host )")
 """Matches unless a command only prepares a change: it copies or pushes the CIB, destroys the old cluster or
 names hosts. Such commands alone are no configuration."""
-_DELETES = re.compile(
-    r"(?:delete|erase|rm|remove)\b|cluster destroy"
-    r"|(?:resource|stonith|constraint|tag|alert|acl|quorum) (?:\S+ ){0,2}?"
-    r"(?:delete|remove|rm|clear|unclone|ungroup)\b"
-)
-_DEFINES = re.compile(
-    r"(?:(?:resource|stonith) create|primitive|group|clone|ms|location|colocation|order) (\S+)"
-    r"|(cluster setup)|(?:constraint|stonith level|resource (?:clone|promotable|master|op add)) .*"
-)
-"""A command that must not be given twice. Group 1 is the id that it defines, if it has one."""
+_DELETES = re.compile(DELETES)
+_DEFINES = re.compile(DEFINES)
 
 
 class _Commands:
@@ -110,8 +110,10 @@ class PartCollector:
     """Collects the configurations from the calls of a script. In notes, lines between the commands may
     be crm statements."""
 
-    def __init__(self, source: Source, *, is_notes: bool) -> None:
-        self.source, self.is_notes = source, is_notes
+    def __init__(self, flow: ShellFlow, *, is_notes: bool) -> None:
+        self.source, self.is_notes = flow.source, is_notes
+        self.guards = flow.guards
+        self.commands: list[ScriptCommand] = []
         self.programs = {CRM: _Commands(), PCS: _Commands()}
         self.pending_suppressions: list[Piece] = []
         """The `hadoctor:` comments that wait for the next command."""
@@ -126,7 +128,8 @@ class PartCollector:
         what an earlier file has defined, so contradictions between them are not reported."""
 
     def parts(self) -> Iterator[EmbeddedPart]:
-        loaded = {original_span(self.source.span(*bounds)): bounds for bounds in self.loaded}
+        files = (original_span(self.source.span(*bounds)) for bounds in self.loaded)
+        loaded, listed = {at: (separate_step(at),) for at in files}, tuple(self.commands)
         for kind, commands in self.programs.items():
             for part, pieces in commands.texts.items():
                 text = DerivedSource(self.source, pieces)
@@ -134,7 +137,7 @@ class PartCollector:
                 # show` does.
                 shown = kind == CRM and self.runs_crm and NOTATIONS[CRM].detect(text.text)
                 if part in commands.changed or shown:
-                    yield EmbeddedPart(text, kind, alternatives=loaded)
+                    yield EmbeddedPart(text, kind, alternatives=loaded, commands=listed)
         for pieces in (*self.confs, *filter(None, self.files.values())):
             text = DerivedSource(self.source, pieces)
             if re.search(r"(?m)^[ \t]*totem\s*\{", text.text):
@@ -149,11 +152,21 @@ class PartCollector:
                 commands.line([step.piece])
         elif step.kind != "comment":
             self.runs_crm |= step.kind == "crm"
+            for statement in statements_in(DerivedSource(self.source, [step.piece])):
+                call = statement.at if step.kind == "crm" else None
+                self.commands.append(statement._replace(call=call))
             self._write(CRM, _MAIN, [step.piece], changes=False)
         elif SUPPRESSION_PREFIX.decode() in step.piece.text:
             self.pending_suppressions.append(step.piece)
         elif self.is_notes and not step.piece.text.rstrip().endswith("\\"):
             crm.line([step.piece])
+
+    def _command(self, call: Call, words: str) -> ScriptCommand:
+        assert call.program.word is not None
+        last = (call.program.word, *call.program.arguments)[-1].written[-1]
+        start = min(call.program.word.written[0].start, last.start)
+        at = original_span(self.source.span(start, last.end))
+        return ScriptCommand(at, words, tuple(self.guards[branch] for branch in call.branches), at)
 
     def _write(self, kind: str, part: Branch, pieces: Sequence[Piece], *, changes: bool) -> None:
         """Appends a command to a part, after the `hadoctor:` comments that wait for it."""
@@ -169,6 +182,8 @@ class PartCollector:
         name = call.program.name
         if call.comment and SUPPRESSION_PREFIX.decode() in call.comment.text:
             self.pending_suppressions.append(call.comment)
+        if name in self.programs and self._is_only_explained(call):
+            return
         if name == PCS:
             self._pcs(call)
         elif name.lower() == CRM:
@@ -181,6 +196,10 @@ class PartCollector:
             and re.fullmatch(_POSSIBLE_STATEMENT, call.text_with_prompt.text)
         ):
             self.programs[CRM].line([call.text_with_prompt])  # It may be a misspelt statement.
+
+    def _is_only_explained(self, call: Call) -> bool:
+        arguments = " ".join(argument.text for argument in call.program.arguments)
+        return is_glossary_entry(arguments) and not is_script(self.source.file)
 
     def _pcs(self, call: Call) -> None:
         texts = [argument.text for argument in call.program.arguments]
@@ -195,6 +214,7 @@ class PartCollector:
         # Other lines are prose, unless they look like `pcs resorce create` or `pcs constrant order`.
         if not _PCS_TOPIC.match(words) and not re.match(_PCS_VERB, words):
             return
+        self.commands.append(self._command(call, words))
         if (part := self.programs[PCS].place(call, words)) is not None:
             changes = bool(_PCS_TOPIC.match(words) and _PCS_CHANGES.match(words))
             assert call.program.word is not None
@@ -210,6 +230,7 @@ class PartCollector:
         if words.startswith("- "):
             # A line such as `crm configure - enters the configuration level` only describes a command.
             return
+        self.commands.append(self._command(call, words))
         changes = bool(words) and words.split()[0].lower() not in COMMANDS
         # With a statement among its arguments, crm reads only the answers to its questions.
         asks = call.input and (
@@ -236,6 +257,11 @@ class PartCollector:
         ]
         text = "".join(piece.text for piece in pieces)
         changes = bool(re.search(rf"(?im)^[ \t]*(?:configure[ \t]+)?{CRM_STATEMENT_START}", text))
+        caller = self._command(call, "")
+        self.commands += (
+            statement._replace(guards=caller.guards, call=caller.at)
+            for statement in statements_in(DerivedSource(self.source, pieces))
+        )
         part = self.programs[CRM].place(call, "") if changes else _MAIN
         if pieces and part is not None:
             marker = added_piece(" <<'EOF'\n" if stdin.literal else " <<EOF\n", command[-1].end)
@@ -282,6 +308,15 @@ class PartCollector:
             # To the shell, `#uname` in a rule begins a comment. It is passed on, so that the reader of the
             # commands can report the loss.
             yield from (added_piece(" ", call.comment.start), call.comment)
+
+
+def statements_in(text: Source) -> Iterator[ScriptCommand]:
+    """Yields each logical line of a configuration as a command."""
+    for line in LOGICAL_LINE.finditer(text.text):
+        words = " ".join(re.sub(rf"\A\s*{CRM_PROMPT}|\\(?=\s)", "", line[0]).split())
+        if words and not words.startswith("#"):
+            at = text.span(line.start(), line.start() + len(line[0].rstrip()))
+            yield ScriptCommand(original_span(at), words.removeprefix("configure "))
 
 
 def _is_crm_file(path: str, text: str) -> bool:

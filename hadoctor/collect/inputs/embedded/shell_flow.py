@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from typing import NamedTuple
 
+from hadoctor.collect.inputs.embedded.guards import shell_guard
 from hadoctor.collect.inputs.embedded.shell_expansion import (
     MAX_ITEMS,
     Argument,
@@ -18,6 +19,7 @@ from hadoctor.collect.inputs.embedded.shell_expansion import (
     VariableValue,
 )
 from hadoctor.collect.inputs.embedded.wrappers import ASSIGNMENT, SHELL, Program, final_program
+from hadoctor.facts.script_commands import Guard
 from hadoctor.source import Source
 from hadoctor.syntax.derived import DerivedSource, Piece, added_piece
 from hadoctor.syntax.shell import (
@@ -105,6 +107,7 @@ class ShellFlow:
         """The functions that are being followed now. A recursive call is skipped."""
         self.branches: tuple[Branch, ...] = ()
         """The branches that the current command is in."""
+        self.guards: dict[Branch, Guard] = {}
         self.choice_count = 0
         """The number of `if` and `case` commands so far."""
         self.uncertain_depth = 0
@@ -192,11 +195,21 @@ class ShellFlow:
             mark = len(self.undo_log)
             self.follow(node.bodies[number])
             self.branches = (*outer, (choice, number))
+            self.guards[choice, number] = self._guard(node, number)
             self.follow(node.bodies[number + 1])
             self.branches = outer
             changed += self._undo(mark)
         self.uncertain_depth -= 1
         self._forget(changed)
+
+    def _guard(self, node: Compound, number: int) -> Guard:
+        text = self.scope.text.text
+        # An `else` has no condition of its own, and neither has a branch of `case`.
+        if condition := node.bodies[number] or node.bodies[0]:
+            (first, _), (last, _) = condition[0], condition[-1]
+            return shell_guard(text[first.start : last.end], holds=bool(node.bodies[number]))
+        head = text[node.start : node.start + 200].partition("\n")[0]
+        return shell_guard(head)._replace(text=f"{node.start} {number}", is_negative=False)
 
     def _loop(self, node: Compound) -> None:
         """Follows a loop once for each item if its items are known. Otherwise follows it once, as
