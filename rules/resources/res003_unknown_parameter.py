@@ -10,7 +10,7 @@ parameter keeps its default. The crm shell warns, but stores it. pcs rejects the
 
 ## When to ignore it
 
-If you changed the agent.
+If you or your distribution changed the agent. So a name that resembles no known one is only advice.
 
 ## Bad
 
@@ -86,6 +86,7 @@ def unknown_parameter(pacemaker: PacemakerResources) -> Findings:
             fix=fix(f"rename it to {meant}", rename(setting, meant))
             if meant and not already_set
             else None,
+            kind=None if meant else FindingKind.ADVICE,
         )
 
 

@@ -147,7 +147,8 @@ def find_handler(command: Invocation) -> tuple[commands.Handler, Invocation] | N
         error = unexpected_word(arguments[0], sorted(known), "unknown command")
         meant = _intended_name([word.text for word in command.words], len(name))
         # Only a topic with plain words after it may be prose, such as "pcs resource commands are".
-        is_plain = len(name) < 2 and not any(word.pair() for word in arguments)
+        has_setting = any("=" in word.text[1:] for word in arguments)
+        is_plain = len(name) < 2 and not has_setting
         if is_plain and not error.suggestion and not meant:
             raise NotUnderstoodError(error.why, error.at)
         error.expected = f"pcs {' '.join(meant or (*name, '|'.join(sorted(known))))} ..."
