@@ -76,11 +76,14 @@ def finding_lines(reported: Reported, columns: int = 0) -> Iterator[list[Piece]]
 
 
 def format_covered(covered: Iterable[Reported]) -> str:
-    """Returns the codes and line numbers of findings that another finding covers."""
-    lines: dict[str, list[int]] = {}
+    """Names the findings that another finding covers, as in `fencing disabled (FEN001, line 1)`."""
+    lines: dict[tuple[str, str], list[int]] = {}
     for reported in covered:
-        lines.setdefault(reported.code, []).append(reported.finding.at.line)
-    return ", ".join(f"{code} {line_numbers(numbers)}" for code, numbers in lines.items())
+        lines.setdefault((reported.name, reported.code), []).append(reported.finding.at.line)
+    return "; ".join(
+        f"{name.replace('-', ' ')} ({code}, {line_numbers(numbers)})"
+        for (name, code), numbers in lines.items()
+    )
 
 
 def format_repeats(entries: Iterable[ShownFinding], limit: int) -> str:

@@ -49,7 +49,7 @@ def test_a_guide_that_repeats_a_mistake_gets_one_entry(cli):
     Path("guide.md").write_text(f"```\n{command}\n```\n")
     _, out, _ = cli("check guide.md")
     assert out.count("unknown attribute 'sequentical'") == 1, out
-    assert "also: PCM022" in out
+    assert "also: schema violation (PCM022, line 2)" in out
 
 
 @pytest.mark.real

@@ -136,7 +136,7 @@ def test_a_finding_that_explains_it_comes_first(check, group):
     bans = "".join(f"location no-{node} app -inf: {node}\n" for node in ("alice", "bob", "carol"))
     shown = check(CLUSTER + APP + group + bans, "--verdict", "--select=PCM28,CON004").stdout
     assert "error CON004" in shown
-    assert "also: PCM280" in shown
+    assert "also: resource never starts (PCM280" in shown
     assert "error PCM280" not in shown
 
 
