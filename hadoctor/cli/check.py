@@ -42,6 +42,7 @@ from hadoctor.cli.pipes import ignore_broken_pipes
 from hadoctor.cli.report_options import parse_outputs
 from hadoctor.cli.settings import describe_origin, load_config_and_rules
 from hadoctor.cli.targets import targets_for_files
+from hadoctor.collect.inputs.git_index import repository_root
 from hadoctor.diagnosis.check import OptionalSteps, can_stream, check_inputs
 from hadoctor.engine.baseline import BaselineError
 from hadoctor.engine.baseline_file import BaselineFile
@@ -253,20 +254,12 @@ def run_check(options: Options) -> NoReturn:
         streamed.finish(report)
     else:
         write_report(report, options, stream)
-    if options.paths is DEFAULT_PATHS and options.format == "human" and _is_in_repository():
+    if options.paths is DEFAULT_PATHS and options.format == "human" and repository_root():
         # In a repository, other linters check the folder.
         say(f"the default path is {DEFAULT_PATHS[0]}; to check this repository: hadoctor check .")
     print_side_notes(report, options)
     write_outputs(report, options, destinations)
     sys.exit(exit_code(report, options, fixer))
-
-
-def _is_in_repository() -> bool:
-    from pathlib import Path
-
-    with suppress(OSError):
-        return any((folder / ".git").exists() for folder in (Path.cwd(), *Path.cwd().parents))
-    return False
 
 
 def _read_inputs(

@@ -4,12 +4,15 @@ It is here and not in `engine/`, because one step finds the causes among the fin
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
+from hadoctor.collect.inputs.git_index import untouched_by_commit
 from hadoctor.engine import Report, pipeline
 from hadoctor.engine.failed_actions import failed_actions
 from hadoctor.engine.hook import divided
 from hadoctor.engine.inputs import Inputs
+from hadoctor.engine.partial_texts import paths_of
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import Subject
@@ -74,6 +77,8 @@ def check_inputs(
         findings = (*new.findings, *new.uncounted_findings)
         report = report._replace(findings=findings, baseline=new.baseline)
     report = divided(report, is_hook=steps.is_hook, scripts_and_notes=inputs.scripts_and_notes)
+    if steps.is_hook:
+        report = report._replace(untouched_paths=untouched_by_commit(_paths_in(report)))
     if steps.find_causes and any(subject.saved_facts_path for subject in subjects):
         from hadoctor.diagnosis.saved_nodes import with_causes
 
@@ -89,6 +94,14 @@ def can_stream(targets: Targets, steps: OptionalSteps) -> bool:
     """Returns whether findings can be printed before the check has ended. A baseline needs all of them to
     recognise renamed files. An upgrade check and a hook add findings afterwards."""
     return not (steps.baseline or steps.is_hook or targets.distribution)
+
+
+def _paths_in(report: Report) -> Iterator[str]:
+    """Yields the files about which the report says something."""
+    for reported in (*report.findings, *report.uncounted_findings):
+        yield from paths_of(reported.finding)
+    yield from (file.path for file in report.unread)
+    yield from (part.path for part in report.dropped)
 
 
 def _with_inputs(report: Report, inputs: Inputs, subjects: tuple[Subject, ...]) -> Report:

@@ -189,6 +189,8 @@ class Report(NamedTuple):
     """A line about a past incident that names the node or resource of a current problem."""
     dropped: tuple[Dropped, ...] = ()
     """The parts of the inputs that were left out. They do not affect the exit code."""
+    untouched_paths: frozenset[str] = frozenset()
+    """In a hook: the files that the commit does not change. Empty if nothing is staged."""
 
     def with_changes(self) -> Report:
         """Returns this report with the upgrade's findings added to the others.

@@ -4,8 +4,8 @@
 * `diagnosis` shows a `short_report` as a `board`, a `cluster_board` or for `pasted` text, with its
   `services`, `causes`, `hints` and `next_step`, in some `detail`. `layer_status` rates each layer, and
   `grid` draws the table of nodes.
-* `bundles`, `comparison`, `planned_work`, `uncounted`, `upgrade` and `verdict` add the sections of these
-  names, and `summary` ends the report.
+* `bundles`, `comparison`, `old_advice`, `planned_work`, `uncounted`, `upgrade` and `verdict` add the
+  sections of these names, and `summary` ends the report.
 * `repairs`, `rollout`, `distribution`, `jobs`, `job_result` and `short_plan` show repairs.
 * `drill`, `explain`, `forecast`, `history`, `rule_page` and `why` show the results of other commands.
 * `fold` combines findings, and `entry`, `short_entry`, `listing` and `frame` format them. `gaps` says

@@ -68,6 +68,21 @@ def render(
 
 
 def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
+    old_advice_line = ""
+    if report.untouched_paths and not (options.verbose or options.full or report.causes):
+        from hadoctor.report.old_advice import has_news, without_old_advice
+
+        report, old_advice_line = without_old_advice(report, options.stops_commit)
+        lowest = Severity.INFO if options.infos else Severity.WARNING
+        if old_advice_line and not has_news(report, lowest):
+            yield [HANG, ("dim", old_advice_line)]
+            return
+    yield from _report_lines(report, options, old_advice_line)
+
+
+def _report_lines(
+    report: Report, options: DisplayOptions, old_advice_line: str
+) -> Iterator[list[Piece]]:
     for item in report.unreadable:
         yield [
             HANG,
@@ -143,8 +158,8 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
         ],
     }
     yield from _section_lines(sections, uncounted_in_full, options.columns, ())
-    if older_release_line:
-        yield [HANG, ("plain", older_release_line)]
+    for line in filter(None, (older_release_line, old_advice_line)):
+        yield [HANG, ("plain", line)]
     for broken in report.broken:
         yield [
             HANG,
@@ -170,7 +185,7 @@ def document(report: Report, options: DisplayOptions) -> Iterator[list[Piece]]:
         hidden,
         visible_uncounted,
         has_compact_list=has_compact_list,
-        omits_upgrade_findings=bool(older_release_line),
+        omits_upgrade_findings=bool(older_release_line or old_advice_line),
         verbose=options.verbose,
         has_commit_line=bool(mistakes or advice),
     )

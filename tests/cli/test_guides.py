@@ -60,3 +60,37 @@ def test_a_hook_does_not_repeat_a_part_of_an_error(cli):
     _, out, _ = cli("check --pre-commit")
     assert ("error FEN027" in out, "warning PCM010" in out) == (True, False), out
     assert "PCM010" in out.partition("also: ")[2]
+
+
+@pytest.mark.real
+def test_a_hook_shows_advice_only_for_the_files_of_the_commit(cli, monkeypatch):
+    def git(command):
+        subprocess.run(
+            f"git -c user.name=a -c user.email=a@example.org {command}".split(), check=True
+        )
+
+    def hook(options=""):
+        code, out, _ = cli(f"check --pre-commit {options}")
+        return code, "FEN001" in out
+
+    Path("lab").mkdir()
+    script = Path("lab/läb 1.sh").absolute()
+    script.write_text("#!/bin/sh\npcs property set stonith-enabled=false\n")
+    for command in ("init --quiet", "add .", "commit --quiet -m lab"):
+        git(command)
+        assert hook() == (0, command != "init --quiet")
+
+    Path("unrelated").touch()
+    git("add .")
+    line = "outside this commit: 1 piece of advice; see hadoctor check --pre-commit -v\n"
+    assert cli("check --pre-commit")[:2] == (0, line)
+    assert hook("-v") == hook("--format json") == (0, True)
+    assert hook("--count all") == (1, True)
+
+    monkeypatch.chdir("lab")
+    assert hook() == (0, False)
+    script.write_text(f"{script.read_text()}pcs property set no-quorom-policy=stop\n")
+    code, out, _ = cli("check --pre-commit")
+    assert (code, "PCM002" in out, "FEN001" in out, line in out) == (1, True, False, True), out
+    git("add .")
+    assert hook() == (1, True)

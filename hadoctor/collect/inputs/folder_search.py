@@ -19,6 +19,7 @@ from hadoctor.collect.inputs.counting import (
     uncounted_notations,
 )
 from hadoctor.collect.inputs.file_content import os_error_text
+from hadoctor.collect.inputs.git_index import GIT
 from hadoctor.collect.inputs.notations import CONF, CRM, notation_by_name
 from hadoctor.facts.subject import Certainty, Input, Subject
 from hadoctor.facts.subject_streams import mark_uncounted
@@ -65,9 +66,7 @@ def tracked_files(path: str) -> Iterator[str | Input]:
     """Yields the files of `walk` that Git tracks, or would after the next commit."""
     import subprocess
 
-    # The repository's settings can name any program as the file system monitor, and git would run it. So
-    # the monitor is turned off.
-    command = ("git", "-c", "core.fsmonitor=", "--literal-pathspecs", "ls-files", "-z", "--", path)
+    command = (*GIT, "--literal-pathspecs", "ls-files", "-z", "--", path)
     try:
         process = subprocess.run(command, capture_output=True, check=False)
     except OSError as error:
