@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from hadoctor.collect.inputs import folder_search
 from tests.cli.test_baseline import report
 from tests.cli.test_check import BAD
 from tests.cli.test_settings import CONF, put
@@ -56,6 +57,7 @@ def test_json_lines_arrive_before_the_run_ends(cli):
 
 def test_the_gitlab_job(cli, monkeypatch):
     monkeypatch.delenv("CI_PROJECT_DIR", raising=False)
+    monkeypatch.setattr(folder_search, "tracked_files", folder_search.walk)
     manual = (ROOT / "docs/ci.md").read_text()
     job = yaml.safe_load(re.search(r"(?s)```yaml\nhadoctor:(.*?)```", manual)[1])
     marks = []
