@@ -226,6 +226,12 @@ def test_branches_in_other_notations(name, form, are_branches, write):
     assert stoppers(write({name: text})) == (set() if are_branches else {"RES011"})
 
 
+def test_a_guarded_task_may_replace_what_it_deletes(write):
+    commands = ADDRESS, "pcs resource delete one", SAME_ADDRESS
+    text = "".join(f"{playbook(command)}  when: is_first\n" for command in commands)
+    assert "RES011" not in check(write({"site.yml": text}), "site.yml").stdout
+
+
 def test_another_definition_of_an_id_may_be_the_one_that_runs(write):
     plain, *others = NOT_PROMOTABLE.splitlines()
     commands = enumerate((plain, f"{plain} promotable notify=true", *others))

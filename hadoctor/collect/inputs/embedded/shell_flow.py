@@ -207,7 +207,10 @@ class ShellFlow:
         # An `else` has no condition of its own, and neither has a branch of `case`.
         if condition := node.bodies[number] or node.bodies[0]:
             (first, _), (last, _) = condition[0], condition[-1]
-            return shell_guard(text[first.start : last.end], holds=bool(node.bodies[number]))
+            # The parser skips a `!` before a command.
+            is_negated = text.endswith("! ", 0, first.start)
+            holds = bool(node.bodies[number]) != is_negated
+            return shell_guard(text[first.start : last.end], holds=holds)
         head = text[node.start : node.start + 200].partition("\n")[0]
         return shell_guard(head)._replace(text=f"{node.start} {number}", is_negative=False)
 
