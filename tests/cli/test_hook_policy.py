@@ -140,6 +140,7 @@ def stoppers(folder, *arguments):
         ),
         ({"add.sh": MS_WITH_PARAMS.format("")}, "RES012"),
         ({"add.sh": f"#!/bin/sh\non_node m1 {CLONE_AND_GROUP}\n"}, "PCM270"),
+        ({"add.sh": f"#!/bin/sh\n{ADDRESS}\n  nic=eth0 cidr_netmask=24\n"}, "PCM270"),
         ({"cluster.crm": NO_MONITOR}, "OPS001"),
         ({"dump.txt": f"node 1: a\n{NO_MONITOR}property stonith-enabled=false\n"}, "OPS001"),
     ],
