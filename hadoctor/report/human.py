@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple, TextIO
 
-from hadoctor.collect.inputs.notations import CONF, NOTATIONS
+from hadoctor.collect.inputs.notations import CONF, CRM, NOTATIONS, PCS
 from hadoctor.engine.hook import is_mistake
 from hadoctor.engine.registry import rule_files
 from hadoctor.facts.subject import COROSYNC
@@ -281,7 +281,11 @@ def _rejection_lines(report: Report, shown: Iterable[ShownFinding]) -> Iterator[
     """Yields the files that a program rejects or does not start with, and the lines to look at."""
     # A file with several configurations occurs several times in `inputs`. Reversing them lets the kind of
     # the first one win, which is the one that the file is about.
-    kinds = {item.path: item.kind for item in reversed(report.inputs)}
+    inputs = (*report.inputs, *(report.uncounted.inputs if report.uncounted else ()))
+    kinds = {item.path: item.kind for item in reversed(inputs)}
+    with_crm, with_pcs = (
+        {item.path for item in inputs if item.kind == kind} for kind in (CRM, PCS)
+    )
     lines: dict[tuple[str, str], list[int]] = {}
     old_files: dict[ReleaseNames, dict[str, None]] = {}
     for entry in shown:
@@ -297,6 +301,8 @@ def _rejection_lines(report: Report, shown: Iterable[ShownFinding]) -> Iterator[
             )
             kind = CONF if is_corosync_rule else kinds.get(at.source.name, "")
             phrase = NOTATIONS.get(kind, NOTATIONS[CONF]).rejection_phrase
+            if not is_corosync_rule and at.source.name in with_crm and at.source.name in with_pcs:
+                phrase = "a command is rejected in"
             lines.setdefault((at.source.name, phrase), []).extend(
                 reported.finding.at.line
                 for reported in entry.findings

@@ -78,6 +78,8 @@ def missing_nodelist(corosync: Corosync) -> Findings:
                 Blocks.START,
                 "corosync finds no node, not even itself, and never finishes starting",
             )
+    elif bind and corosync.target.assumed:
+        why += "; if it is for corosync 2, check it with --target corosync=2.4"
     yield Finding(
         message,
         at=at,

@@ -266,6 +266,8 @@ def _check_arguments(command: Invocation, name: CommandName, usage: _Usage, pcs:
     error.expected = expected
     if "=" in words[fitting : fitting + 2]:
         error.expected = "NAME=VALUE without blanks around '='"
+    elif "pcs" in words[max(0, fitting - 1) : fitting + 1]:
+        error.expected = "its end, but the next command is joined to it"
     if pcs.origin != "chosen" or pcs.before("0.10"):
         error.is_valid_in_early_pcs = any(parse_form(text).accepts(words) for text in usage.early)
     raise error
