@@ -34,8 +34,8 @@ class NextCommand(NamedTuple):
     command: str
     node: str = ""
     """The node on which to run it, if that is not where hadoctor runs."""
-    only_prints_steps: bool = False
-    """Whether it looks like a repair, but only prints a procedure."""
+    purpose: str = ""
+    """What it is for, if that is not to find or repair the cause."""
 
 
 def next_command(diagnosis: Diagnosis, *, after_fix: bool = False) -> NextCommand | None:
@@ -60,7 +60,7 @@ def next_command(diagnosis: Diagnosis, *, after_fix: bool = False) -> NextComman
         return more
     if any(remedy.cures_any([root]) for remedy in diagnosis.remedies):
         steps = sh("hadoctor diagnose --fix --select {}", root.code)
-        return NextCommand(steps, elsewhere, only_prints_steps=True)
+        return NextCommand(steps, elsewhere, "to see the steps")
     return rule_page
 
 
@@ -94,7 +94,10 @@ def _stop_question(nodes: Sequence[str], diagnosis: Diagnosis) -> NextCommand | 
     view = best_member_view(diagnosis.snapshots)
     members = {node.name for node in view.state.nodes if node.type == "member"} if view else set()
     if stops := [f"--stop={node}" for node in nodes if node in members]:
-        return NextCommand(sh("hadoctor plan {} {}", stops, diagnosis.node_options or ["--all"]))
+        return NextCommand(
+            sh("hadoctor plan {} {}", stops, diagnosis.node_options or ["--all"]),
+            purpose="if the standby is for planned work",
+        )
     return None
 
 

@@ -23,7 +23,7 @@ BROKEN_DEVICE = Condition.FENCE_DEVICE_FAILED | Condition.RESOURCE_FAULTY
 def next_line(step: NextCommand) -> list[Piece]:
     """Returns the last line of a report. It is never wrapped, so that it can be copied."""
     where = f", on {printable(step.node)}" if step.node else ""
-    purpose = ", to see the steps" if step.only_prints_steps else ""
+    purpose = f", {step.purpose}" if step.purpose else ""
     return [("plain", f"next{where}{purpose}: "), ("fixed", printable(step.command))]
 
 
