@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from hadoctor.cli.repair_dialogue import RepairDialogue
-from hadoctor.cli.repair_ending import next_after_run
+from hadoctor.cli.repair_ending import NEEDS_A_PERSON, next_after_run
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.repair.achievements import undo_offer
 from hadoctor.repair.loop import RepairOutcome
@@ -50,7 +50,12 @@ def _saved_plan(
         for number, job in enumerate(offered)
     )
     nodes = map(SavedNode.of, diagnosis.snapshots.members)
-    return SavedPlan(tuple(changes), not dialogue.requested_scope.is_local, tuple(nodes))
+    others = tuple(
+        f"on {name}: {procedure.title}"
+        for name, plan in outcome.last_plan.by_hand.items()
+        for procedure in plan.procedures
+    )
+    return SavedPlan(tuple(changes), not dialogue.requested_scope.is_local, tuple(nodes), others)
 
 
 def _summary(
@@ -68,9 +73,19 @@ def _summary(
         "next": next_object(next_after_run(outcome, diagnosis, remainder, dialogue)),
         "changed": any(result.has_changed for result in outcome.results),
         "results": [result_object(item, dialogue.undo_identity(item)) for item in outcome.results],
-        "left_out": [{"title": job.title, "node": job.node or None} for job in outcome.open_jobs],
+        "left_out": _left_out(outcome),
         "undo": dialogue.undo_of(undo_offer(outcome).reversible) or None,
     }
+
+
+def _left_out(outcome: RepairOutcome) -> list[dict[str, Any]]:
+    reasons = {(change.title, change.node): why for change, why in outcome.missed}
+    for job in outcome.open_jobs:
+        why = NEEDS_A_PERSON if job in outcome.for_a_person else outcome.refusals.get(job.key)
+        reasons[job.title, job.node] = why or outcome.why_no_changes or "other work must come first"
+    return [
+        {"title": title, "node": node or None, "why": why} for (title, node), why in reasons.items()
+    ]
 
 
 def _details(

@@ -36,6 +36,7 @@ from hadoctor.report.services import operation_line, services_line
 from hadoctor.report.text import HANG, Piece, printable
 from hadoctor.rule import When
 
+NEEDS_A_PERSON = "it needs a terminal or an approved plan"
 _FIX_WITH_SSH = f"{FIX_COMMAND} --all"
 
 
@@ -122,7 +123,7 @@ def _next_with_saved_plan(outcome: RepairOutcome, dialogue: RepairDialogue) -> N
 def print_left_out(outcome: RepairOutcome, dialogue: RepairDialogue) -> None:
     for job in outcome.for_a_person:
         title = jobs.job_title(job) if dialogue.names_nodes else job.title
-        dialogue.say(f"left out, as it needs a terminal or an approved plan: {title}")
+        dialogue.say(f"left out, as {NEEDS_A_PERSON}: {title}")
     for change, why in outcome.missed:
         place = f" on {change.node}" if change.node and dialogue.names_nodes else ""
         dialogue.say(f"approved, but not done{place}: {change.title}: {why}")

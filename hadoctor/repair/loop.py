@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from contextlib import AbstractContextManager, nullcontext, suppress
 from typing import NamedTuple
 
@@ -58,6 +58,8 @@ class RepairOutcome(NamedTuple):
     """The nodes that did not answer on the network when the run tried ssh."""
     is_worse: bool = False
     """Whether this run, or a start that an earlier one has left to a node, has made the cluster worse."""
+    refusals: Mapping[object, str] = {}
+    """Why the user does not allow a job, by its key."""
     for_a_person: tuple[Job, ...] = ()
     """The further jobs that a terminal or a saved plan would offer."""
     missed: tuple[MissedChange, ...] = ()
@@ -96,6 +98,7 @@ class RepairLoop:
         self._first_plan: RepairPlan | None = None
         self._last_plan = RepairPlan()
         self._shown: list[Job] = []
+        self._refusals: dict[object, str] = {}
         self._postponed: tuple[Job, ...] = ()
         self._results: list[JobResult] = []
         self._diagnoses_before: list[Diagnosis] = []
@@ -118,6 +121,7 @@ class RepairLoop:
             # A job that has ended with an exception has no result.
             tuple(self._diagnoses_before[: len(self._results)]),
             is_worse=self._has_earlier_loss or any(result.worse for result in self._results),
+            refusals=self._refusals,
         )
 
     def run(
@@ -263,7 +267,7 @@ class RepairLoop:
 
     def _is_decided(self, job: Job) -> bool:
         if self._approvals:
-            return not self._approvals.refusal(job)
+            return not self._approvals.refusal(job, self._planner.diagnosis)
         return self._answers is not None and self._answers.is_decided(job)
 
     def _without_own_stop(self, job: Job) -> Job:
@@ -312,6 +316,7 @@ class RepairLoop:
         if prerequisite and not job.node:
             return events.JobBlocked(job, prerequisite)
         if refusal := self._consent_refusal(job):
+            self._refusals[job.key] = refusal
             return events.JobRefused(job, refusal)
         if not self._consent.is_given_in_advance and not self._answers:
             # The user may have taken long to answer, so check that the job is still in the plan.
@@ -323,7 +328,7 @@ class RepairLoop:
     def _consent_refusal(self, job: Job) -> str:
         """Returns why the user does not allow a job, or an empty string."""
         if self._approvals and job.disruption is not Disruption.FENCE_RISK:
-            return self._approvals.refusal(job)
+            return self._approvals.refusal(job, self._planner.diagnosis)
         if self._answers:
             if not self._answers.is_decided(job):
                 self._answers.ask([job])

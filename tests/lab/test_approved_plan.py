@@ -54,3 +54,26 @@ def test_the_playbook_repairs_the_tutorial(lab):
             assert resources(node) == {"virtual_public_ip"}
         assert len(with_address(cluster)) == 1
         assert play(cluster.desk) == 0
+
+
+def test_a_plan_ends_the_bans_that_were_reviewed_and_no_later_ones(lab):
+    with lab.cluster(full=True, pacemaker=True, chrony=True) as cluster:
+        node, fix = cluster["n1"], ("diagnose", "--fix", "--select", "CON002")
+
+        def ban():
+            node.sh(
+                "for n in n1 n2; do crm_resource -B -r web -N $n; done; crm_resource --wait; sleep 2",
+                timeout=120,
+                check=True,
+            )
+
+        def approve():
+            done = node.hadoctor(*fix, "--approve", "/root/plan", timeout=300)
+            print(done.out, done.err)
+            return done.code, node.run("cibadmin", "-Q", "-o", "constraints").out.count("cli-ban")
+
+        ban()
+        node.hadoctor(*fix, "--dry-run", "--output", "plan=/root/plan", timeout=300)
+        assert approve() == (0, 0)
+        ban()
+        assert approve() == (5, 2)

@@ -13,7 +13,8 @@ from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.health import Approval, LiveLoss, LossKind
 from hadoctor.repair.plan.planners.cib import NO_EFFECT
 from hadoctor.repair.work.actions import Rollout, TextEdit
-from hadoctor.repair.work.step import Disruption, Repair, WriteFile
+from hadoctor.repair.work.cib_patch import patch_diff
+from hadoctor.repair.work.step import Disruption, Repair, Run, WriteFile
 from hadoctor.util.secrets import mask_named_secrets
 
 _OUTAGES = (
@@ -118,6 +119,9 @@ def _changes(part: object) -> object:
     earlier job may have changed other lines."""
     if isinstance(part, WriteFile):
         return part.path, part.access, part.check, _changed_lines(part.before, part.after)
+    if isinstance(part, Run) and (elements := patch_diff(part)):
+        # The undo has the positions of deleted elements, which an earlier job may shift.
+        part = part._replace(undo=tuple(elements))
     if isinstance(part, TextEdit):
         return _changed_lines(part.before, part.after)
     return (type(part).__name__, *map(_changes, part)) if isinstance(part, tuple) else part

@@ -5,13 +5,16 @@ Nothing in it is executed: it only says which of the jobs of a new plan may run.
 from __future__ import annotations
 
 import json
+import time
 from collections.abc import Mapping, Sequence
 from hashlib import sha256
 from typing import Any, NamedTuple
 
 from hadoctor.collect.snapshots import Member
+from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.changes import Changes
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.serialize import dump, load
 from hadoctor.model.corosync import CorosyncFile
@@ -30,6 +33,8 @@ class SavedNode(NamedTuple):
     cluster_name: str
     machine_id_hash: str
     hardware_addresses: tuple[str, ...]
+    examined_at: str = ""
+    """The time by its own clock, in UTC."""
 
     @classmethod
     def of(cls, member: Member) -> SavedNode:
@@ -42,6 +47,9 @@ class SavedNode(NamedTuple):
             name if name and not has_sample_file(facts) else "",
             "" if isinstance(identity, Unknown) else identity.machine_id_hash or "",
             tuple(sorted({item.mac for item in interfaces if item.mac and item.mac.strip("0:.")})),
+            _utc(identity.probed_at)
+            if isinstance(identity, Identity) and identity.probed_at
+            else "",
         )
 
     def is_same_host(self, other: SavedNode) -> bool:
@@ -51,6 +59,10 @@ class SavedNode(NamedTuple):
         if self.hardware_addresses or other.hardware_addresses:
             return not {*self.hardware_addresses}.isdisjoint(other.hardware_addresses)
         return self.name == other.name
+
+
+def _utc(seconds: float) -> str:
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(seconds))
 
 
 class SavedChange(NamedTuple):
@@ -89,6 +101,23 @@ class SavedPlan(NamedTuple):
     changes: tuple[SavedChange, ...]
     uses_ssh: bool
     nodes: tuple[SavedNode, ...]
+    not_included: tuple[str, ...] = ()
+    """The urgent work that needs a further plan, or a person."""
+
+    def predates_intent(self, job: Job, diagnosis: Diagnosis) -> bool:
+        """Returns whether the job ends a state that was set after the plan, such as another standby."""
+        cured = {symptom.key for symptom in job.cures}
+        findings = (
+            item for item in diagnosis.report.findings if (item.code, item.finding.about) in cured
+        )
+        intents = [intent for item in findings for intent in item.finding.intents]
+        times = {node.name: node.examined_at for node in self.nodes}
+        return any(
+            origin.is_exact and _utc(origin.time) > times[member.name]
+            for member in diagnosis.snapshots.members
+            if times.get(member.name) and isinstance(changes := member.facts.get(Changes), Changes)
+            for origin in filter(None, map(changes.origin, intents))
+        )
 
     def why_not_for(self, members: Sequence[Member]) -> str:
         """Returns why the plan is not for these nodes, or an empty string."""
@@ -141,12 +170,13 @@ class Approvals:
     """The changes of a saved plan that a run has not started yet. Each permits one job."""
 
     def __init__(self, plan: SavedPlan) -> None:
-        self.unused = list(plan.changes)
+        self._plan, self.unused = plan, list(plan.changes)
 
-    def refusal(self, job: Job) -> str:
+    def refusal(self, job: Job, diagnosis: Diagnosis) -> str:
         """Returns why a job is not applied; empty if it is approved."""
         if any(change.covers(job) for change in self.unused):
-            return ""
+            is_newer = job.intent and self._plan.predates_intent(job, diagnosis)
+            return "not applied: it ends something that was set after the plan" if is_newer else ""
         if any(change.has_work_of(job) for change in self.unused):
             return "not applied: it now has effects that the approved plan does not name"
         if any((change.title, change.node) == (job.title, job.node) for change in self.unused):

@@ -3,6 +3,7 @@
 import json
 import re
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from hypothesis import HealthCheck, given, settings
@@ -10,10 +11,21 @@ from hypothesis import strategies as st
 from jsonschema import validate
 
 from hadoctor.cli.exit import Exit
+from hadoctor.defect import Intent
+from hadoctor.facts import Facts
+from hadoctor.facts.node.changes import Changes, Origin
 from hadoctor.repair.gate.jobs import RepairPlan
 from hadoctor.repair.observe.run_record import RunState
 from hadoctor.repair.permit.accepted_work import work_digest
-from hadoctor.repair.permit.saved_plan import SavedNode, SavedPlan, plan_fields, read_plan
+from hadoctor.repair.permit.saved_plan import (
+    Approvals,
+    SavedChange,
+    SavedNode,
+    SavedPlan,
+    plan_fields,
+    read_plan,
+)
+from hadoctor.repair.work.cib_patch import patch_steps
 from hadoctor.repair.work.step import Disruption
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.tables import table
@@ -23,6 +35,7 @@ from .fakes import (
     FakePlanner,
     Fault,
     corosync_conf,
+    finding,
     member,
     repair,
     stored_run,
@@ -209,7 +222,9 @@ def test_version_1_opens_complete():
 def test_yes_names_what_it_leaves_out(diagnose, options, path):
     done = diagnose(FakeCluster([A, PROPOSED]), f"{options} --yes --output json-summary={path}")
     assert re.search(r"(?m)^left out, .*: b$", done.stdout)
-    assert json.loads(path.read_bytes())["left_out"] == [{"title": "b", "node": "n1"}]
+    assert json.loads(path.read_bytes())["left_out"] == [
+        {"title": "b", "node": "n1", "why": "it needs a terminal or an approved plan"}
+    ]
 
 
 @pytest.mark.parametrize("jobs", [[A], []])
@@ -225,3 +240,28 @@ def test_all_documents_of_a_repair_agree(save, approve, tmp_path, jobs):
     assert json.loads(done.stdout)["short_report"] == summary
     undo = "hadoctor undo --all n1:id-a" if jobs else None
     assert (summary["changed"], summary["undo"]) == (bool(jobs), undo)
+
+
+def test_a_deletion_is_the_same_work_at_any_position():
+    def digest(deleted, other):
+        cib = b"<cib><configuration>%s</configuration></cib>"
+        steps = patch_steps(cib % (other + deleted), cib % other)
+        return work_digest(A._replace(work=A.work._replace(steps=steps)))
+
+    ban = b'<rsc_location id="a" node="n1"/>'
+    assert digest(ban, b"") == digest(ban, b'<rsc_location id="b"/>')
+    assert digest(ban, b"") != digest(ban.replace(b"n1", b"n2"), b"")
+
+
+@pytest.mark.parametrize(("set_at", "is_newer"), [(59, False), (61, True)])
+def test_a_plan_does_not_cover_a_later_standby(set_at, is_newer):
+    standby = finding("PCM005")
+    standby = standby._replace(finding=standby.finding._replace(intents=(Intent("s", "standby"),)))
+    facts = Facts({Changes: Changes(origins=(Origin("s", set_at, is_exact=True),))})
+    diagnosis = SimpleNamespace(
+        report=SimpleNamespace(findings=[standby]),
+        snapshots=SimpleNamespace(members=[SimpleNamespace(name="n1", facts=facts)]),
+    )
+    node = SavedNode("n1", "", "", (), "1970-01-01T00:01:00Z")
+    plan = SavedPlan((SavedChange.of(DELIBERATE, RepairPlan(), ()),), False, (node,))
+    assert bool(Approvals(plan).refusal(DELIBERATE, diagnosis)) == is_newer
