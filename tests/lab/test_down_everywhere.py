@@ -34,9 +34,10 @@ def conditional(cluster: Cluster) -> list[str]:
 
 
 @pytest.mark.exhaustive
-def test_a_missing_brace(cluster: Cluster) -> None:
-    """The names of the nodes are only readable with it."""
-    stopped(cluster, f"sed -i '0,/^}}/{{/^}}/d}}' {CONF}")
+@pytest.mark.parametrize("edit", ["0,/^}/{/^}/d}", "s/nodeid: 2/nodeid: 1/"], ids=["brace", "id"])
+def test_a_probable_correction(cluster: Cluster, edit: str) -> None:
+    """Without the brace, the names of the nodes are not readable."""
+    stopped(cluster, f"sed -i '{edit}' {CONF}")
     prepare, install = conditional(cluster)
     for command in (prepare, install):
         cluster.nodes[0].run("bash", "-c", command, timeout=90, check=True)
@@ -45,11 +46,11 @@ def test_a_missing_brace(cluster: Cluster) -> None:
 
 @pytest.mark.exhaustive
 def test_a_correction_by_hand(cluster: Cluster) -> None:
-    stopped(cluster, f"sed -i 's/nodeid: 2/nodeid: 1/' {CONF}")
+    stopped(cluster, f"sed -i 's/transport: knet/transport: pigeon/' {CONF}")
     (command,) = conditional(cluster)
     one = cluster.nodes[0]
     assert one.run("bash", "-c", command, timeout=90).code, "the file is still wrong"
-    one.sh(f"sed -i '/name: n2/,$ s/nodeid: 1/nodeid: 2/' {CONF}", check=True)
+    one.sh(f"sed -i 's/pigeon/knet/' {CONF}", check=True)
     done = one.run("bash", "-c", command, timeout=90)
     assert done.code == 0, done
     cluster.wait_sound(60)
