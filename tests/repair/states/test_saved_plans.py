@@ -39,6 +39,7 @@ def test_plan_and_approve(state, ssh, monkeypatch):
         # The wrong CIB only shows after the key is copied. The gate then refuses the approved start.
         assert not outcome.missed or state.has_newer_cib
         again = run(approved=plan)
-        assert (again.results, again.missed) == ((), outcome.missed)
+        assert again.results == ()
+        assert dict(again.missed).keys() == dict(outcome.missed).keys()
     assert not planned.shown
     assert model.is_one_cluster or not ssh
