@@ -73,7 +73,9 @@ def _why_not_cured(change: SavedChange, plan: RepairPlan, planner: RepairPlanner
     checked = report.checked | planner.diagnosis.report.checked
     for symptom in change.cures:
         if symptom.key in found:
-            return f"{symptom.code} is still found, but this work is no longer planned for it"
+            return (
+                f"{symptom.code} is still found, but its repair has changed, or needs other options"
+            )
         is_unseen = (report.unseen or report.broken) and symptom.code not in checked
         if is_unseen or not planner.checks(symptom.code):
             return f"{symptom.code} was not checked"
