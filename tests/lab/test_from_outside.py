@@ -112,7 +112,7 @@ def test_a_stop_of_all_nodes_has_its_own_confirmation(lab: Lab) -> None:
         before = [node.fingerprint() for node in cluster.nodes]
         assert desk.hadoctor(*DIAGNOSE, "--fix-cluster", "--stop-cluster", "other").code == 2
         shown = desk.hadoctor(*DIAGNOSE, "--fix-cluster", "--dry-run", timeout=180)
-        assert "add --select SEC001,TOT001" in shown.out
+        assert "--fix --select SEC001,TOT001" in shown.out
         refused = repair(cluster, "--yes", "--allow", "failover", *to_knet)
         assert "needs --stop-cluster lab" in refused.ran.err
         assert refused.report["cluster_repair"]["results"] == []
