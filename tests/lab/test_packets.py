@@ -24,7 +24,7 @@ UDP = {"transport": "udp", "ssh": True}
 DROP_UDP = "bpf da bytecode '4,48 0 0 23,21 0 1 17,6 0 0 4,6 0 0 0'"
 """Silently (TC_ACT_STOLEN): if sending fails with an error, corosync stops answering."""
 FIRST = re.compile(
-    r"^(?:\S+ )?(?:error|warning) [A-Z]+\d{3} .*?(?=\n\n|\n  consequences|\Z)", re.M | re.S
+    r"^(?:\S+ )?(?:error|warning) [A-Z]+\d{3} .*?(?=\n\n|\n  consequences|\n[a-z]|\Z)", re.M | re.S
 )
 
 

@@ -23,7 +23,8 @@ pytestmark = pytest.mark.lab
 @pytest.mark.parametrize("fault", by_tier(KINDS + MORE + RESOURCES), ids=lambda one: one.name)
 def test_the_cause_is_named_first(lab: Lab, fault: Silent) -> None:
     def is_named(said: Said) -> bool:
-        return said.shown == fault.code and fault.words in said.text.split("\n\n")[1]
+        first = said.text.split("\n\n")[1].partition("\nalso found:")[0].partition("\nin the ")[0]
+        return said.shown == fault.code and fault.words in first
 
     with lab.cluster(**fault.plan) as cluster:
         cluster.switch.run("sh", "-c", fault.switch, check=True)
