@@ -45,7 +45,11 @@ def _saved_plan(
     offered = [job for job in outcome.shown if job.disruption is not Disruption.FENCE_RISK]
     changes = (
         SavedChange.of(
-            job, outcome.last_plan, describe_job(job, outcome.last_plan, offered[:number])
+            job,
+            outcome.last_plan,
+            describe_job(
+                job, outcome.last_plan, offered[:number], outcome.cautions.get(job.key, ())
+            ),
         )
         for number, job in enumerate(offered)
     )

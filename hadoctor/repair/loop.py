@@ -58,6 +58,8 @@ class RepairOutcome(NamedTuple):
     """The nodes that did not answer on the network when the run tried ssh."""
     is_worse: bool = False
     """Whether this run, or a start that an earlier one has left to a node, has made the cluster worse."""
+    cautions: Mapping[object, tuple[Caution, ...]] = {}
+    """What was shown beside each job, by its key."""
     refusals: Mapping[object, str] = {}
     """Why the user does not allow a job, by its key."""
     for_a_person: tuple[Job, ...] = ()
@@ -98,6 +100,7 @@ class RepairLoop:
         self._first_plan: RepairPlan | None = None
         self._last_plan = RepairPlan()
         self._shown: list[Job] = []
+        self._cautions: dict[object, tuple[Caution, ...]] = {}
         self._refusals: dict[object, str] = {}
         self._postponed: tuple[Job, ...] = ()
         self._results: list[JobResult] = []
@@ -121,6 +124,7 @@ class RepairLoop:
             # A job that has ended with an exception has no result.
             tuple(self._diagnoses_before[: len(self._results)]),
             is_worse=self._has_earlier_loss or any(result.worse for result in self._results),
+            cautions=self._cautions,
             refusals=self._refusals,
         )
 
@@ -257,7 +261,8 @@ class RepairLoop:
         for job in new_jobs:
             # A node that does not answer gets no change, which its job reports.
             with suppress(RefusedError, ConnectionLostError):
-                cautions += self._operations.find_cautions(job, access)
+                self._cautions[job.key] = tuple(self._operations.find_cautions(job, access))
+                cautions += self._cautions[job.key]
         if cautions:
             self._operator.tell(events.CautionsFound(tuple(dict.fromkeys(cautions))))
         if is_first:

@@ -12,6 +12,7 @@ from hadoctor.repair.gate.gate import NOTHING_MOVES
 from hadoctor.repair.gate.jobs import NOT_PREDICTED_YET, Job, RepairPlan
 from hadoctor.repair.on_node.reversibility import planned_reversibility
 from hadoctor.repair.permit.accepted_work import interrupted_by
+from hadoctor.repair.permit.cautions import Caution
 from hadoctor.repair.plan.planners.cib import NO_EFFECT
 from hadoctor.repair.plan.planners.daemons import JOIN_RISK
 from hadoctor.repair.work.actions import COROSYNC, PACEMAKER, Rollout
@@ -57,11 +58,18 @@ def job_lines(job: Job, number: int, *, with_node: bool, earlier: Sequence[Job] 
         yield from (indented_line("plain", line, 5) for line in job.preview)
 
 
-def describe_job(job: Job, plan: RepairPlan, earlier: Sequence[Job]) -> list[str]:
+def describe_job(
+    job: Job, plan: RepairPlan, earlier: Sequence[Job], cautions: Sequence[Caution]
+) -> list[str]:
     """Returns what a terminal shows and asks about a job, for the reviewer of a saved plan."""
     files = tuple(file for file in plan.proposals if job.work in file.transfers)
     _, *details = job_lines(job, 0, with_node=False, earlier=earlier)
-    lines = (*choice_lines(RepairPlan(files)), *details, *question_lines(job))
+    lines = (
+        *choice_lines(RepairPlan(files)),
+        *details,
+        *question_lines(job),
+        *jobs.caution_lines(cautions),
+    )
     return ["".join(text for _, text in line).strip() for line in lines]
 
 

@@ -17,6 +17,7 @@ from hadoctor.facts.node.changes import Changes, Origin
 from hadoctor.repair.gate.jobs import RepairPlan
 from hadoctor.repair.observe.run_record import RunState
 from hadoctor.repair.permit.accepted_work import work_digest
+from hadoctor.repair.permit.cautions import ManagedFile
 from hadoctor.repair.permit.saved_plan import (
     Approvals,
     SavedChange,
@@ -265,3 +266,8 @@ def test_a_plan_does_not_cover_a_later_standby(set_at, is_newer):
     node = SavedNode("n1", "", "", (), "1970-01-01T00:01:00Z")
     plan = SavedPlan((SavedChange.of(DELIBERATE, RepairPlan(), ()),), False, (node,))
     assert bool(Approvals(plan).refusal(DELIBERATE, diagnosis)) == is_newer
+
+
+def test_the_reviewer_sees_the_warnings_of_a_terminal(save):
+    (change,) = save([A], cautions=(ManagedFile("n1", "/etc/hosts", "Puppet"),))["changes"]
+    assert "Puppet manages it" in change["description"][-1]
