@@ -40,7 +40,7 @@ FILES = {
 @pytest.mark.real
 def test_the_recorded_wire(ssh, tmp_path):
     daemon = "$folder/n1/usr/local/bin/qemu-ga $$ --password HUSH older-HUSH >&- 2>&- &"
-    ssh.node(1, FILES, daemon + " {} 2>&1 | tee $folder/wire")
+    ssh.node(1, FILES, daemon + " {} 2>&1 | tee -a $folder/wire")
     far = hadoctor("diagnose", "--on", "n1", "--format", "json")
     lines = (tmp_path / "wire").read_bytes().splitlines()
     wire = repr([decode(line) if line[:1] == b"[" else line for line in lines])
