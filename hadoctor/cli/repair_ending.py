@@ -160,7 +160,7 @@ def _print_changes(outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: Repai
         dialogue.say(f"nothing was changed: {outcome.why_no_changes}")
     elif dialogue.consent.approved and not (outcome.results or outcome.missed or outcome.failed):
         dialogue.say("nothing was changed: no approved work is left to do")
-    elif has_findings and not outcome.shown and dialogue.report_options.select:
+    elif diagnosis.report.findings and not outcome.shown and dialogue.report_options.select:
         dialogue.say("nothing was changed; if another problem comes first, leave out --select")
     elif (outcome.shown or has_findings) and not outcome.results:
         dialogue.say("nothing was changed")
