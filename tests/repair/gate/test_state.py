@@ -322,6 +322,10 @@ def with_keyfile() -> Cluster:
     "another key that is not used": (Cluster(totem="").on("2", files={AUTHKEY: OTHER_KEY}), ""),
     "another key in totem.keyfile":
         (with_keyfile().on("2", files={KEYFILE: OTHER_KEY}), f"{KEYFILE} is not the same"),
+    "another key that the new file begins to use":
+        (Cluster(totem="").on("123", files={CONF: conf()}).on("2", files={AUTHKEY: OTHER_KEY}), AUTHKEY),
+    "a missing key that only the new file names":
+        (Cluster().on("123", files={CONF: conf(totem=f"{ENCRYPTED}, keyfile: {KEYFILE}")}), KEYFILE),
     "another authkey beside totem.keyfile": (with_keyfile().on("2", files={AUTHKEY: OTHER_KEY}), ""),
     "a member cannot be reached": (Cluster().on("3", reachable=False), "not all of them could be read"),
     "the members are unknown":
