@@ -45,7 +45,9 @@ def print_ending(outcome: RepairOutcome, planner: RepairPlanner, dialogue: Repai
     has_selection = bool(dialogue.report_options.select)
     consent = dialogue.consent
     # A script cannot be offered the work on the other nodes, so its dry run shows how to do that by hand.
-    with_all_steps = not consent.is_reviewed(dialogue) and (consent.dry_run or dialogue.is_verbose)
+    # What --fix-cluster leaves can only be done by hand.
+    needs_steps = consent.dry_run or dialogue.is_verbose or planner.scope is Scope.CLUSTER
+    with_all_steps = needs_steps and not consent.is_reviewed(dialogue)
     remainder = remainder_of(
         outcome,
         diagnosis,
