@@ -78,7 +78,9 @@ def wait_settled(
             return state
         # The scheduler's state is newer than that of crm_mon, which has the failures and bans.
         cluster = polled.cluster._replace(resources=state.resources)
-        settled = SettledState(settled.seconds or elapsed, cluster, arrivals, time.monotonic())
+        # So crm_mon may show the last arrival only in the poll that confirms this state.
+        seconds = max((settled.seconds or elapsed, *arrivals.values()))
+        settled = SettledState(seconds, cluster, arrivals, time.monotonic())
         return ""
 
     if why := wait(obstacle, start + limit - time.monotonic(), times=2, longest_pause=PAUSE):
