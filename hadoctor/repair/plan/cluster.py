@@ -299,7 +299,8 @@ class _Activation(NamedTuple):
 
     def _with_right_key(self) -> set[str]:
         """Returns the outsiders whose packets are rejected, although they run with the files."""
-        old = self._with_old_key()
+        pending = (copy for copy in self.transfers if why_unverified(copy, self.observed.hosts))
+        old = self._with_old_key() | {copy.node for copy in pending if copy.is_key}
         if not (old and _on(self.problems, ("CLU029",), self.observed.cluster.nodes)):
             return set()
         return {name for name, need in self._needs(self.observed.outside).items() if not need} - old
