@@ -11,7 +11,7 @@ from hadoctor.diagnosis.run import Diagnosis, KnownRemedy
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.finding import Reported, Severity
-from hadoctor.repair.choose.copies import proposals
+from hadoctor.repair.choose.copies import Certainty, proposals
 from hadoctor.repair.on_node.journal import Journal
 from hadoctor.repair.plan.context import symptoms_of
 from hadoctor.repair.plan.failed_before import defer_failed_here
@@ -43,11 +43,12 @@ def plan_this_node(
     is_shown: Callable[[Reported], bool],
     *,
     selected: bool = False,
+    lowest: Certainty = Certainty.PROVEN,
 ) -> Plan:
     """Plans for the findings that are shown, without the repairs that have failed before. `selected` means
     that the user has asked for these rules."""
     (node,) = diagnosis.snapshots.members
-    planned = plan_node(diagnosis.report, node.facts, world, node.targets, is_shown)
+    planned = plan_node(diagnosis.report, node.facts, world, node.targets, is_shown, lowest)
     return sort_by_urgency(
         defer_failed_here(planned, Journal()), diagnosis.report, selected=selected
     )
@@ -84,7 +85,6 @@ def _plans_for_cluster(
 ) -> Iterator[Plan]:
     """Yields the plan for what the nodes share, and that of each node with a cause."""
     from hadoctor.repair.apply.sessions import read_only_access
-    from hadoctor.repair.choose.copies import Certainty
     from hadoctor.repair.observe.hosts import live_hosts
     from hadoctor.repair.plan.cluster import cluster_procedures
     from hadoctor.repair.remote_plan import plan_remote_nodes

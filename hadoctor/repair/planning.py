@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager
 from functools import cache, partial
 from typing import NamedTuple, Protocol
@@ -14,12 +14,11 @@ from hadoctor.engine import Report
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
 from hadoctor.engine.upgrade import with_upgrade
-from hadoctor.facts import Facts
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Reported, Severity
 from hadoctor.repair.apply.sessions import local_access, read_only_access
-from hadoctor.repair.choose.copies import Proposal, proposals
+from hadoctor.repair.choose.copies import Certainty, Proposal, proposals
 from hadoctor.repair.choose.lost_peers import has_sample_file, lost_peers
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.choose.wanted import FOREIGN_BINDNETADDR, PACKET_CODES
@@ -35,7 +34,6 @@ from hadoctor.repair.permit.operator import RepairOperator
 from hadoctor.repair.permit.permissions import Scope, permission_for
 from hadoctor.repair.plan.cluster import cluster_procedures
 from hadoctor.repair.plan.context import Context
-from hadoctor.repair.plan.device_start import with_device_start
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.share import absent_nodes, with_own_share
 from hadoctor.repair.plan.sound_peers import with_differences
@@ -98,6 +96,7 @@ class RepairPlanner:
     ) -> None:
         self.scope, self._request, self._operator = request.scope, request, operator
         self._diagnoser, self._full_diagnoser = diagnoser, full_diagnoser
+        self._lowest = permission_for(request.scope, can_ask=request.can_ask).lowest
         self._selected = {code for kind in SCOPES for code, _ in self._diagnoser.rules.names(kind)}
         """The codes of the selected rules."""
         self.installed: list[Transfer] = []
@@ -113,7 +112,8 @@ class RepairPlanner:
         the nodes of a running corosync that has lost its file."""
         snapshots = self.diagnosis.snapshots
         facts = snapshots.members[0].facts
-        if self._request.can_ask and not snapshots.members[1:] and (peers := lost_peers(facts)):
+        may_guess = self._lowest is Certainty.PROPOSED
+        if may_guess and not snapshots.members[1:] and (peers := lost_peers(facts)):
             route = snapshots.ssh_results[0].route
             user = route.destination.removesuffix(route.host)
             return [*filter(None, [route.destination]), *(user + peer for peer in peers)]
@@ -202,7 +202,7 @@ class RepairPlanner:
                         local_gate, access, name, facts[name].get(RunningMap), self.full_diagnosis
                     )
                 )
-                plans = self._as_offered({name: self.plan_here(self.full_diagnosis, access)}, facts)
+                plans = {name: self.plan_here(self.full_diagnosis, access)}
                 absent: tuple[str, ...] = ()
                 if scope is Scope.OWN_SHARE:
                     plans[name] = self._with_own_share(plans[name], access)
@@ -220,7 +220,7 @@ class RepairPlanner:
                 for proposal in proposals(self.hosts(), permission.lowest)
                 if proposal.code in self._selected
             )
-            plans = self._as_offered(self._node_plans(files, access), facts)
+            plans = self._node_plans(files, access)
             copies = [*self.installed, *(copy for file in files for copy in file.transfers)]
             repairs = tuple(repair for node in plans.values() for repair in node.repairs)
             # Repairs that open blocked links are carried out first, so no cluster-wide procedure is planned
@@ -246,13 +246,12 @@ class RepairPlanner:
         (node,) = diagnosis.snapshots.members
         world = access.world(node.name)
         return plan_this_node(
-            diagnosis, world, self._is_shown, selected=self._request.has_selection
+            diagnosis,
+            world,
+            self._is_shown,
+            selected=self._request.has_selection,
+            lowest=self._lowest,
         )
-
-    def _as_offered(self, plans: dict[str, Plan], facts: Mapping[str, Facts]) -> dict[str, Plan]:
-        if not self._request.can_ask:
-            return plans
-        return {name: with_device_start(plan, facts[name]) for name, plan in plans.items()}
 
     def _with_own_share(self, plan: Plan, access: NodeAccess) -> Plan:
         (node,) = self.full_diagnosis.snapshots.members
@@ -345,6 +344,7 @@ class RepairPlanner:
             diagnoser.settings,
             selected=self._request.has_selection,
             upgrade_to=self._request.targets if preparations else None,
+            lowest=self._lowest,
         )
         plans = {}
         for name, planned in answers.items():

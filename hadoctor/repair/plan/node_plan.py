@@ -18,6 +18,7 @@ from hadoctor.facts.node.proxmox_ve import PAUSE_HA, Proxmox
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import SAME_FILE
+from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.dependent_units import running_dependents
 from hadoctor.repair.plan.context import Context, Planner
@@ -58,6 +59,7 @@ def plan_node(
     world: World,
     targets: Targets,
     is_shown: Callable[[Reported], bool] = lambda reported: reported.severity > Severity.INFO,
+    lowest: Certainty = Certainty.PROVEN,
 ) -> Plan:
     """Plans repairs and procedures for the findings, in the order of MODULES.
 
@@ -92,7 +94,9 @@ def plan_node(
                 if not isinstance(units, Unknown):
                     arguments[name] = value._replace(dependent_units=units)
         try:
-            for item in planner.make(Context(causes, matching, world, targets), **arguments):
+            for item in planner.make(
+                Context(causes, matching, world, targets, lowest), **arguments
+            ):
                 if isinstance(item, Procedure):
                     procedures.append(item)
                 elif procedure := manual_edit(item, files):

@@ -22,10 +22,10 @@ from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.traffic import Flow
 from hadoctor.finding import Severity
+from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.hosts import LiveHost
 from hadoctor.repair.plan.context import Context, symptoms_of
-from hadoctor.repair.plan.device_start import with_device_start
-from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.plan.node_plan import Plan, plan_node
 from hadoctor.repair.plan.share import absent_nodes, with_own_share
 from hadoctor.repair.verify.waiting_nodes import awaited_nodes, is_due_to_waiting
 from hadoctor.repair.work.actions import (
@@ -40,6 +40,7 @@ from hadoctor.repair.work.actions import (
 )
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.step import WriteFile
+from hadoctor.repair.work.step_events import started_units
 from hadoctor.target import DEFAULT_TARGETS
 from hadoctor.thing import daemon
 from tests.diagnosis.recorded import alone
@@ -47,6 +48,8 @@ from tests.diagnosis.test_network_faults import saved
 from tests.repair.changes import edit, repair, restart, rollout, start
 from tests.repair.decisions.fakes import finding
 from tests.repair.fake_cluster import ENCRYPTED, KEY, QDEVICE, TWO_NODE, Cluster, conf
+from tests.repair.states.model import Model
+from tests.repair.states.state import RUNS, STOPS, State
 from tests.repair.tables import table
 
 from .nodes import (
@@ -287,13 +290,21 @@ CERTIFIED, UNCERTIFIED = Stack(), Stack(has_qdevice_certificates=False)
 def test_the_quorum_device_starts_with_corosync(quorum, unit, stack, starts):
     cluster = stopped(quorum)
     diagnosis = diagnosed(cluster)
-    facts = diagnosis.facts.with_({Services: Services((unit,)), Stack: stack})
-    plan = with_device_start(Plan((START,), (start_procedure(start("1")),)), facts)
+    units = (Service(name, True, "enabled", "inactive") for name in ("corosync", "pacemaker"))
+    stack = stack._replace(pacemaker_installed=True, pacemaker_used=True)
+    facts = diagnosis.facts.with_({Services: Services((unit, *units)), Stack: stack})
+    report = diagnosed(cluster, rules=["RUN017"]).report
+    world = Model(State(2, (), False, RUNS, STOPS)).nodes["n2"]
+
+    def plan_with(lowest):
+        return plan_node(report, facts, world, DEFAULT_TARGETS, lowest=lowest)
+
+    (for_scripts,) = plan_with(Certainty.FITS_HOSTS).repairs
+    assert started_units(for_scripts) == start("1").units
+    plan = plan_with(Certainty.PROPOSED)
     expected = start("1", UNITS) if starts else start("1")
-    assert tuple(step.do[-1] for step in plan.repairs[0].steps) == expected.units
-    assert plan.procedures[0].rollouts[0].actions[1:] == (expected,)
-    assert with_device_start(plan, facts) == plan
-    shares = planned(cluster, plan=plan._replace(procedures=()), diagnosis=diagnosis).procedures
+    assert started_units(plan.repairs[0]) == expected.units
+    shares = planned(cluster, plan=plan, diagnosis=diagnosis).procedures
     assert [item.rollouts[0].actions for item in shares] == [(expected,)]
 
 

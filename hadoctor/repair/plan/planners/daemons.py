@@ -9,13 +9,14 @@ from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.processes import PACEMAKER_DAEMONS, Stack
+from hadoctor.facts.node.processes import PACEMAKER_DAEMONS, Stack, lacks_certificates
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Reported, Severity
-from hadoctor.model.corosync import CorosyncFile
+from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.distributions import settings_files
-from hadoctor.phrase import INTENTIONAL, masked_reason
+from hadoctor.phrase import INTENTIONAL, listed, masked_reason
+from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.cib_choice import listed_nodes
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.conf_checks import check_conf_quietly
@@ -30,6 +31,9 @@ from hadoctor.repair.plan.shell_writer import ShellWriter
 from hadoctor.repair.plan.sound_peers import SoundPeers
 from hadoctor.repair.work.actions import (
     CONF,
+    COROSYNC,
+    DEVICE,
+    UNITS,
     Action,
     Execute,
     Install,
@@ -82,6 +86,7 @@ def start_daemons(
     cluster: ClusterContext,
     log: Log | Unknown,
     peers: SoundPeers,
+    conf: Corosync | Unknown,
 ) -> Repairs:
     """Starts stopped daemons; never stops or restarts one. A node that starts alone and believes that it
     has quorum fences the others: if that is possible, a human gets a procedure instead."""
@@ -94,13 +99,20 @@ def start_daemons(
     why = _objection(context, stack, services, units) if services.systemd else _NO_UNIT
     overrides = [item for unit in units for item in start_overrides(context.world, unit, peers)]
     why = why or next((override.why for override in overrides), "")
+    # No finding names the device's daemon while corosync is down, and nothing else starts it.
+    may_add_device = COROSYNC in names and context.lowest is Certainty.PROPOSED
+    device = [DEVICE] if may_add_device and _can_start_device(conf, stack, services) else []
+    started = [name for name in UNITS if name in (*names, *device)]
+    start = _start_repair(context, [*filter(None, map(services.get, started))], cures)
     if len(units) < len(names) or why:
-        actions = tuple(_start_actions(cluster, names, units)) if why not in ("", _NO_UNIT) else ()
+        actions = (
+            tuple(_start_actions(cluster, started, units)) if why not in ("", _NO_UNIT) else ()
+        )
         commands = (*_before_start(names, units, why), *ShellWriter(cluster).commands(actions))
         procedure = _start_procedure(context, names, commands, cures, why or _NO_UNIT)
         startable = services.systemd and len(units) == len(names)
         if startable and _can_start_without(overrides, context, stack, services, units):
-            yield _start_without(overrides, _start_repair(context, units, cures))
+            yield _start_without(overrides, start)
         safe = startable and not overrides and _is_safe_with_peers(context, stack, services, units)
         yield _with_rollout(procedure, names, actions, cluster) if safe else procedure
         return
@@ -112,7 +124,16 @@ def start_daemons(
             cures=cures,
         )
         return
-    yield _start_repair(context, units, cures)
+    yield start
+
+
+def _can_start_device(conf: Corosync | Unknown, stack: Stack, services: Services) -> bool:
+    """A start of the quorum device that fails would keep Pacemaker down."""
+    unit = services.get(DEVICE)
+    if unit is None or isinstance(conf, Unknown) or not conf.votes.device:
+        return False
+    is_broken = unit.unit_file_state.startswith("masked") or unit.has_bad_setting
+    return not (is_broken or unit.lasting_failure or lacks_certificates(stack, conf))
 
 
 def _start_repair(context: Context, units: list[Service], cures: tuple[Reported, ...]) -> Repair:
@@ -127,7 +148,7 @@ def _start_repair(context: Context, units: list[Service], cures: tuple[Reported,
         steps.append(start._replace(awaited_members=size) if name == "pacemaker" else start)
     only_qdevice = names == ["corosync-qdevice"]
     return context.repair(
-        f"start {' and '.join(names)}",
+        f"start {listed(names)}",
         *steps,
         cures=cures,
         disruption=Disruption.RESTART if only_qdevice else Disruption.FAILOVER,
