@@ -31,7 +31,7 @@ PHRASES = {
     ),
     ServiceState.CHANGING: ("is starting or stopping on {}", "are starting or stopping on {}"),
     ServiceState.RUNNING: ("runs on {}", "run on {}"),
-    ServiceState.UNMANAGED: ("runs unmanaged on {}", "run unmanaged on {}"),
+    ServiceState.UNMANAGED: ("is unmanaged, last seen on {}", "are unmanaged, last seen on {}"),
     ServiceState.STOPPED: ("is stopped by the configuration", "are stopped by the configuration"),
 }
 """The singular and plural phrase for each state. `{}` is replaced by the names of the nodes."""

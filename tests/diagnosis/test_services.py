@@ -80,7 +80,7 @@ DEAD = RunningServices((RunningService("web", "web.service", "failed"),))
         (status(web("n1", failed=True)), "web has failed on n1"),
         (status(web("n1")) | {RunningServices: DEAD}, "web has failed on n1"),
         (status(web("n1", "n2")), "web runs on n1 and n2 at once"),
-        (status(web("n1"), maintenance=True), "web runs unmanaged on n1"),
+        (status(web("n1"), maintenance=True), "web is unmanaged, last seen on n1"),
         (status(web("n1", role="Starting")), "web is starting or stopping on n1"),
         (status(web("n2"), nodes=WITHOUT_N2), "web was on n2, which is lost"),
         (
