@@ -21,16 +21,18 @@ from hadoctor.cli.options import (
     Yes,
     format_option,
 )
+from hadoctor.phrase import quoted
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
-    from hadoctor.repair.drill.drill import DrillOutcome, DrillPlan
-    from hadoctor.repair.drill.drill_permission import Objections
+    from hadoctor.repair.drill.drill_outcome import DrillOutcome
+    from hadoctor.repair.drill.drill_permission import DrillPlan, Objections
     from hadoctor.repair.drill.drill_start import DrillRequest
 
 DEFAULT_SETTLE_SECONDS = 120.0
+PLANNED_SETTLE_SECONDS = 600.0
 MAX_SETTLE_SECONDS = 3600.0
 FORMATS = ("human", "json")
 
@@ -45,6 +47,14 @@ def drill(
     dry_run: Annotated[
         bool, typer.Option("--dry-run", help="Only show what the scheduler predicts.")
     ] = False,
+    keep_standby: Annotated[
+        bool,
+        typer.Option(
+            "--keep-standby",
+            help="Empty the node (default: this one) for planned work: it stays on standby if the services"
+            " work on the other nodes.",
+        ),
+    ] = False,
     yes: Yes = False,
     allow_down: Annotated[
         bool,
@@ -53,11 +63,13 @@ def drill(
         ),
     ] = False,
     limit: Annotated[
-        float,
+        float | None,
         typer.Option(
-            "--limit", metavar="SECONDS", help="Time for the cluster to settle, each way."
+            "--limit",
+            metavar="SECONDS",
+            help="Time for the cluster to settle, each way (default: 120, or 600 with --keep-standby).",
         ),
-    ] = DEFAULT_SETTLE_SECONDS,
+    ] = None,
     format_: Annotated[str, format_option(FORMATS)] = DEFAULT_OPTIONS.format,
     ignore: Ignore = None,
     config: ConfigFile = None,
@@ -65,6 +77,8 @@ def drill(
 ) -> None:
     if format_ not in FORMATS:
         fail(f"drill supports the formats human and json, not {format_!r}", Exit.USAGE)
+    if limit is None:
+        limit = PLANNED_SETTLE_SECONDS if keep_standby else DEFAULT_SETTLE_SECONDS
     if not 1 <= limit <= MAX_SETTLE_SECONDS:
         fail(f"--limit takes 1 to {MAX_SETTLE_SECONDS:g} seconds", Exit.USAGE)
     if color not in ("auto", "always", "never"):
@@ -80,7 +94,7 @@ def drill(
     )
     from hadoctor.repair.drill.drill_start import DrillRequest
 
-    _run(options, DrillRequest(node, limit, dry_run, yes, allow_down, options.ignore))
+    _run(options, DrillRequest(node, limit, dry_run, yes, allow_down, options.ignore, keep_standby))
 
 
 def _run(options: Options, request: DrillRequest) -> NoReturn:
@@ -133,6 +147,12 @@ class _DrillDialogue(Dialogue):
 
         return ask_yes_or_no(f"put '{printable(node)}' on standby for this test?")
 
+    def confirm_working(self, services: tuple[str, ...]) -> bool:
+        from hadoctor.cli.prompts import ask_yes_or_no
+
+        self.say(f"no request has passed for {quoted(services)}; try that as a client now")
+        return ask_yes_or_no("does it work? (a no brings the services back)")
+
     def tell_step(self, text: str) -> None:
         # The terminal may be gone; the drill continues to its end.
         with contextlib.suppress(OSError):
@@ -174,8 +194,13 @@ class _DrillDialogue(Dialogue):
 def _preview_notes(plan: DrillPlan) -> Iterator[str]:
     """Yields the notes on quorum and risks that the preview shows."""
     from hadoctor.facts.node.votequorum import QuorumState
+    from hadoctor.scheduler.objection import StopKind
+    from hadoctor.scheduler.plan.stop import on_standby
 
     cluster = plan.examination.cluster
+    if on_standby(cluster.state, [plan.node]):
+        yield f"'{plan.node}' is on standby already; to end that: {cluster.end_of_standby(plan.node)}"
+        return
     quorum = cluster.facts.get(QuorumState)
     if isinstance(quorum, QuorumState):
         votes = f"{quorum.total} of {quorum.expected} votes, {quorum.quorum} needed"
@@ -185,6 +210,8 @@ def _preview_notes(plan: DrillPlan) -> Iterator[str]:
     yield f"if a resource doesn't stop in time, {consequence}"
     if plan.handover.moves:
         yield "if a service does not work on its new node, a temporary constraint moves it back"
+    if plan.kind is StopKind.DRAIN:
+        yield f"if the services work, '{plan.node}' stays on standby until Pacemaker stops there"
     if plan.runs_on != plan.node:
         yield (
             f"if '{plan.runs_on}' fails during the test, '{plan.node}' stays on standby until you end that;"

@@ -145,13 +145,14 @@ GUIDES = {
     ),
     "drill": Guide(
         {
-            "The test": "--dry-run --yes --limit --config",
+            "The test": "--dry-run --keep-standby --yes --limit --config",
             "Overriding a refusal": "--allow-down --ignore",
             "Report": "--format --color",
         },
         {
             "Predict the failover. This changes nothing": "hadoctor drill --dry-run",
             "Move everything off node1, after confirmation": "hadoctor drill node1",
+            "Empty this node before you patch it": "hadoctor drill --keep-standby",
         },
     ),
     "generate": Guide(

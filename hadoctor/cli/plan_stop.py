@@ -20,7 +20,8 @@ from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.replication import ReplicaReports
-from hadoctor.facts.subject import PACEMAKER, PEERS, Subject
+from hadoctor.facts.subject import SCOPES, Subject
+from hadoctor.finding import Reported
 from hadoctor.phrase import listed
 from hadoctor.scheduler.plan import ForecastPart
 from hadoctor.scheduler.plan.pacemaker.predict import TIMEOUT
@@ -43,7 +44,7 @@ def answer_stop(
 ) -> StopPlan:
     """Returns whether the named nodes may be stopped. `configurations` are the subjects of `against` if
     those are plain files. `loaded` has the settings. Ends the program if the cluster cannot be read."""
-    from hadoctor.diagnosis.stop import ExaminedCluster
+    from hadoctor.diagnosis.stop import ExaminedCluster, StopCommand
     from hadoctor.diagnosis.stop.plan import plan_stop
     from hadoctor.engine.site_rules import may_have_requests
 
@@ -93,8 +94,6 @@ def answer_stop(
                 )
             ]
             source = ("--on", ",".join(on)) if on else ("--all",)
-            # The settings name the site's requests.
-            settings = ("--config", options.config) if options.config else ()
             facts = cluster.facts.with_({ClusterState: state})
             examined = ExaminedCluster(
                 situation,
@@ -103,15 +102,17 @@ def answer_stop(
                 nodes,
                 cluster.shell,
                 cluster.live,
-                (*source, *settings),
+                source,
+                findings=_shown(diagnosis.report.findings, loaded) if diagnosis else (),
                 unloaded_requests=tuple(unloaded),
+                config_options=("--config", options.config) if options.config else (),
             )
             plan = plan_stop(scheduler, examined, leaving)
     except SchedulerError as error:
         fail(str(error), Exit.INPUT)
     if hint and plan.quorum and plan.unknown and not plan.objections:
         words = [f"--stop={node}" for node in leaving]
-        return plan._replace(next_command=sh("hadoctor plan {} --all", words))
+        return plan._replace(next_command=StopCommand(sh("hadoctor plan {} --all", words)))
     return plan
 
 
@@ -132,8 +133,6 @@ def _diagnose(
     collector = Collector(
         options, on, against, account=not against, for_planned_work=True, loaded=loaded
     )
-    selected = {code for scope in (PACEMAKER, PEERS) for code, _ in collector.rules.names(scope)}
-    settings = collector.settings
     # A fault that the settings hide from reports would still take a service down. But only the user knows
     # whether a difference between the nodes, a server on one node, or a short timeout is intended.
     collector.rules, collector.settings = select_rules(), Settings()
@@ -142,13 +141,19 @@ def _diagnose(
     except NoNodeAnswers as error:
         say_unreachable(error.unreachable)
         raise
+    shown = _shown(diagnosis.report.findings, loaded)
     findings = tuple(
         reported
         for reported in diagnosis.report.findings
-        if not isinstance(reported.finding.data, MAY_BE_INTENDED)
-        or (reported.code in selected and not settings.ignores(reported))
+        if not isinstance(reported.finding.data, MAY_BE_INTENDED) or reported in shown
     )
     return diagnosis._replace(report=diagnosis.report._replace(findings=findings))
+
+
+def _shown(findings: Sequence[Reported], loaded: ConfigAndRules) -> tuple[Reported, ...]:
+    settings, rules = loaded[0].settings(), loaded[1]
+    codes = {code for scope in SCOPES for code, _ in rules.names(scope)}
+    return tuple(item for item in findings if item.code in codes and not settings.ignores(item))
 
 
 def _cluster_views(snapshots: Snapshots) -> Iterator[ClusterInput | Unknown]:

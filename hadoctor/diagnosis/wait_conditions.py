@@ -1,7 +1,6 @@
 """Says whether a cluster is ready for the next step of planned work, for `diagnose --wait`.
 
-The answer comes from the facts and the invariants. The only findings that count are those about a
-service that clients cannot use, which Pacemaker's status does not show."""
+The services must work, the invariants must hold, and the replicas must be current."""
 
 from __future__ import annotations
 
@@ -10,10 +9,9 @@ from math import ceil
 from typing import TYPE_CHECKING
 
 from hadoctor.diagnosis.member_view import MemberView, best_member_view
+from hadoctor.diagnosis.service_faults import service_faults
 from hadoctor.engine import Unmet
-from hadoctor.engine.registry import rule_of
 from hadoctor.engine.site_rules import may_have_requests
-from hadoctor.facts import Unknown
 from hadoctor.facts.invariants import Status
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.gaps import TRANSITION_GAPS
@@ -26,14 +24,11 @@ from hadoctor.facts.node.replication import (
     read_replications,
 )
 from hadoctor.facts.node.requests import Outcome, Requests, combined_requests
-from hadoctor.facts.node.running_services import RunningServices
-from hadoctor.finding import Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED_ROLES
-from hadoctor.model.pacemaker.services import CATALOGUE_NAME, site_request, unused_requests
+from hadoctor.model.pacemaker.services import CATALOGUE_NAME, unused_requests
 from hadoctor.phrase import listed
-from hadoctor.rule import When
 
 if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Snapshots
@@ -50,13 +45,15 @@ def unmet_conditions(diagnosis: Diagnosis, steady_seconds: float) -> tuple[Unmet
     but the next run of a monitor."""
     snapshots = diagnosis.snapshots
     unmet = [*map(unreachable_node, snapshots.unreachable), *_unmet_invariants(diagnosis)]
-    unmet += _unusable_services(diagnosis)
-    unmet += _unsent_requests(diagnosis)
+    unmet += (Unmet("requests", why, was_checked=False) for why in unloaded_requests(diagnosis))
     states = (member.facts.get(ClusterState) for member in snapshots.members)
     if any(isinstance(state, ClusterState) and state.in_transition for state in states):
         unmet.append(Unmet("idle", diagnosis.report.account.headline or "Pacemaker is not idle"))
     if view := best_member_view(snapshots):
-        unmet += _unmonitored(view.state)
+        report, nodes = diagnosis.report, (member.facts for member in snapshots.members)
+        said = {item.text for item in report.health.problems} if report.health else set()
+        faults = service_faults(view.facts, nodes, report.findings)
+        unmet += (fault for fault in faults if fault.text not in said)
         unmet += _unmet_replicas(view, steady_seconds)
     # The wait for a monitor only begins when all else is in order.
     return tuple([item for item in unmet if not item.awaits_monitor] or unmet)
@@ -82,50 +79,11 @@ def _unmet_invariants(diagnosis: Diagnosis) -> Iterator[Unmet]:
         yield unmet._replace(text=where + unmet.text)
 
 
-def _unusable_services(diagnosis: Diagnosis) -> Iterator[Unmet]:
-    for reported in diagnosis.report.findings:
-        rule = rule_of(reported.code)
-        is_observed = rule and rule.when is When.NOW and RunningServices in rule.needs.values()
-        if is_observed and reported.severity > Severity.INFO:
-            yield Unmet("resources", f"{reported.finding.message} ({reported.code})")
-
-
 def unloaded_requests(diagnosis: Diagnosis) -> Iterator[str]:
     """Yields why files that may have requests of the site were not loaded."""
     for entry in diagnosis.report.unreadable:
         if may_have_requests(entry):
             yield f"{entry.path}: {entry.error}"
-
-
-def _unsent_requests(diagnosis: Diagnosis) -> Iterator[Unmet]:
-    """Yields the site's requests of which the invariant knows nothing: their file was not loaded, or no node
-    has a result."""
-    for why in unloaded_requests(diagnosis):
-        yield Unmet("requests", why, was_checked=False)
-    view = best_member_view(diagnosis.snapshots)
-    pacemaker = view.facts.get(Pacemaker) if view else None
-    facts = [member.facts.get(Requests) for member in diagnosis.snapshots.members]
-    asked = {result.resource for result in combined_requests(facts).of_clients}
-    why = next((fact.why for fact in facts if isinstance(fact, Unknown)), "no node has made it")
-    if not isinstance(pacemaker, Pacemaker):
-        return
-    for resource in pacemaker.services:
-        if resource.id not in asked and site_request(resource):
-            text = f"the request for '{resource.id}' was not tried: {why}"
-            yield Unmet("requests", text, was_checked=False, resource=resource.id)
-
-
-def _unmonitored(state: ClusterState) -> Iterator[Unmet]:
-    """Yields the settings under which Pacemaker's status does not show that the resources work."""
-    if state.maintenance:
-        yield Unmet("resources", "the cluster is in maintenance mode, so nothing is monitored")
-    elif state.stop_all_resources:
-        yield Unmet("resources", "stop-all-resources is set")
-    else:
-        for node in state.nodes:
-            if node.maintenance:
-                text = f"{node.name} is in maintenance, so nothing is monitored there"
-                yield Unmet("resources", text, node=node.name)
 
 
 def _replications(view: MemberView) -> Iterator[tuple[Replication, dict[str, DataCopy]]]:

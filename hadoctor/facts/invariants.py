@@ -462,7 +462,7 @@ def _cluster_obstacles(cluster: ClusterState) -> Condition:
     return conditions
 
 
-def _resources(facts: Facts) -> CheckResults:
+def check_resources(facts: Facts) -> CheckResults:
     cluster, pacemaker = known_or_none(facts, ClusterState), known_or_none(facts, Pacemaker)
     if cluster is None or cluster.starting:
         return
@@ -684,7 +684,7 @@ COROSYNC_CHECKS = (
 PACEMAKER_CHECKS = (
     _Check(Invariant.MEMBERS, "pacemaker", _pacemaker_members, _STATUS_PARTS),
     _Check(Invariant.FENCING, "fencing", _fencing, (ClusterPart.FENCING, *_STATUS_PARTS)),
-    _Check(Invariant.RESOURCES, "resources", _resources, _STATUS_PARTS),
+    _Check(Invariant.RESOURCES, "resources", check_resources, _STATUS_PARTS),
     _Check(Invariant.STABILITY, "resources", _failing_resources, _STATUS_PARTS),
     _Check(Invariant.REQUESTS, "resources", _requests, ()),
 )

@@ -15,7 +15,8 @@ from hadoctor.report.text import HANG, Lines, Piece, printable
 if TYPE_CHECKING:
     from hadoctor.collect.probe.outage.meter import DrillOutage
     from hadoctor.collect.probe.outage.pollers import Silence
-    from hadoctor.repair.drill.drill import DrillOutcome, DrillPhase, DrillPlan
+    from hadoctor.repair.drill.drill_outcome import DrillOutcome, DrillPhase
+    from hadoctor.repair.drill.drill_permission import DrillPlan
     from hadoctor.scheduler.moves import Move
     from hadoctor.scheduler.stopped import DownResource
 
@@ -87,8 +88,13 @@ def outcome_lines(outcome: DrillOutcome) -> Lines:
         yield from _answer_lines(outcome.home)
     for gap in outcome.answering_again:
         yield [HANG, ("plain", f"  {gap.target} ({printable(gap.resource)}) answers again")]
+    for doubt in outcome.doubts:
+        yield [("warning", "  in doubt"), ("plain", ": "), HANG, ("plain", printable(doubt))]
+    if command := outcome.way_back or outcome.end_of_standby:
+        label = "if clients are refused" if outcome.way_back else "to end the standby"
+        yield [("dim", f"  {label}: "), ("plain", printable(command))]
     style, verdict = _verdict(outcome)
-    if outcome.passed and not outcome.has_tried_requests:
+    if outcome.passed and outcome.away and not outcome.has_tried_requests:
         verdict += "; no request was tried, so clients may still be refused"
     elif outcome.passed and outcome.untried:
         verdict += f"; no request has passed for {printable(quoted(outcome.untried))}"
@@ -205,6 +211,8 @@ def _verdict(outcome: DrillOutcome) -> Piece:
         return "error", f"aborted, {node} is online again: {printable(outcome.aborted)}"
     if outcome.problems:
         return "error", f"drill failed: {printable(outcome.problems[0])}"
+    if outcome.end_of_standby:
+        return "good", f"drill passed: {node} stays on standby"
     return "good", "drill passed: the node is online again and the configuration is unchanged"
 
 
@@ -241,6 +249,9 @@ def outcome_object(outcome: DrillOutcome) -> dict[str, Any]:
         "request_tried": outcome.has_tried_requests,
         "not_tried": list(outcome.untried),
         "not_examined": dict(outcome.unexamined),
+        "on_standby": bool(outcome.end_of_standby or outcome.stuck),
+        "doubts": list(outcome.doubts),
+        "way_back": outcome.way_back or outcome.end_of_standby or None,
         "aborted": outcome.aborted or None,
         "refused": [outcome.refused] if outcome.refused else [],
         "stuck": outcome.stuck or None,

@@ -44,6 +44,8 @@ class StopKind(Enum):
     """It stops for planned work, and may be rebooted."""
     DRILL = auto()
     """It goes on standby, to show that it could stop. So all that speaks against a shutdown counts."""
+    DRAIN = auto()
+    """It goes on standby for a shutdown. Unlike a mere test, that may be needed in a cluster with faults."""
     LOSS = auto()
     """It fails without warning."""
     STANDBY = auto()
@@ -72,6 +74,7 @@ _RISKS = {
     # For a shutdown, a primary that does not rejoin is part of what the reboot brings.
     StopKind.SHUTDOWN: frozenset(Risk) - {Risk.REJOIN},
     StopKind.DRILL: frozenset(Risk),
+    StopKind.DRAIN: frozenset(Risk) - {Risk.REJOIN, Risk.LOCKED},
     # The simulation of a loss shows what quorum and fencing do to the resources.
     StopKind.LOSS: frozenset({Risk.WATCHDOG, Risk.DLM, Risk.OUTAGE, Risk.TAKEOVER, Risk.REPLICA}),
     StopKind.STANDBY: _HANDOVER,

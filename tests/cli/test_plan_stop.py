@@ -78,17 +78,19 @@ class TestConfiguration:
         assert plan("'pcs cluster stop n1'").document["stop"] == stop
         assert plan("'crm node standby N1'").document["stop"] == stop
         assert "as far as the input shows" in plan("--stop n1", form="human").out
-        assert "1. `crm node standby n1`" in plan("--stop n1", form="markdown").out
+        assert (
+            "1. `hadoctor drill --keep-standby --yes n1 " in plan("--stop n1", form="markdown").out
+        )
 
-    @pytest.mark.parametrize(("banned", "code"), [("n2", 1), ("n1 n2", 0)])
-    def test_a_standby_that_leaves_a_service_down_fails_the_check(self, plan, banned, code):
+    @pytest.mark.parametrize("banned", ["n2", "n1 n2"])
+    def test_a_standby_that_leaves_a_service_down_fails_the_check(self, plan, banned):
         bans = "".join(f"location not-{name} batch -inf: {name}\n" for name in banned.split())
         Path("cluster.crm").write_text(
             "node 1: n1 attributes standby=on\nnode 2: n2\nproperty stonith-enabled=false\n"
             f"primitive batch ocf:pacemaker:Dummy\n{bans}"
         )
         done = plan("--stop n1 --fail-on unsafe")
-        assert (done.code, done.document["stop"]["down_now"]) == (code, ["batch"])
+        assert (done.code, done.document["stop"]["down_now"]) == (1, ["batch"])
 
     def test_only_unsafe_fails(self, plan):
         assert plan("--stop n1 --fail-on unsafe").code == 0
@@ -274,10 +276,6 @@ class TestSavedFacts:
         stop = saved(**edits)
         assert stop["answer"] == "unsafe"
         assert text in str(stop["objections"])
-
-    def test_the_standby_is_ended_from_a_node_that_has_stayed(self, saved):
-        end_of_standby = {"command": "crm_standby --node n1 --delete", "node": "n2"}
-        assert end_of_standby in saved()["commands"]["return"]
 
     def test_the_start_comes_with_its_condition(self, saved):
         assert "hadoctor diagnose --fix" in saved()["before_return"]

@@ -104,7 +104,8 @@ def test_the_state_of_each_service_is_needed():
 
 WEB = "primitive web nginx\nclone webs web\n"
 HANDOVER = PROMOTION._replace(
-    before=PROMOTION.before | {"web": ActiveNodes(("n1", "n2", "n3"))},
+    before=PROMOTION.before
+    | {"db": ActiveNodes(("n1", "n2"), ("n2",)), "web": ActiveNodes(("n1", "n2", "n3"))},
     after=PROMOTION.after | {"web": ActiveNodes(("n2", "n3"))},
 )
 RESULTS = (
@@ -136,10 +137,11 @@ def test_each_answer_is_needed(ask, piece, change):
     assert (plan.answer is StopAnswer.UNSAFE) is (change == {"outcome": REFUSED})
 
 
-@pytest.mark.parametrize(("resource", "is_tried"), [("web", False), ("db", True)])
-def test_an_answer_outlasts_a_promotion_but_not_a_restart(ask, resource, is_tried):
-    handover = HANDOVER._replace(restarted=frozenset({resource}))
-    assert plan_with(ask, RESULTS, handover).is_tried is is_tried
+def test_an_answer_outlasts_neither_a_promotion_nor_a_restart(ask):
+    restart = HANDOVER._replace(restarted=frozenset({"web"}))
+    promotion = HANDOVER._replace(before=HANDOVER.before | PROMOTION.before)
+    assert plan_with(ask, RESULTS, restart).untried == ("web",)
+    assert plan_with(ask, RESULTS, promotion).untried == ("db",)
 
 
 @pytest.mark.parametrize(("answer", "is_tried"), [(RESULTS[1], True), (RESULTS[2], False)])

@@ -12,7 +12,7 @@ from hadoctor.defect import DifferingSettings, ShortStopTimeout
 from hadoctor.diagnosis.examined_nodes import ExaminedNode
 from hadoctor.diagnosis.stop import ExaminedCluster, ResourceChange, StopAnswer, StopPlan
 from hadoctor.diagnosis.stop import plan as stop
-from hadoctor.diagnosis.stop.plan import may_be_printed, plan_stop
+from hadoctor.diagnosis.stop.plan import plan_stop
 from hadoctor.facts import Facts
 from hadoctor.facts.interfaces import read_interfaces
 from hadoctor.facts.node.cluster import Failure, ResourceState
@@ -432,10 +432,13 @@ def test_a_sign_that_a_stop_may_fail(ask, row):
     assert ask(cluster(3), "n1", crm=WEB, handover=WEB_MOVES, on={"n1": row[1]}).answer is row[0]
 
 
-def test_a_move_begins_with_a_standby_that_a_staying_node_ends(ask):
+def test_a_move_begins_with_a_drill_on_the_node(ask):
     plan = ask(cluster(3), "n1", crm=WEB, handover=WEB_MOVES)
-    assert plan.stop_commands[0] == ("crm node standby n1", "")
-    assert ("crm_standby --node n1 --delete", "n2") in plan.return_commands
+    assert plan.stop_commands == (
+        ("hadoctor drill --keep-standby --yes n1", "n1"),
+        ("crm cluster stop", "n1"),
+    )
+    assert plan.return_commands[:-1] == (("crm cluster start", "n1"),)
     assert "--wait" in plan.return_commands[-1].command
 
 
@@ -474,7 +477,7 @@ TRIED, UNTRIED = "tried with 'db'", "not tried"
 @table(
     {
         "no request": (MOVES, UNTRIED, PROMOTION, Requests()),
-        "the replica answers": (MOVES, TRIED, PROMOTION, asked(ANSWERED)),
+        "the replica answers": (MOVES, UNTRIED, PROMOTION, asked(ANSWERED)),
         "it refuses": (NO, "no: ", PROMOTION, asked(REFUSED)),
         "it cannot be asked": (MOVES, UNTRIED, PROMOTION, asked(NOT_TRIED)),
         "only the primary answers": (MOVES, UNTRIED, PROMOTION, asked(ANSWERED, "n1", False)),
@@ -508,7 +511,7 @@ def test_the_first_line_says_what_was_shown(ask, row):
 
 
 @pytest.mark.parametrize("status", [200, 404])
-def test_a_get_is_printed_and_counts_if_it_got_a_page(ask, status):
+def test_a_get_counts_if_it_got_a_page(ask, status):
     get = RequestResult("web", ANSWERED, "", "n1", "192.0.2.7", port=80, status=status)
     crm = "primitive web nginx\nprimitive ip IPaddr2 params ip=192.0.2.7\ngroup site ip web\n"
     agents = {"web": "ocf:heartbeat:nginx", "ip": "ocf:heartbeat:IPaddr2"}
@@ -517,7 +520,7 @@ def test_a_get_is_printed_and_counts_if_it_got_a_page(ask, status):
     )
     moves = IDLE._replace(before=dict.fromkeys(agents, ON_N1), after=dict.fromkeys(agents, ON_N2))
     plan = ask(state, "n1", Requests((get,)), crm=crm, handover=moves)
-    assert ("http://192.0.2.7:80/" in plan.request_commands[0].command) is (status == 200)
+    assert not plan.is_tried
     stays = moves._replace(after=moves.before)
     plan = ask(state, "n2", Requests((get,)), crm=crm, handover=stays)
     assert (plan.answer, plan.is_tried) == (YES, status == 200)
@@ -532,7 +535,7 @@ def test_a_refusal_does_not_count_against_the_node_that_has_asked(ask):
 
 def test_one_service_does_not_answer_for_another(ask):
     both = IDLE._replace(
-        before=PROMOTION.before | WEB_MOVES.before, after=PROMOTION.after | WEB_MOVES.after
+        before=PROMOTION.after | WEB_MOVES.before, after=PROMOTION.after | WEB_MOVES.after
     )
     plan = ask(cluster(3), "n1", asked(ANSWERED), crm=DATABASE + WEB, handover=both)
     assert printed(plan)[0].split("; ")[1] == "not tried with 'web'"
@@ -542,7 +545,7 @@ def test_one_service_does_not_answer_for_another(ask):
 @table(
     {
         "nothing is known": (UNKNOWN, Requests(), {}),
-        "a request has passed there": (MOVES, asked(ANSWERED), {}),
+        "a request has passed on the replica": (UNKNOWN, asked(ANSWERED), {}),
         "it has passed elsewhere": (UNKNOWN, asked(ANSWERED, "n1", False), {}),
         "it was not tried": (UNKNOWN, asked(NOT_TRIED), {}),
         "other clients may be blocked": (UNKNOWN, asked(ANSWERED), {"depends_on_client": True}),
@@ -556,51 +559,7 @@ def test_differing_settings_are_a_doubt_or_a_note(ask, row):
     plan = ask(cluster(3), "n1", crm=DATABASE, handover=PROMOTION, on=on)
     assert plan.answer is answer
     assert ("what was found" in str(plan.notes)) is (answer is MOVES)
-
-
-@pytest.mark.parametrize(("option", "is_shown"), [("-p", True), ("-a", False)])
-def test_the_request_comes_between_the_standby_and_the_stop(ask, option, is_shown):
-    request = f'["redis-cli", "-h", "{{address}}", "{option}", "4711", "ping"]'
-    set_site_services(read_catalogue(f'[db]\nresources = ["db"]\nrequest = {request}\n'))
-    resources = (
-        ResourceState("db", "ocf:pacemaker:Stateful", "Promoted", ("n1",)),
-        ResourceState("ip", "ocf:heartbeat:IPaddr2", "Started", ("n1",)),
-    )
-    plan = ask(cluster(3)._replace(resources=resources), "n1", crm=DATABASE, handover=PROMOTION)
-    standby, wait, *site, again, shutdown = (step.command for step in plan.stop_commands)
-    assert ("standby n1" in standby, "--wait" in wait, shutdown) == (True, True, "crm cluster stop")
-    assert site == (["timeout 10 redis-cli -h 192.0.2.7 -p 4711 ping"] if is_shown else [])
-    assert again.startswith("hadoctor plan --stop=n1 --all --fail-on unsafe")
-    assert ("4711" in str(printed(plan))) is is_shown
-    assert document(plan)["if_refused"][0]["command"] == "crm node online n1"
-
-
-@pytest.mark.parametrize(
-    ("harmless", "secret"),
-    [
-        ("mariadb -h {address} -u app -e SELECT", "mariadb -h {address} -pMedlar"),
-        ("psql -w -h {address} -c SELECT", "psql postgresql://app:Medlar@{address}/shop"),
-        ("psql host={address}", "psql host={address},password=Medlar"),
-        ("curl -fsS http://{address}/up", "curl -fsS http://{address}/up?k=Medlar"),
-        ("curl -f http://{address}/", "curl -fu app:Medlar http://{address}/"),
-        (
-            "curl -fsS -m5 --cacert /ca.crt --resolve shop:443:{address} https://shop/",
-            "curl -fsS --cert /me.pem:Medlar https://{address}/",
-        ),
-        ("redis-cli -h {address} ping", "redis-cli -h {address} AUTH Medlar"),
-        ("/usr/local/bin/try-shop {address}", "/usr/local/bin/try-shop {address} Medlar"),
-    ],
-)
-def test_a_request_is_only_printed_without_a_password(harmless, secret):
-    assert (may_be_printed(harmless.split()), may_be_printed(secret.split())) == (True, False)
-
-
-@pytest.mark.parametrize(
-    ("password", "is_shown"), [("$(cat /root/redis.pass)", True), ("x", False)]
-)
-def test_a_script_is_printed_if_it_reads_the_password_from_a_file(password, is_shown):
-    script = f"REDISCLI_AUTH={password} redis-cli -e -h $0 --user app DEL hadoctor"
-    assert may_be_printed(["sh", "-c", script, "{address}"]) is is_shown
+    assert (plan.next_command == ("hadoctor drill --keep-standby n1", "n1")) is (answer is UNKNOWN)
 
 
 def with_standby(*resources, failed_on="", standby=True):
@@ -610,32 +569,26 @@ def with_standby(*resources, failed_on="", standby=True):
     return state._replace(nodes=nodes, resources=resources, failures=failures)
 
 
+NODES = "node 1: n1\nnode 2: n2\nnode 3: n3\n"
 STOPPED = ResourceState("web", "ocf:heartbeat:Dummy", "Stopped")
-REPLICA = ResourceState("db", "ocf:pacemaker:Stateful", "Unpromoted", ("n2",))
-ON_BOTH = ActiveNodes(("n1", "n2"))
-BANNED = "location never web -inf: n1\n"
+REPLICA = ResourceState("db", "ocf:pacemaker:Stateful", "Unpromoted", ("n2",), parent_kind="clone")
 
 
 @table(
     {
-        "it would come back": (NO, "web", with_standby(STOPPED), {"web": ON_N1}, ""),
-        "it has no primary": (NO, "db", with_standby(REPLICA), {"db": ON_BOTH}, ""),
-        "on-fail keeps it down": (NO, "web", with_standby(STOPPED, failed_on="n2"), {}, ""),
-        "it has failed here too": (YES, "web", with_standby(STOPPED, failed_on="n1 n2"), {}, ""),
-        "it may not run here": (YES, "web", with_standby(STOPPED, failed_on="n2"), {}, BANNED),
-        "it has no instance here": (YES, "db", with_standby(REPLICA), {"db": ON_N2}, ""),
-        "no standby": (YES, "web", with_standby(STOPPED, failed_on="n2", standby=False), {}, ""),
-        "it is disabled": (YES, "", with_standby(STOPPED._replace(target_role="Stopped")), {}, ""),
+        "it is stopped": (NO, "web", with_standby(STOPPED)),
+        "it has no primary": (NO, "db", with_standby(REPLICA)),
+        "it has failed": (NO, "web", with_standby(STOPPED, failed_on="n2")),
+        "no standby": (YES, "web", with_standby(STOPPED, failed_on="n2", standby=False)),
+        "it is disabled": (YES, "", with_standby(STOPPED._replace(target_role="Stopped"))),
     }
 )
 def test_a_node_on_standby_is_the_way_back_for_what_is_down(ask, row):
-    answer, down, state, places, crm = row
-    plan = ask(
-        state, "n1", crm=WEB + DATABASE + crm, handover=IDLE._replace(without_standby=places)
-    )
+    answer, down, state = row
+    plan = ask(state, "n1", crm=WEB + DATABASE + NODES)
     assert (plan.answer, document(plan)["down_now"]) == (answer, tuple(down.split()))
     assert (f"  down now     '{down}'" in printed(plan)) is bool(down)
-    assert ("crm node online n1" in str(plan.objections)) is (answer is NO)
+    assert ("crm node online n1" in str(plan.next_command)) is (answer is NO)
 
 
 @table(
@@ -650,7 +603,9 @@ def test_after_the_standby_the_sites_request_must_be_tried(ask, row):
     answer, standby, requests = row
     set_site_services(read_catalogue('[db]\nresources = ["db"]\nrequest = ["ask", "{address}"]\n'))
     address = ResourceState("ip", "ocf:heartbeat:IPaddr2", "Started", ("n2",))
-    state = with_standby(REPLICA._replace(role="Promoted"), address, standby=standby)
+    state = with_standby(
+        REPLICA._replace(role="Promoted"), REPLICA._replace(nodes=("n3",)), address, standby=standby
+    )
     known = requests, running([1, 1, 1], 3, 2)
     plan = ask(state, "n1", *known, crm=DATABASE, handover=AFTER_THE_STANDBY, live=True)
     assert plan.answer is answer

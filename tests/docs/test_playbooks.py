@@ -22,29 +22,18 @@ def test_the_manual_shows_the_rolling_update() -> None:
     assert f"```yaml\n{playbook}```" in (ROOT / "docs/maintenance.md").read_text()
 
 
-FAKE_HADOCTOR = """\
-#!/bin/sh
-case "$*" in
-*--fail-on*) status=200 ;;
-plan*) status=$STATUS ;;
-*) exit ;;
-esac
-echo '{"stop": {"if_refused": [], "requests": [{"outcome": "answered", "status": '$status'}]}}'
-"""
-
-
 @pytest.mark.real
-@pytest.mark.parametrize(("status", "last"), [(200, "systemctl stop"), (404, "--delete")])
-def test_a_node_is_only_stopped_if_the_requests_fare_as_before(tmp_path, status, last) -> None:
+@pytest.mark.parametrize(("status", "last"), [(0, ["systemctl stop pacemaker corosync"]), (1, [])])
+def test_a_node_is_only_stopped_if_the_drill_passes(tmp_path, status, last) -> None:
     required.require(None if shutil.which("ansible-playbook") else "ansible-core is not installed")
     log = tmp_path / "log"
     # The failure of systemctl ends the run before the reboot.
-    record = f'#!/bin/sh\necho "${{0##*/}} $*" >> {log}; test "${{0##*/}}" != systemctl\n'
-    programs = dict.fromkeys(("crm_standby", "crm_resource", "systemctl"), record)
-    for name, text in {**programs, "hadoctor": FAKE_HADOCTOR}.items():
+    text = f'#!/bin/sh\necho "${{0##*/}} $*" >> {log}\n'
+    text += "case $1 in drill) exit $STATUS;; stop) exit 1;; esac\n"
+    for name in ("hadoctor", "systemctl"):
         (tmp_path / name).write_text(text)
         (tmp_path / name).chmod(0o755)
-    options = {"nodes": "all", "update": "false", "tries": 1, "ansible_become": False}
+    options = {"nodes": "all", "update": "false", "ansible_become": False}
     options |= {"ansible_python_interpreter": sys.executable, "ansible_pipelining": True}
     playbook = PLAYBOOKS / "rolling-update.yml"
     folders = dict.fromkeys(("HOME", "ANSIBLE_REMOTE_TEMP"), str(tmp_path))
@@ -56,8 +45,7 @@ def test_a_node_is_only_stopped_if_the_requests_fare_as_before(tmp_path, status,
         capture_output=True,
         check=False,
     )
-    standby, wait, end = log.read_text().splitlines()
-    assert ("--update on" in standby, "--wait" in wait, last in end) == (True, True, True), ran
+    assert log.read_text().splitlines()[2:] == ["hadoctor drill --keep-standby --yes", *last], ran
     assert ran.returncode == 2
 
 

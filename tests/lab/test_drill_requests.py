@@ -114,7 +114,7 @@ def test_a_redis_user_that_only_the_primary_has(lab: Lab) -> None:
         assert until(lambda: run(replica, "diagnose", "--all", "--wait", "0").code == 0, bool)
         planned = run(replica, "plan", "--stop", replica.name, "--all")
         assert planned.out.startswith(f"{replica.name} may be stopped, ")
-        assert "; tried with 'redis'" in " ".join(planned.out.split())
+        assert "; not tried" in " ".join(planned.out.split())
         assert (run(replica, "drill", "--yes").code, shop_can_write()) == (0, True)
 
 

@@ -34,12 +34,13 @@ BREAK_REPLICATION = f"sed -i 's/host=/port=1 host=/' {REPLICATION}"
 def database(lab: Lab) -> Iterator[Cluster]:
     required.require(None if shutil.which("ansible-playbook") else "ansible-core is not installed")
     with lab.cluster(nodes=3, boot_ids=True, limit=150, **options(PAF)) as cluster:
-        install_hadoctor(cluster.desk)
         assert PAF.active(cluster).name == "n1"
         yield cluster
 
 
 def play(cluster: Cluster, order: str, **variables: object) -> Result:
+    for node in (cluster.desk, *cluster.nodes):
+        install_hadoctor(node)
     variables |= {"nodes": "all", "ansible_python_interpreter": "/usr/bin/python3"}
     ran = cluster.desk.run(
         *("ansible-playbook", "-v", "-i", order, "-e", json.dumps(variables), str(PLAYBOOK)),
@@ -120,12 +121,11 @@ def test_a_broken_replica_stops_it_before_the_primary(database: Cluster) -> None
 def test_a_node_is_not_stopped_if_its_service_answers_worse_elsewhere(lab: Lab) -> None:
     required.require(None if shutil.which("ansible-playbook") else "ansible-core is not installed")
     with lab.cluster(**options(NGINX)) as cluster:
-        install_hadoctor(cluster.desk)
         active, standby = NGINX.active(cluster), NGINX.standby(cluster)
         # Nothing that is compared between the nodes shows this.
         standby.sh("cd /var/www/html; mv index.html index.php; rm -f index.nginx*", check=True)
-        ran = play(cluster, f"{active.name},", update="touch /etc/updated", tries=1)
-        assert (ran.code, "To bring the services back" in ran.out) == (2, True)
+        ran = play(cluster, f"{active.name},", update="touch /etc/updated")
+        assert (ran.code, NGINX.active(cluster), NGINX.answers(cluster)) == (2, active, True)
         assert active.sh("pgrep pacemakerd && ! test -e /etc/updated").code == 0
         assert "standby" not in active.run("crm_mon", "-1", check=True).out
 

@@ -3,7 +3,7 @@
 from hadoctor.collect.probe.outage.meter import DrillOutage
 from hadoctor.collect.probe.outage.pollers import Silence
 from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
-from hadoctor.repair.drill.drill import DrillOutcome, DrillPhase
+from hadoctor.repair.drill.drill_outcome import DrillOutcome, DrillPhase
 from hadoctor.report.drill import outcome_lines
 from hadoctor.scheduler.moves import Move
 

@@ -4,7 +4,6 @@
 * `preconditions` says whether the state of the cluster allows an answer, and a drill.
 * `takeover` says whether the remaining nodes can serve the resources.
 * `requests` says which services were tried where they would serve.
-* `standby` says what forbids the stop of a node that has handed its services over already.
 * `fencing` says whether the remaining nodes can still fence.
 * `loss` asks for the verdict, which knows only a configuration.
 * `plan` adds the commands that `plan --stop` prints."""
@@ -16,13 +15,18 @@ from enum import IntEnum
 from typing import NamedTuple
 
 from hadoctor.collect.probe.pacemaker import IDLE
+from hadoctor.command import Command
 from hadoctor.diagnosis.examined_nodes import ExaminedNode
 from hadoctor.diagnosis.reboot import Reboot
+from hadoctor.diagnosis.service_faults import service_faults
+from hadoctor.engine import Unmet
 from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.requests import Requests
 from hadoctor.facts.node.shell import Shell
 from hadoctor.finding import Reported
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.scheduler import cib_xml
 from hadoctor.scheduler.moves import Move
 from hadoctor.scheduler.objection import Objection
 from hadoctor.scheduler.plan import PlanOutcome
@@ -98,14 +102,9 @@ class StopPlan(NamedTuple):
     """The services that have answered a request where they would serve after the stop."""
     untried: tuple[str, ...] = ()
     """The other services."""
-    standby_commands: tuple[StopCommand, ...] = ()
-    request_commands: tuple[StopCommand, ...] = ()
-    """The commands that must succeed between the standby and the shutdown."""
-    retreat_commands: tuple[StopCommand, ...] = ()
-    """The commands that bring the services back if they do not work after the standby."""
-    shutdown_commands: tuple[StopCommand, ...] = ()
+    stop_commands: tuple[StopCommand, ...] = ()
     return_commands: tuple[StopCommand, ...] = ()
-    next_command: str = ""
+    next_command: StopCommand | None = None
     """The command that helps if the answer is not yes."""
     handover: Handover | None = None
     """The scheduler's prediction; None if the state allows none."""
@@ -123,10 +122,6 @@ class StopPlan(NamedTuple):
     def is_tried(self) -> bool:
         """Returns whether requests support a yes, and not only the lack of obstacles."""
         return self.answer <= StopAnswer.MOVES and bool(self.tried) and not self.untried
-
-    @property
-    def stop_commands(self) -> tuple[StopCommand, ...]:
-        return (*self.standby_commands, *self.request_commands, *self.shutdown_commands)
 
     @property
     def outcome(self) -> PlanOutcome:
@@ -155,3 +150,20 @@ class ExaminedCluster(NamedTuple):
     """Why copies must not be promoted, by resource and node, if that is newer than `facts`."""
     unloaded_requests: tuple[str, ...] = ()
     """Why files that may have requests of the site were not loaded."""
+    config_options: tuple[str, ...] = ()
+    """The options that name the user's settings, and so the site's requests."""
+
+    def service_faults(self) -> list[Unmet]:
+        # The configuration is whole here, so even a pasted status shows what is missing.
+        state = self.state._replace(missing_parts=())
+        facts = self.facts.with_({Pacemaker: self.situation.pacemaker, ClusterState: state})
+        nodes = (facts, *(node.facts for node in self.nodes.values()))
+        return [*service_faults(facts, nodes, self.findings)]
+
+    def has_transient_standby(self, node: str) -> bool:
+        return cib_xml.STANDBY in cib_xml.attributes(self.situation.cib, node)
+
+    def end_of_standby(self, node: str) -> Command:
+        if self.has_transient_standby(node):
+            return self.shell.end_transient(node, cib_xml.STANDBY)
+        return self.shell.online(node)

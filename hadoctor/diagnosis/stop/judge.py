@@ -12,16 +12,17 @@ from hadoctor.condition import Condition
 from hadoctor.defect import ShortStopTimeout
 from hadoctor.diagnosis.examined_nodes import ExaminedNode, conditions_of
 from hadoctor.diagnosis.reboot import Reboot, predict_reboot
+from hadoctor.diagnosis.service_faults import is_seen
 from hadoctor.diagnosis.stop import ExaminedCluster, ResourceChange, StopPlan
 from hadoctor.diagnosis.stop.fencing import fencing_faults, lost_fencing
 from hadoctor.diagnosis.stop.preconditions import why_unfit_for_test, why_unpredictable
-from hadoctor.diagnosis.stop.standby import stranded_services, untried_requests
 from hadoctor.diagnosis.stop.takeover import (
     TakeoverJudge,
     added_nodes,
     message_with_ignore_hint,
     quorum_server,
 )
+from hadoctor.engine import Unmet
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.drbd_status import Drbd
 from hadoctor.facts.node.readiness import NeedKind, Readiness
@@ -35,7 +36,7 @@ from hadoctor.phrase import listed, quoted
 from hadoctor.scheduler.daemons import daemons_of, harm_on_leaving_node, harm_on_staying_node
 from hadoctor.scheduler.moves import ActiveNodes
 from hadoctor.scheduler.objection import Objection, Risk, StopKind
-from hadoctor.scheduler.plan.stop import Handover, corosync_members
+from hadoctor.scheduler.plan.stop import Handover, corosync_members, on_standby
 from hadoctor.scheduler.remaining_quorum import RemainingQuorum, cluster_votes, quorum_after_stop
 
 _STACK_FAILS = (
@@ -110,6 +111,7 @@ class _StopJudge:
         # hadoctor's own changes do not wait for what an agent may decide.
         elections = [*self._elections()] if is_shutdown else []
         requests = self.takeover.requests
+        faults = self._service_faults(changes) if is_shutdown else []
         found = (
             *self._cluster_objections(),
             *self._daemon_objections(loses_quorum=self._loses_quorum()),
@@ -117,16 +119,18 @@ class _StopJudge:
             *(() if elections else self._outages()),
             *self._unmoved(changes),
             *(obstacle for change in changes for obstacle in change.obstacles),
-            *(stranded_services(self.cluster, self.leaving, self.handover) if is_shutdown else ()),
-            *(requests.lasting_refusals() if is_shutdown else ()),
+            *(
+                Objection(Risk.TAKEOVER, item.resource, item.text)
+                for item in faults
+                if is_seen(item)
+            ),
             *(objection for name in self.online for objection in self._node_objections(name)),
             *self._lost_primaries(),
             *(Objection(Risk.REBOOT, boot.node, why) for boot in reboots for why in boot.dangers),
         )
         objections = (objection for objection in found if objection.risk in self.kind.risks)
         unseen = [why for change in changes for why in change.unknown]
-        if is_shutdown:
-            unseen += untried_requests(self.cluster, self.leaving, requests.requests)
+        unseen += (fault.text for fault in faults if not is_seen(fault))
         unchecked = [why for change in changes for why in change.unchecked]
         unchecked += (*self._unasked_replicas(changes), *requests.why_untried())
         if names := self.handover.unpredicted_attributes:
@@ -177,6 +181,16 @@ class _StopJudge:
             tuple(id_ for id_ in services if not requests.is_tried(id_)),
             handover=self.handover,
         )
+
+    def _service_faults(self, changes: Sequence[ResourceChange]) -> list[Unmet]:
+        """A node on standby is the way back for the services, so all of them must work. Before that, only a
+        refused request counts, unless the move may cure it."""
+        faults = self.cluster.service_faults()
+        if on_standby(self.state, self.leaving):
+            return faults
+        moving = {change.resource for change in changes if change.action in ("move", "promote")}
+        refused = (fault for fault in faults if fault.condition == "requests" and is_seen(fault))
+        return [fault for fault in refused if fault.resource not in moving]
 
     def _property(self, name: str) -> str:
         return setting_text(self.pacemaker.property(name))
@@ -363,7 +377,7 @@ class _StopJudge:
             yield f"do not restart {self.staying[0]} meanwhile: it would wait for all nodes"
         for node in self.members:
             if node.name in self.leaving and node.standby:
-                command = self.cluster.shell.online(node.name)
+                command = self.cluster.end_of_standby(node.name)
                 yield f"{node.name} is already on standby; to end that: {command}"
             elif node.online and (node.standby or node.maintenance):
                 state = "on standby" if node.standby else "in maintenance"

@@ -47,24 +47,16 @@ class RequestJudge:
         """Returns whether the instances that would serve the clients have answered, and go on running."""
         results = self._results(id_)
         has_passed = bool(results) and all(result and result.has_served for result in results)
-        place = self._handover.before.get(id_, ActiveNodes())
-        # Pacemaker counts the change of a role among the interruptions.
-        restarts = id_ in self._handover.restarted and not place.promoted
-        return has_passed and not restarts
+        handover = self._handover
+        old, new = (places.get(id_, ActiveNodes()) for places in (handover.before, handover.after))
+        # The answer of a replica does not show that it will accept writes.
+        return has_passed and id_ not in handover.restarted and {*new.promoted} <= {*old.promoted}
 
     def refusing_standbys(self, id_: str) -> Iterator[Objection]:
         """Yields an objection for each instance that would get the clients, but refuses the request."""
         for result in self._results(id_):
             if result and result.is_standby and result.outcome is Outcome.REFUSED:
                 yield Objection(Risk.TAKEOVER, id_, result.description)
-
-    def lasting_refusals(self) -> Iterator[Objection]:
-        """Yields an objection for each service that refuses its clients and would stay where it is. After a
-        standby, the node that is to be stopped is the way back for it."""
-        for id_ in self._handover.after:
-            for result in self._results(id_):
-                if result and not result.is_standby and result.outcome is Outcome.REFUSED:
-                    yield Objection(Risk.TAKEOVER, id_, result.description)
 
     def why_untried(self) -> Iterator[str]:
         """Yields why requests show nothing about the instances that would serve the clients."""

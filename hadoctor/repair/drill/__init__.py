@@ -1,4 +1,4 @@
 """Tests a failover.
 
 `drill_start` lets a `drill` begin, with `drill_permission`. `drill_wait` and `drill_aftermath` watch the
-move, and `drill_return` brings back what does not work on its new node."""
+move, and `drill_return` brings back what does not work on its new node. `drill_outcome` has the result."""

@@ -1,30 +1,38 @@
-"""Runs the failover drill: puts a node on standby, measures the outage, and brings the node back."""
+"""Runs the failover drill: puts a node on standby, measures the outage, and brings the node back.
+
+For planned work, it ends after the first half if the services work on the other nodes."""
 
 from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
 from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.local_cluster import LocalCluster
 from hadoctor.collect.probe.log.failed_actions import with_failure_logs
-from hadoctor.collect.probe.outage.meter import DrillOutage, OutageMeter, ProbedAddress
+from hadoctor.collect.probe.outage.meter import DrillOutage, OutageMeter
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import World
 from hadoctor.command import Command, joined, sh
-from hadoctor.diagnosis.stop.requests import RequestJudge
+from hadoctor.diagnosis.service_faults import is_seen
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, Failure
-from hadoctor.facts.node.requests import Outcome, Requests
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.model.pacemaker.services import agent_attributes
 from hadoctor.phrase import quoted
 from hadoctor.repair.apply.sessions import NodeSession
-from hadoctor.repair.drill.drill_aftermath import refusals_of_other_nodes, takeover_faults
+from hadoctor.repair.drill.drill_aftermath import (
+    new_faults,
+    open_doubts,
+    phase_problems,
+    standby_problems,
+    takeover_faults,
+    untried_services,
+)
+from hadoctor.repair.drill.drill_outcome import DrillOutcome, DrillPhase
 from hadoctor.repair.drill.drill_permission import (
-    DrillPreview,
+    DrillPlan,
     Examination,
     objections_to,
     preview_standby,
@@ -50,98 +58,24 @@ from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.standby import online_command, standby_repair
 from hadoctor.repair.work.step import Disruption, Repair
 from hadoctor.scheduler import cib_xml
-from hadoctor.scheduler.moves import Move, active_nodes, find_moves
-from hadoctor.scheduler.plan.stop import Handover, handover_between
+from hadoctor.scheduler.moves import active_nodes, find_moves
+from hadoctor.scheduler.objection import Objection, Risk, StopKind
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.scheduler.stopped import (
-    DownResource,
     explain_by_failures,
     explain_stopped,
-    failure_reason,
     find_stopped,
 )
 
-
-class DrillPhase(NamedTuple):
-    """A part of a drill: putting the node on standby, bringing it back, or moving resources back."""
-
-    seconds: float
-    move_times: Mapping[Move, float | None]
-    """The moves, each with the seconds from the change until its arrival, if that was observed."""
-    down: tuple[DownResource, ...]
-    """Resources that ran before the drill and are now down."""
-    failures: tuple[Failure, ...] = ()
-    requests: Requests = Requests()
-    """What the services have answered at its end."""
-
-
-class DrillOutcome(NamedTuple):
-    node: str
-    away: DrillPhase | None = None
-    """The standby phase, and in `back` the return from it. Each is None if the drill did not get that far."""
-    back: DrillPhase | None = None
-    gaps: tuple[DrillOutage, ...] = ()  # the measured outages of each probed address or port
-    elsewhere: tuple[Move, ...] = ()
-    """Resources that ended up on another node than before."""
-    aborted: str = ""
-    """Why it was aborted; the node was brought back online."""
-    refused: str = ""
-    """Why it was refused, so that nothing was changed."""
-    stuck: str = ""
-    """Why the node could not be brought back online."""
-    problems: tuple[str, ...] = ()
-    unexamined: Mapping[str, str] = {}
-    """The nodes that were not examined, each with the reason."""
-    home: DrillPhase | None = None
-    """The phase in which resources that did not work on their new node were moved back."""
-    answering_again: tuple[DrillOutage, ...] = ()
-    """The addresses and ports that were silent until those moves."""
-    untried: tuple[str, ...] = ()
-    """The services that the drill has interrupted, and that no request has shown to work meanwhile."""
-
-    @property
-    def brought_back(self) -> tuple[Move, ...]:
-        return tuple(self.home.move_times) if self.home else ()
-
-    @property
-    def has_tried_requests(self) -> bool:
-        results = self.away.requests.of_clients if self.away else ()
-        return any(result.outcome is not Outcome.NOT_TRIED for result in results)
-
-    @property
-    def passed(self) -> bool:
-        return not (self.aborted or self.refused or self.stuck or self.problems)
-
-
 TIMER_MARGIN = 60
 """Seconds after `DrillPlan.limit` until the node's rollback timer ends the standby on its own."""
+JUDGING_TIME = 900
+"""Further seconds for a standby that may be kept: the nodes are examined, and a person may try a service."""
 END_REASON = "the drill is over"
 MAX_RETRIES = 6
 RETRY_PAUSE = 5.0
 ABORT_TIMEOUT = 30.0
 """Seconds to wait for the node to come back online after the drill was aborted."""
-
-
-class DrillPlan(NamedTuple):
-    node: str
-    runs_on: str
-    """The node that the drill runs on."""
-    examination: Examination
-    expected: DrillPreview  # the prediction that the user has seen
-    addresses: tuple[ProbedAddress, ...]
-    limit: float
-    """Seconds for the cluster to settle after the standby begins, and again after it ends."""
-    examine: Callable[[], Examination | Unknown]
-    """Examines the cluster again."""
-    allow_down: bool = False
-
-    @property
-    def pacemaker(self) -> Pacemaker:
-        return self.examination.cluster.situation.pacemaker
-
-    @property
-    def handover(self) -> Handover:
-        return self.expected.answer.handover or Handover({}, {})
 
 
 class _InitialState(NamedTuple):
@@ -157,7 +91,7 @@ def local_node_name(world: World) -> str | Unknown:
 
 
 def run_drill(world: World, session: NodeSession, plan: DrillPlan, notify: Notify) -> DrillOutcome:
-    """Runs the drill. Whatever happens, the node is back online at the end, or `stuck` says why not."""
+    """Runs the drill. The node is back online at the end, unless `stuck` or `end_of_standby` is set."""
     before = _start_state(world, plan)
     if isinstance(before, str):
         return DrillOutcome(plan.node, refused=before)
@@ -168,7 +102,7 @@ def run_drill(world: World, session: NodeSession, plan: DrillPlan, notify: Notif
             run.outcome = run.run(signals)
             return run.check_new_nodes(signals)
         except StoppedError as error:
-            # This interrupts only the measurement; the standby is already over, or never began.
+            # This interrupts only the measurement; the standby is over, was kept, or never began.
             return run.outcome._replace(aborted=str(error))
 
 
@@ -181,10 +115,12 @@ def _start_state(world: World, plan: DrillPlan) -> _InitialState | str:
         return cib.why
     examination = plan.examination.updated(polled, cib)
     try:
-        current = preview_standby(examination.cluster, plan.node)
+        current = preview_standby(examination.cluster, plan.node, plan.kind)
     except SchedulerError as error:
         return str(error)
-    refusals, outages = objections_to(current.answer, examination, allow_down=plan.allow_down)
+    refusals, outages = objections_to(
+        current.answer, examination, plan.kind, allow_down=plan.allow_down
+    )
     if refusals or outages:
         return (*refusals, *outages)[0]
     if cib_xml.STANDBY in cib_xml.attributes(cib, plan.node):
@@ -217,6 +153,7 @@ class _Drill:
         )
         self._record: ActionRecord | None = None
         self._unpredicted: list[str] = []
+        self._why_not_kept: list[Objection] = []
 
     def run(self, signals: DeferSignals) -> DrillOutcome:
         node = self.plan.node
@@ -227,11 +164,20 @@ class _Drill:
             with signals.deferring():
                 result = self._begin(standby_repair(node))
             abort = self._run_standby() if result.status is Status.WAITING else result.why
+            if not abort and self.plan.kind is StopKind.DRAIN and self._may_stay():
+                with signals.deferring(check=False):
+                    result = self.session.decide("")
+                    if result.status is Status.KEPT:
+                        return self._left_on_standby()
+                abort = result.why or "the standby could not be kept"
         except StoppedError as error:
             abort = str(error)
         if result.status is Status.UNCHANGED:
             return self.outcome._replace(refused=abort)
         with signals.deferring(check=False):
+            if not abort:
+                self.notify(f"bringing '{node}' back online")
+            self._changed_at = time.monotonic()
             by_hand = sh("{}", online_command(node))
             if stuck := self._roll_back(result, abort or END_REASON, by_hand):
                 return self.outcome._replace(stuck=stuck)
@@ -242,12 +188,13 @@ class _Drill:
             self._spans = [(start, start)]
         self._run_return(ABORT_TIMEOUT if abort else self.plan.limit, aborted=bool(abort))
         self.outcome = self.outcome._replace(gaps=tuple(self._gaps()))
-        return self.outcome._replace(problems=tuple(self._problems()))
+        return self.outcome._replace(problems=tuple(dict.fromkeys(self._problems())))
 
     def _begin(self, repair: Repair) -> Result:
         here = self.plan.runs_on
         prediction = Gate(self._access, [here]).preconditions_of_steps(here, repair.steps)
-        return self.session.begin(repair, prediction, int(self.plan.limit) + TIMER_MARGIN)
+        margin = TIMER_MARGIN + (JUDGING_TIME if self.plan.kind is StopKind.DRAIN else 0)
+        return self.session.begin(repair, prediction, int(self.plan.limit) + margin)
 
     def check_new_nodes(self, signals: DeferSignals) -> DrillOutcome:
         """Returns the outcome with what does not work on the nodes that have taken over. If that is safe,
@@ -263,18 +210,25 @@ class _Drill:
         worse = drill_faults(plan.examination.requests, outcome.back.requests)
         refusing = {fault.resource for fault in worse if fault.is_certain}
         faults = takeover_faults(plan.examination, after, plan.node, self._away.cluster)
+        named = {
+            *refusing,
+            *(fault.subject for fault in faults),
+            *(item.resource for item in outcome.back.down),
+        }
         faults += (
-            fault for fault in refusals_of_other_nodes(after) if fault.subject not in refusing
+            Objection(Risk.TAKEOVER, fault.resource, f"at the end, {fault.text}")
+            for fault in new_faults(plan.examination, after)
+            if is_seen(fault) and fault.resource not in named
         )
         self.outcome = outcome._replace(
-            problems=(*outcome.problems, *(fault.text for fault in faults)),
+            problems=tuple(dict.fromkeys((*outcome.problems, *(fault.text for fault in faults)))),
             unexamined={**after.unexamined, **outcome.unexamined},
         )
         silent = [gap for gap in outcome.gaps if gap.back and not gap.back.ended]
         broken = {
             *refusing,
             *(gap.resource for gap in silent),
-            *(fault.subject for fault in faults),
+            *(fault.subject for fault in (*faults, *self._why_not_kept)),
         }
         places = active_nodes(after.cluster.state, plan.pacemaker)
         moved = stranded(plan.handover, places, with_addresses(after.cluster, broken))
@@ -345,7 +299,10 @@ class _Drill:
         self.outcome = self.outcome._replace(
             home=phase,
             elsewhere=find_moves(self.before.cluster, home.cluster, plan.pacemaker),
-            problems=(*self.outcome.problems, *self._phase_problems("after moving back", phase)),
+            problems=(
+                *self.outcome.problems,
+                *phase_problems(self.plan, "after moving back", phase),
+            ),
         )
         return ""
 
@@ -358,16 +315,61 @@ class _Drill:
             ended = self.meter.wait_for_ports()
         except RefusedError as error:
             return str(error)
-        finally:
-            self._changed_at = time.monotonic()
         self._spans.append((start, ended))
         phase = self._phase(away, cluster, self.plan.handover.stopped)
-        self.outcome = self.outcome._replace(away=phase, untried=self._untried(away, phase))
+        self.outcome = self.outcome._replace(
+            away=phase, untried=untried_services(self.plan, cluster, away.cluster, phase)
+        )
         self._away = away
         self._check_actions("during the test")
-        self._changed_at = time.monotonic()
-        self.notify(f"settled after {away.seconds:.1f} s; bringing '{node}' back online")
         return ""
+
+    def _may_stay(self) -> bool:
+        """Returns whether the services work on the other nodes, and notes why not."""
+        self.notify("checking the nodes that have taken over")
+        self._why_not_kept = [*self._faults_on_standby()]
+        ask, untried = self.plan.confirm_working, self.outcome.untried
+        if not self._why_not_kept and untried and ask:
+            if ask(untried):
+                self.outcome = self.outcome._replace(untried=())
+            else:
+                text = f"nobody has confirmed that clients can use {quoted(untried)}"
+                self._why_not_kept = [Objection(Risk.TAKEOVER, id_, text) for id_ in untried]
+        return not self._why_not_kept
+
+    def _faults_on_standby(self) -> Iterator[Objection]:
+        plan, phase, after = self.plan, self.outcome.away, self.plan.examine()
+        assert phase is not None
+        assert self._away is not None
+        for text in (*self._unpredicted, *standby_problems(self.plan, phase, self._gaps())):
+            yield Objection(Risk.TAKEOVER, "", text)
+        if isinstance(after, Unknown):
+            yield Objection(Risk.NOT_READY, "", f"cannot check the other nodes: {after.why}")
+            return
+        self.outcome = self.outcome._replace(unexamined=after.unexamined)
+        places = [
+            active_nodes(state, plan.pacemaker)
+            for state in (self._away.cluster, after.cluster.state)
+        ]
+        if places[0] != places[1] or after.cluster.state.in_transition:
+            yield Objection(
+                Risk.NOT_READY, "", "the cluster has not stayed at rest during the test"
+            )
+        yield from takeover_faults(plan.examination, after, plan.node, self._away.cluster)
+        down = {*plan.handover.stopped, *(item.resource for item in phase.down)}
+        for fault in new_faults(plan.examination, after):
+            if fault.resource not in down:
+                yield Objection(Risk.TAKEOVER, fault.resource, f"during the test, {fault.text}")
+
+    def _left_on_standby(self) -> DrillOutcome:
+        plan, away = self.plan, self.outcome.away
+        self.outcome = self.outcome._replace(
+            gaps=tuple(self._gaps()),
+            elsewhere=tuple(away.move_times) if away else (),
+            end_of_standby=sh("{}", online_command(plan.node)),
+            doubts=open_doubts(plan.examination, plan.expected.answer, self.outcome.untried),
+        )
+        return self.outcome
 
     def _roll_back(self, result: Result, why: str, by_hand: Command) -> str:
         """Ends the standby or removes the constraints, with retries. Returns why that failed, or nothing."""
@@ -411,17 +413,6 @@ class _Drill:
             self._unpredicted += (f"not predicted {when}: {loss.text}" for loss in others)
         self._record = ActionRecord(self._access, polled, state)
 
-    def _untried(self, away: SettledState, phase: DrillPhase) -> tuple[str, ...]:
-        plan = self.plan
-        cluster = plan.examination.cluster
-        cluster = cluster._replace(facts=cluster.facts.with_({Requests: phase.requests}), nodes={})
-        handover = handover_between(self.before.cluster, away.cluster, plan.pacemaker, [plan.node])
-        judge = RequestJudge(cluster, handover)
-        changes = plan.expected.answer.changes
-        interrupted = {change.resource for change in changes if change.action != "continue"}
-        services = (id_ for id_ in judge.services(interrupted) if id_ in interrupted)
-        return tuple(id_ for id_ in services if not judge.is_tried(id_))
-
     def _phase(
         self, settled: SettledState, cluster: ClusterState, may_be_down: Collection[str] = ()
     ) -> DrillPhase:
@@ -459,38 +450,21 @@ class _Drill:
             self._spans, completed, self.plan.runs_on, self.before.cluster, during
         )
 
-    def _phase_problems(
-        self, when: str, phase: DrillPhase, *, is_standby: bool = False
-    ) -> Iterator[str]:
-        # Only the standby may take down what was predicted.
-        predicted = self.plan.handover if is_standby else Handover({}, {})
-        for missing in phase.down:
-            if missing.resource not in {expected.resource for expected in predicted.down}:
-                yield f"'{missing.resource}' is down {when}: {missing.why}"
-        for failure in phase.failures:
-            where = f"'{failure.resource}' on '{failure.node}'"
-            yield f"the {failure.task} of {where} has failed: {failure_reason(failure)}"
-        for fault in drill_faults(
-            self.plan.examination.requests, phase.requests, predicted.stopped
-        ):
-            yield f"{when}, {fault.text}"
-
     def _problems(self) -> Iterator[str]:
         yield from self.outcome.problems
+        yield from (fault.text for fault in self._why_not_kept)
         yield from self._unpredicted
         yield from (
-            f"before the test, {fault.text}" for fault in self.plan.examination.request_faults
+            f"before the test, {fault.text}"
+            for fault in self.plan.examination.faults(StopKind.DRILL)
         )
         if self.outcome.away:
-            yield from self._phase_problems("during the test", self.outcome.away, is_standby=True)
+            yield from standby_problems(self.plan, self.outcome.away, self.outcome.gaps)
         if self.outcome.back:
-            yield from self._phase_problems("at the end", self.outcome.back)
-        is_up = not (self.outcome.away and self.outcome.away.down)
+            yield from phase_problems(self.plan, "at the end", self.outcome.back)
         for gap in self.outcome.gaps:
             if gap.back is not None and not gap.back.ended:
                 yield f"{gap.target} ('{gap.resource}') does not answer at the end"
-            elif gap.port and is_up and gap.away is not None and not gap.away.ended:
-                yield f"{gap.target} ('{gap.resource}') did not answer during the test"
         cib = live_cib(self.world)
         if isinstance(cib, Unknown):
             yield f"cannot check that the configuration is unchanged: {cib.why}"

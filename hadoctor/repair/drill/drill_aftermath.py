@@ -1,17 +1,26 @@
-"""Checks the nodes that have taken over in a drill."""
+"""Compares what a drill has seen with the state before it."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterable, Iterator
 
+from hadoctor.collect.probe.outage.meter import DrillOutage
 from hadoctor.diagnosis.examined_nodes import ExaminedNode
+from hadoctor.diagnosis.service_faults import is_seen
+from hadoctor.diagnosis.stop import StopPlan
 from hadoctor.diagnosis.stop.judge import judge_stop
+from hadoctor.diagnosis.stop.requests import RequestJudge
+from hadoctor.diagnosis.stop.takeover import TakeoverJudge
+from hadoctor.engine import Unmet
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.readiness import Readiness
-from hadoctor.facts.node.requests import Requests, combined_requests
-from hadoctor.repair.drill.drill_permission import Examination
+from hadoctor.facts.node.requests import Requests, regressions
+from hadoctor.repair.drill.drill_outcome import DrillPhase
+from hadoctor.repair.drill.drill_permission import DrillPlan, Examination
+from hadoctor.repair.verify.client_requests import drill_faults
 from hadoctor.scheduler.objection import Objection, Risk, StopKind
-from hadoctor.scheduler.plan.stop import handover_between
+from hadoctor.scheduler.plan.stop import Handover, handover_between
+from hadoctor.scheduler.stopped import failure_reason
 
 
 def takeover_faults(
@@ -32,13 +41,72 @@ def takeover_faults(
     return [fault for fault in faults if not before.ignores(fault)]
 
 
-def refusals_of_other_nodes(after: Examination) -> Iterator[Objection]:
-    """Yields the refused requests that the examination has made. A service may answer the node of the
-    drill, which is perhaps its own, and refuse the others."""
-    requests = combined_requests(node.facts.get(Requests) for node in after.cluster.nodes.values())
-    for result in requests.refused:
-        if not result.is_standby:
-            yield Objection(Risk.TAKEOVER, result.resource, f"at the end, {result.description}")
+def new_faults(before: Examination, after: Examination) -> list[Unmet]:
+    """Returns the faults of the services that had none before. The user has accepted the others."""
+    accepted = {(fault.resource, is_seen(fault)) for fault in before.cluster.service_faults()}
+    faults = after.cluster.service_faults()
+    return [fault for fault in faults if (fault.resource, is_seen(fault)) not in accepted]
+
+
+def open_doubts(before: Examination, answer: StopPlan, untried: Collection[str]) -> tuple[str, ...]:
+    """Returns the doubts about a stop that its standby has not settled."""
+    takeover = TakeoverJudge(before.cluster, answer.nodes, answer.handover or Handover({}, {}))
+    return (
+        *(why for change in answer.changes if change.resource in untried for why in change.doubts),
+        *takeover.lost_servers(),
+        *(
+            f"after a reboot: {why}"
+            for boot in answer.reboots
+            for why in (*boot.obstacles, *boot.doubts)
+        ),
+    )
+
+
+def untried_services(
+    plan: DrillPlan, before: ClusterState, away: ClusterState, phase: DrillPhase
+) -> tuple[str, ...]:
+    cluster = plan.examination.cluster
+    cluster = cluster._replace(facts=cluster.facts.with_({Requests: phase.requests}), nodes={})
+    handover = handover_between(before, away, plan.pacemaker, [plan.node])
+    # These requests were made after the moves, and after any promotion.
+    judge = RequestJudge(cluster, handover._replace(before=handover.after))
+    changes = plan.expected.answer.changes
+    interrupted = {change.resource for change in changes if change.action != "continue"}
+    services = (id_ for id_ in judge.services(interrupted) if id_ in interrupted)
+    return tuple(id_ for id_ in services if not judge.is_tried(id_))
+
+
+def phase_problems(
+    plan: DrillPlan, when: str, phase: DrillPhase, *, is_standby: bool = False
+) -> Iterator[str]:
+    # Only the standby may take down what was predicted.
+    predicted = plan.handover if is_standby else Handover({}, {})
+    for missing in phase.down:
+        if missing.resource not in {expected.resource for expected in predicted.down}:
+            yield f"'{missing.resource}' is down {when}: {missing.why}"
+    for failure in phase.failures:
+        where = f"'{failure.resource}' on '{failure.node}'"
+        yield f"the {failure.task} of {where} has failed: {failure_reason(failure)}"
+    earlier = plan.examination.requests
+    faults = drill_faults(earlier, phase.requests, predicted.stopped)
+    if is_standby and plan.kind is StopKind.DRAIN:
+        # --allow-down has accepted what failed before, and what was predicted to be down.
+        faults = tuple(
+            fault
+            for fault in regressions(earlier, phase.requests)
+            if fault.resource not in predicted.stopped
+        )
+    yield from (f"{when}, {fault.text}" for fault in faults)
+
+
+def standby_problems(
+    plan: DrillPlan, phase: DrillPhase, gaps: Iterable[DrillOutage]
+) -> Iterator[str]:
+    yield from phase_problems(plan, "during the test", phase, is_standby=True)
+    for gap in gaps:
+        is_silent = gap.port and gap.away and not gap.away.ended
+        if is_silent and not phase.down and (gap.back is None or gap.back.ended):
+            yield f"{gap.target} ('{gap.resource}') did not answer during the test"
 
 
 def _serving(node: ExaminedNode) -> ExaminedNode:

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from typing import NamedTuple
 
+from hadoctor.collect.probe.outage.meter import ProbedAddress
 from hadoctor.diagnosis.examined_nodes import examined_nodes
 from hadoctor.diagnosis.run import Diagnosis, diagnose
 from hadoctor.diagnosis.stop import ExaminedCluster, StopPlan
@@ -17,15 +18,16 @@ from hadoctor.engine.registry import select_rules, split_codes
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.replication import ReplicaReports
 from hadoctor.facts.node.requests import Requests
+from hadoctor.facts.node.shell import shell_of
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair.observe.status import PacemakerStatus
-from hadoctor.repair.verify.client_requests import drill_faults
 from hadoctor.scheduler.objection import Objection, Risk, StopKind
-from hadoctor.scheduler.plan.stop import predict_handover
+from hadoctor.scheduler.plan.stop import Handover, predict_handover, with_stopped_offline
 from hadoctor.scheduler.preview import BusyError, require_idle
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler
 from hadoctor.scheduler.situation import Situation
@@ -62,11 +64,12 @@ class Examination(NamedTuple):
     unloaded: tuple[str, ...] = ()
     """Why the site's requests may be missing."""
 
-    @property
-    def request_faults(self) -> Iterator[Objection]:
-        """Yields why the requests would keep a drill from passing, whatever it does."""
-        for fault in drill_faults(Requests(), self.requests):
-            yield Objection(Risk.TAKEOVER, fault.resource, fault.text)
+    def faults(self, kind: StopKind) -> Iterator[Objection]:
+        """Yields what would keep a drill from passing, whatever it does. A test answers only for the requests
+        and for what it moves, but a node is only given up if all services work."""
+        for fault in self.cluster.service_faults():
+            if kind is StopKind.DRAIN or fault.condition == "requests":
+                yield Objection(Risk.TAKEOVER, fault.resource, fault.text)
         for why in self.unloaded:
             yield Objection(Risk.TAKEOVER, "", f"the site's requests were not tried: {why}")
 
@@ -101,6 +104,32 @@ class DrillPreview(NamedTuple):
     before: ClusterState
     """The present state as the scheduler sees it."""
     answer: StopPlan
+
+
+class DrillPlan(NamedTuple):
+    node: str
+    runs_on: str
+    """The node that the drill runs on."""
+    examination: Examination
+    expected: DrillPreview  # the prediction that the user has seen
+    addresses: tuple[ProbedAddress, ...]
+    limit: float
+    """Seconds for the cluster to settle after the standby begins, and again after it ends."""
+    examine: Callable[[], Examination | Unknown]
+    """Examines the cluster again."""
+    allow_down: bool = False
+    kind: StopKind = StopKind.DRILL
+    """With DRAIN, the node stays on standby if the services work."""
+    confirm_working: Callable[[tuple[str, ...]], bool] | None = None
+    """Asks a person about the services that no request has shown to work."""
+
+    @property
+    def pacemaker(self) -> Pacemaker:
+        return self.examination.cluster.situation.pacemaker
+
+    @property
+    def handover(self) -> Handover:
+        return self.expected.answer.handover or Handover({}, {})
 
 
 class Objections(NamedTuple):
@@ -140,6 +169,7 @@ def read_examination(
         status.cluster,
         facts.with_({Requests: requests}),
         examined_nodes(full, status.cluster),
+        shell_of(facts.get(Identity)),
         controller=status.controller,
         findings=shown,
     )
@@ -170,6 +200,7 @@ def preview_standby(
     cluster: ExaminedCluster, node: str, kind: StopKind = StopKind.DRILL
 ) -> DrillPreview:
     """Predicts a standby of the node. Raises SchedulerError if the scheduler gives no answer."""
+    cluster = cluster._replace(state=with_stopped_offline(cluster.state, cluster.situation.cib))
     with Scheduler(PREVIEW_TIMEOUT) as scheduler:
         program = f"{CRM_SIMULATE} {scheduler.version()}".strip()
         try:
@@ -181,7 +212,9 @@ def preview_standby(
         return DrillPreview(program, before, judge_stop(cluster, [node], kind, predict))
 
 
-def objections_to(answer: StopPlan, examination: Examination, *, allow_down: bool) -> Objections:
+def objections_to(
+    answer: StopPlan, examination: Examination, kind: StopKind = StopKind.DRILL, *, allow_down: bool
+) -> Objections:
     """Returns the objections that the user has not overridden. Each names its override, if it has one."""
     refusals, outages = [], []
     for objection in answer.objections:
@@ -198,7 +231,7 @@ def objections_to(answer: StopPlan, examination: Examination, *, allow_down: boo
             outages.append(f"{text} (override with --allow-down)")
     outages += (
         f"the drill could not pass: {fault.text} (override with --allow-down)"
-        for fault in examination.request_faults
+        for fault in examination.faults(kind)
         if not (allow_down or examination.ignores(fault))
     )
     # Without a prediction, `unknown` says why there is none.

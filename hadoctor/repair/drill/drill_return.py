@@ -57,7 +57,9 @@ def plan_return(cluster: ExaminedCluster, drilled: Handover, broken: Collection[
     """Returns the pins that bring the `broken` resources back, or why there are none. `drilled` is the
     prediction of the drill."""
     pacemaker = cluster.situation.pacemaker
-    if faulty := [node.name for node in cluster.state.nodes if node.fault]:
+    homes = {name for id_ in broken for name in drilled.before[id_].nodes}
+    needed = (n for n in cluster.state.nodes if n.name in homes or n.unclean or n.pending)
+    if faulty := [node.name for node in needed if node.fault]:
         return f"{quoted(faulty)} is not fully online"
     pins = {pacemaker.resources[id_].outermost.id: drilled.before[id_] for id_ in broken}
     try:

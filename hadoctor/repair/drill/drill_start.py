@@ -17,8 +17,10 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.running_services import RunningServices
 from hadoctor.repair.apply.sessions import NodeSession
 from hadoctor.repair.drill import drill
-from hadoctor.repair.drill.drill import DrillOutcome, DrillPlan
+from hadoctor.repair.drill.drill_aftermath import open_doubts
+from hadoctor.repair.drill.drill_outcome import DrillOutcome
 from hadoctor.repair.drill.drill_permission import (
+    DrillPlan,
     Examination,
     Objections,
     objections_to,
@@ -30,6 +32,8 @@ from hadoctor.repair.on_node.journal import EntryState
 from hadoctor.repair.permit.operator import UsageError
 from hadoctor.repair.verify.client_requests import ask_services
 from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.scheduler.objection import StopKind
+from hadoctor.scheduler.plan.stop import on_standby
 from hadoctor.scheduler.simulate import SchedulerError
 
 T = TypeVar("T")
@@ -48,6 +52,7 @@ class DrillRequest(NamedTuple):
     yes: bool = False
     allow_down: bool = False
     ignore: tuple[str, ...] = ()
+    keep_standby: bool = False
 
 
 class DrillOperator(Protocol):
@@ -56,6 +61,9 @@ class DrillOperator(Protocol):
 
     def confirm_standby(self, node: str) -> bool:
         """Asks whether to start the drill."""
+
+    def confirm_working(self, services: tuple[str, ...]) -> bool:
+        """Asks whether clients can use services that no request has tried."""
 
     def tell_step(self, text: str) -> None:
         """Reports a step of the drill."""
@@ -78,7 +86,9 @@ def prepare_drill(
     if plan.node not in members:
         raise UsageError(f"the floating IPs are on '{plan.node}', which is a remote or guest node")
     allow_down = request.allow_down
-    return plan, objections_to(plan.expected.answer, plan.examination, allow_down=allow_down)
+    return plan, objections_to(
+        plan.expected.answer, plan.examination, plan.kind, allow_down=allow_down
+    )
 
 
 def start_drill(
@@ -95,6 +105,15 @@ def start_drill(
         return objections._replace(refusals=(*objections.refusals, "a drill needs root"))
     if objections.refusals or objections.outages or request.dry_run:
         return objections
+    cluster, answer = plan.examination.cluster, plan.expected.answer
+    if request.keep_standby and on_standby(cluster.state, [plan.node]):
+        return DrillOutcome(
+            plan.node,
+            unexamined=plan.examination.unexamined,
+            untried=answer.untried,
+            end_of_standby=cluster.end_of_standby(plan.node),
+            doubts=open_doubts(plan.examination, answer, answer.untried),
+        )
     if not request.yes and not operator.can_be_asked():
         raise UsageError(
             "nothing was changed: there is no terminal to ask (--yes starts the drill)"
@@ -103,7 +122,9 @@ def start_drill(
         return Objections(("not confirmed",))
     if not request.yes:
         # The answer may have taken long, and a replica may have fallen behind meanwhile.
-        plan = plan._replace(examination=_known(plan.examine()))
+        plan = plan._replace(
+            examination=_known(plan.examine()), confirm_working=operator.confirm_working
+        )
     try:
         session = NodeSession(SshRoute())
     except (RefusedError, ConnectionLostError) as error:
@@ -146,9 +167,13 @@ def _plan(
     pacemaker = cluster.situation.pacemaker
     addresses = floating_ips(pacemaker)
     node_by_resource = address_holders(addresses, cluster.state)
-    node = request.node or _floating_ip_node(node_by_resource)
+    kind = StopKind.DRAIN if request.keep_standby else StopKind.DRILL
+    # For planned work, the addresses must not decide: a second run would empty the other node too.
+    node = request.node or (
+        local_node if request.keep_standby else _floating_ip_node(node_by_resource)
+    )
     try:
-        expected = preview_standby(cluster, node)
+        expected = preview_standby(cluster, node, kind)
     except SchedulerError as error:
         raise NotReadyError(f"nothing was changed: {error}") from error
     measured = tuple(address for address in addresses if address.resource in node_by_resource)
@@ -162,6 +187,7 @@ def _plan(
         request.limit,
         examine,
         request.allow_down,
+        kind,
     )
 
 

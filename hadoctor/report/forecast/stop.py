@@ -43,9 +43,8 @@ def lines(plan: StopPlan, verbose: bool) -> Iterator[list[Piece]]:
         yield []
     for label, style, text in rows:
         yield [(style, f"  {label:13}"), HANG, ("", printable(text))]
-    for number, (title, commands) in enumerate(_procedures(plan)):
-        if not number or title == _RETURN_TITLE:
-            yield []
+    for title, commands in _procedures(plan):
+        yield []
         yield [HANG, ("path", printable(title))]
         for command in commands:
             yield [("", f"  $ {printable(_command_line(command))}")]
@@ -114,7 +113,7 @@ def document(plan: StopPlan) -> dict[str, object]:
             "return": _command_objects(plan.return_commands),
         },
         "before_return": _RETURN_CONDITION if plan.return_commands else None,
-        "if_refused": _command_objects(plan.retreat_commands),
+        "if_refused": [],
     }
 
 
@@ -228,8 +227,7 @@ def _evidence(change: ResourceChange) -> str:
     if change.doubts:
         return ", where it may not work"
     if change.is_tried and not change.unknown:
-        current = "whose replica is current and" if change.replica_current else "where it"
-        return f", {current} has answered a request"
+        return ", where it has answered a request"
     if change.action in ("down", "unmanaged", "continue"):
         return ""
     # What restarts in a guest is never checked.
@@ -252,26 +250,12 @@ def _reboot_rows(reboot: Reboot) -> Iterator[Row]:
 
 
 def _procedures(plan: StopPlan) -> Iterator[tuple[str, Sequence[StopCommand]]]:
-    if plan.standby_commands:
-        yield "before the work:", plan.standby_commands
-        yield _request_title(plan), plan.request_commands
-        yield "if the services work:", plan.shutdown_commands
-        yield "if not, bring them back instead:", plan.retreat_commands
-        yield _RETURN_TITLE, plan.return_commands
-    elif plan.shutdown_commands:
-        yield "before the work:", plan.shutdown_commands
+    if plan.stop_commands:
+        condition = " (go on only after success)" if plan.stop_commands[1:] else ""
+        yield f"before the work{condition}:", plan.stop_commands
         yield _RETURN_TITLE, plan.return_commands
     elif plan.next_command:
-        yield "next:", [StopCommand(plan.next_command)]
-
-
-def _request_title(plan: StopPlan) -> str:
-    asked = {result.resource for result in plan.requests.results}
-    if not plan.request_commands:
-        return "then try the services as a client (no request is set in services.toml)"
-    if plan.live and (others := [id_ for id_ in plan.untried if id_ not in asked]):
-        return f"then try {quoted(others, MAX_LISTED)} as a client, and the other services with:"
-    return "then try the services:"
+        yield "next:", [plan.next_command]
 
 
 def _command_line(command: StopCommand) -> str:

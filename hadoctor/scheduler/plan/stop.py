@@ -56,8 +56,6 @@ class Handover(NamedTuple):
     affected: frozenset[str] = frozenset()
     """The resources that have an action on another node, now or at the return. They include those that
     Pacemaker adds itself, such as containers and connections."""
-    without_standby: Mapping[str, ActiveNodes] = {}
-    """Where the resources would run if the nodes ended their standby instead; empty if they have none."""
 
 
 def on_standby(cluster: ClusterState, nodes: Sequence[str]) -> list[str]:
@@ -151,13 +149,6 @@ def predict_handover(
         move for move in find_moves(emptied.state, returned.state, pacemaker) if move.origin
     )
     back = active_nodes(returned.state, pacemaker)
-    without_standby = {}
-    if idle := on_standby(cluster, nodes):
-        online = situation.cib
-        # A transient attribute overrides a permanent one.
-        for node in idle:
-            online = cib_xml.with_attribute(online, node, cib_xml.STANDBY, "off")
-        without_standby = active_nodes(simulate(online).state, pacemaker)
     return Handover(
         before,
         active_nodes(after.state, pacemaker),
@@ -180,7 +171,6 @@ def predict_handover(
             for action in (*emptied.actions, *returned.actions)
             if action.node not in nodes or action.origin
         ),
-        without_standby,
     )
 
 

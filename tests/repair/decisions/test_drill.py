@@ -20,7 +20,7 @@ from hadoctor.facts.node.readiness import Need, NeedKind, Readiness
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.finding import Severity
 from hadoctor.repair.drill import drill, drill_permission, drill_start
-from hadoctor.repair.drill.drill import DrillOutcome
+from hadoctor.repair.drill.drill_outcome import DrillOutcome
 from hadoctor.repair.observe.status import PacemakerStatus
 from hadoctor.repair.on_node.journal import EntryState
 from hadoctor.repair.work.refusal import RefusedError
@@ -95,12 +95,12 @@ class Scene(AbstractContextManager):
     def with_all_rules(self, snapshots, *_):
         return with_findings(snapshots, *self.findings)
 
-    def preview_standby(self, cluster, node):
+    def preview_standby(self, cluster, node, kind):
         if error := self.failing.get("scheduler"):
             raise error
         assert cluster.situation.cib == self.cib
         places = ({"ip0": ActiveNodes((name,))} for name in ("n2", "n1"))
-        return given_preview(cluster, node, Handover(*places)._replace(**self.preview))
+        return given_preview(cluster, node, Handover(*places)._replace(**self.preview), kind)
 
     def lock(self, _route):
         if error := self.failing.get("lock"):
@@ -161,6 +161,7 @@ def test_consent(run, options, typed, how, on_standby, code):
     "ips_on, argument, on_standby",
     {
         "the node with the floating IPs": (("n1", "n1"), "", "n1"),
+        "planned work": (("n2",), "--keep-standby", "n1"),
         "a named node": (("n1",), "n2", "n2"),
         "floating IPs on two nodes": (("n1", "n2"), "", ""),
         "no floating IP": ((), "", ""),
@@ -274,3 +275,9 @@ def test_the_drill_gets_its_limit_and_measures_only_running_addresses(run):
     (plan,) = scene.plans
     assert (plan.limit, plan.runs_on) == (30, "n1")
     assert [address.resource for address in plan.addresses] == ["ip0"]
+
+
+def test_a_node_that_is_on_standby_already_is_only_judged(run):
+    nodes = (NODES[0]._replace(standby=True), *NODES[1:])
+    node, done = run(Scene(nodes=nodes), "--keep-standby")
+    assert (node, done.returncode) == ("", Exit.CLEAN)

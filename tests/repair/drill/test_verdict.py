@@ -13,8 +13,14 @@ from hadoctor.collect.probe.pacemaker import live_cib, query_cluster
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
 from hadoctor.repair.drill import drill, drill_permission, drill_return, drill_wait
-from hadoctor.repair.drill.drill import MAX_RETRIES, DrillOutcome, DrillPlan, run_drill
-from hadoctor.repair.drill.drill_permission import objections_to, preview_standby, read_examination
+from hadoctor.repair.drill.drill import MAX_RETRIES, run_drill
+from hadoctor.repair.drill.drill_outcome import DrillOutcome
+from hadoctor.repair.drill.drill_permission import (
+    DrillPlan,
+    objections_to,
+    preview_standby,
+    read_examination,
+)
 from hadoctor.repair.drill.drill_return import plan_return
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.observe.status import pacemaker_status
@@ -85,19 +91,19 @@ class Drill:
             tuple(self.answers[node]._replace(node=node) for node in nodes if self.answers)
         )
 
-    def _predict(self, cluster, node: str):
+    def _predict(self, cluster, node: str, kind):
         assert cluster.situation.cib == live_cib(self.world)
-        return given_preview(cluster, node, self.preview)
+        return given_preview(cluster, node, self.preview, kind)
 
     def _idle_state(self, scheduler, cib: bytes):
         assert cib == live_cib(self.world)
         return query_cluster(self.world)
 
-    def run(self) -> DrillOutcome:
+    def run(self, **fields) -> DrillOutcome:
         expected = given_preview(self.first.cluster, "n1", self.expected)
         again = self._examine_again
         plan = DrillPlan("n1", "n3", self.first, expected, (), LIMIT, again, allow_down=True)
-        return run_drill(self.world, self, plan, [].append)
+        return run_drill(self.world, self, plan._replace(**fields), [].append)
 
     def begin(self, repair, prediction, within: int) -> Result:
         if not prediction.permits(work_events(repair)):
@@ -343,14 +349,15 @@ def test_a_pass_says_what_was_not_tried(trial, answers, remark):
     assert last_line(trial.run()).endswith(f"the configuration is unchanged{remark}")
 
 
-@table("fields, expected", {
-    "it is answered": ({"requests": Requests((SITE,))}, ""),
-    "it is refused": ({"requests": Requests((LOCKED_OUT,))}, "'app' refuses"),
-    "it cannot be tried": ({"requests": Requests((NO_CLIENT,))}, "psql is not installed"),
-    "its file is broken": ({"unloaded": ("services.toml: line 3",)}, "services.toml: line 3"),
+@table("before, unloaded, expected", {
+    "it is answered": (SITE, (), ""),
+    "it is refused": (LOCKED_OUT, (), "'app' on n1 refuses"),
+    "it cannot be tried": (NO_CLIENT, (), "psql is not installed"),
+    "its file is broken": (SITE, ("services.toml: line 3",), "services.toml: line 3"),
 })  # fmt: skip
-def test_a_drill_that_could_not_pass_needs_allow_down(trial, fields, expected):
-    trial.first, trial.answers = trial.first._replace(**fields), {"n1": SITE, "n2": SITE}
+def test_a_drill_that_could_not_pass_needs_allow_down(trial, before, unloaded, expected):
+    trial.answers = {"n1": before, "n2": SITE}
+    trial.first = examine(trial.cluster)._replace(unloaded=unloaded)
     answer = given_preview(trial.first.cluster, "n1", trial.expected).answer
     assert_objects(objections_to(answer, trial.first, allow_down=False).outages, expected)
     assert_fails(trial.run(), "problems", expected)
