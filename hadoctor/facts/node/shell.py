@@ -235,13 +235,11 @@ class Shell(Enum):
 
     def end_transient(self, node: str, state: str) -> Command:
         """Ends a standby or maintenance that lasts until Pacemaker restarts. `pcs node unstandby`
-        and `crm node ready` succeed without ending it."""
-        return self._command(
-            node,
-            state,
-            crm="crm node online {}" if state == "standby" else "",
-            tools="crm_attribute --node {} --name {} --lifetime reboot --delete",
-        )
+        and `crm node ready` succeed without ending it. `crm node online` ends only a standby of crmsh for
+        good, as pacemaker-attrd still has any other, and can write it again."""
+        tools = "crm_attribute --node {0} --name {1} --lifetime reboot --delete"
+        crm = tools + "; crm node online {0}" if state == "standby" else ""
+        return self._command(node, state, crm=crm, tools=tools)
 
     def forget_node(self, node: str) -> Command:
         """Removes a node that corosync no longer has from Pacemaker."""

@@ -124,7 +124,8 @@ def _start_state(world: World, plan: DrillPlan) -> _InitialState | str:
     if refusals or outages:
         return (*refusals, *outages)[0]
     if cib_xml.STANDBY in cib_xml.attributes(cib, plan.node):
-        return f"'{plan.node}' already has a transient attribute '{cib_xml.STANDBY}'"
+        removal = sh("{}", online_command(plan.node))
+        return f"'{plan.node}' already has a transient attribute 'standby'; to remove it: {removal}"
     if current.answer.handover != plan.handover:
         return "the prediction has changed since the preview"
     return _InitialState(polled.cluster._replace(resources=current.before.resources), cib)

@@ -33,7 +33,7 @@ from tests.scheduler.verdict.available import require
 pytestmark = pytest.mark.real
 SAVED = Path(__file__).parents[3] / "fixtures/planned-stop-standby/wrong-address.json"
 ANSWER = RequestResult("shop-app", Outcome.ANSWERED, "", "n1", "10.40.7.130", is_site_request=True)
-CLOSED = "*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -p tcp -m tcp --dport 8080 -j DROP\nCOMMIT\n"
+CLOSED = "*filter\n:INPUT DROP [0:0]\n-A INPUT -p udp -m udp --dport 5405 -j ACCEPT\nCOMMIT\n"
 FAULTS = ("loopback", "closed port", "dead unit", "stopped", "refused", "not tried")
 
 
@@ -51,7 +51,7 @@ def diagnosed(faults):
     saved["texts"]["corosync.conf"] = {"origin": CONF, "text": conf().decode()}
     saved["texts"][ADDRESSES] = {
         "origin": "ip -j addr",
-        "text": Cluster().nodes["n1"].run("ip", "-j").out,
+        "text": Cluster().nodes["n1"].run("ip", "-j").out.replace("10.0.0.1", ANSWER.address),
     }
     if "closed port" in faults:
         facts["Firewall"] = {"iptables": CLOSED}
