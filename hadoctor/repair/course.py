@@ -75,7 +75,9 @@ class RepairCourse:
             outcome = self._repair()
             if outcome.failed or outcome.first_plan is None:
                 return outcome
-            return outcome._replace(for_a_person=jobs_for_a_person(self.planner, outcome.shown))
+            return outcome._replace(
+                for_a_person=jobs_for_a_person(self.planner, outcome.shown, self._operator.say)
+            )
         if not scope.is_local:
             self._repair_with_ssh()
         elif any(run.rollout.peers for run in self._unfinished_runs()):

@@ -4,11 +4,11 @@ approved changes that are still needed."""
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from contextlib import suppress
 from typing import NamedTuple
 
 from hadoctor.collect.remote.errors import ConnectionLostError, RemoteCallError
 from hadoctor.repair.gate.jobs import Job, RepairPlan
+from hadoctor.repair.observe.waiting import Notify
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.permit.saved_plan import SavedChange
 from hadoctor.repair.planning import RepairPlanner
@@ -22,19 +22,20 @@ class MissedChange(NamedTuple):
     why: str
 
 
-def jobs_for_a_person(planner: RepairPlanner, shown: Iterable[Job]) -> tuple[Job, ...]:
+def jobs_for_a_person(planner: RepairPlanner, shown: Iterable[Job], say: Notify) -> tuple[Job, ...]:
     """Returns what a terminal would offer beyond the jobs that a script has been shown."""
     known = {key for job in shown for key in _aims(job)}
-    if planner.has_faults():
-        # A failure here must not change the result of the repairs.
-        with (
-            suppress(RefusedError, ConnectionLostError, RemoteCallError),
-            planner.access() as access,
-        ):
+    if not planner.has_faults():
+        return ()
+    try:
+        with planner.access() as access:
             scope = Scope.OWN_SHARE if planner.scope.is_local else Scope.CLUSTER
             jobs = planner.plan_for(access, scope, with_proposals=True).jobs
-            return tuple(job for job in jobs if not _aims(job) <= known)
-    return ()
+    except (RefusedError, ConnectionLostError, RemoteCallError) as error:
+        # A failure here must not change the result of the repairs.
+        say(f"not checked: which repairs were left out: {error}")
+        return ()
+    return tuple(job for job in jobs if not _aims(job) <= known)
 
 
 def _aims(job: Job) -> set[object]:

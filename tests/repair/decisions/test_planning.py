@@ -122,14 +122,14 @@ class Scene:
         return ()
 
     def _plan_remote_node(
-        self, result, targets, codes, rules, settings, *, selected, upgrade_to, peers
+        self, result, targets, codes, rules, settings, *, selected, upgrade_to, lowest, peers
     ):
         assert result.name not in [peer.name for peer in peers.peers]
         assert (targets, rules.codes, settings) == (DEFAULT_TARGETS, CODES, SETTINGS)
         self.asked |= {"selected": selected, "upgrade_to": upgrade_to}
         return None if result.name in self.lost_at_planning else self._plan(map(finding, codes))
 
-    def _plan_node(self, report, facts, world, targets, is_shown):
+    def _plan_node(self, report, facts, world, targets, is_shown, lowest):
         assert (facts, world, targets) == (member("n1").facts, "n1", DEFAULT_TARGETS)
         return self._plan(filter(is_shown, report.findings))
 
@@ -294,7 +294,17 @@ def test_whether_fix_cluster_would_do_more(scene, files, does_more):
     scene.files = files
     planner = scene.planner(Scope.FILES)
     planner.access = lambda: nullcontext(ACCESS)
-    assert bool(jobs_for_a_person(planner, planner.plan(ACCESS).jobs)) == does_more
+    assert bool(jobs_for_a_person(planner, planner.plan(ACCESS).jobs, pytest.fail)) == does_more
+
+
+def test_it_is_said_if_the_left_out_repairs_cannot_be_planned(scene):
+    def access():
+        raise RefusedError("n2 no longer answers")
+
+    planner, said = scene.planner(Scope.FILES), []
+    planner.access = access
+    assert jobs_for_a_person(planner, (), said.append) == ()
+    assert said == ["not checked: which repairs were left out: n2 no longer answers"]
 
 
 @table(
