@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from hadoctor.cli.repair_dialogue import RepairDialogue
-from hadoctor.cli.repair_ending import NEEDS_A_PERSON, next_after_run
+from hadoctor.cli.repair_ending import NEEDS_A_PERSON
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.repair.achievements import undo_offer
 from hadoctor.repair.loop import RepairOutcome
@@ -15,7 +15,12 @@ from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.permit.saved_plan import SavedChange, SavedNode, SavedPlan, plan_fields
 from hadoctor.repair.plan.cluster import manual_steps
 from hadoctor.repair.planning import RepairPlanner
-from hadoctor.repair.remainder import planned_copies, remainder_of
+from hadoctor.repair.remainder import (
+    next_after_run,
+    next_with_saved_plan,
+    planned_copies,
+    remainder_of,
+)
 from hadoctor.repair.work.step import Disruption, Repair
 from hadoctor.report import JSON_SUMMARY, SAVED_PLAN, jobs
 from hadoctor.report.distribution import distribution_object
@@ -71,10 +76,11 @@ def _summary(
     )
     summary = summary_object(diagnosis._replace(remedies=remedies, has_looked_for_remedies=True))
     remainder = remainder_of(outcome, diagnosis, planner.scope, has_selection=False)
+    with_plan = next_with_saved_plan(outcome, dialogue.consent, dialogue, dialogue.fix_command)
     return summary | {
         # A cluster that has lost its resources would pass for a working one.
         "works": False if outcome.is_worse else summary["works"],
-        "next": next_object(next_after_run(outcome, diagnosis, remainder, dialogue)),
+        "next": next_object(with_plan or next_after_run(diagnosis, remainder)),
         "changed": any(result.has_changed for result in outcome.results),
         "results": [result_object(item, dialogue.undo_identity(item)) for item in outcome.results],
         "left_out": _left_out(outcome),

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.command import sh
-from hadoctor.diagnosis.next_command import NextCommand, next_command
+from hadoctor.diagnosis.next_command import next_command
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.diagnosis.urgency import when_of
@@ -24,6 +24,8 @@ from hadoctor.repair.remainder import (
     Referral,
     Remainder,
     final_report,
+    needs_all_steps,
+    next_with_saved_plan,
     planned_copies,
     remainder_of,
 )
@@ -43,11 +45,9 @@ _FIX_WITH_SSH = f"{FIX_COMMAND} --all"
 def print_ending(outcome: RepairOutcome, planner: RepairPlanner, dialogue: RepairDialogue) -> None:
     diagnosis, plan = planner.diagnosis, outcome.last_plan
     has_selection = bool(dialogue.report_options.select)
-    consent = dialogue.consent
-    # A script cannot be offered the work on the other nodes, so its dry run shows how to do that by hand.
-    # What --fix-cluster leaves can only be done by hand.
-    needs_steps = consent.dry_run or dialogue.is_verbose or planner.scope is Scope.CLUSTER
-    with_all_steps = needs_steps and not consent.is_reviewed(dialogue)
+    with_all_steps = needs_all_steps(
+        dialogue.consent, dialogue, planner.scope, is_verbose=dialogue.is_verbose
+    )
     remainder = remainder_of(
         outcome,
         diagnosis,
@@ -79,7 +79,7 @@ def print_ending(outcome: RepairOutcome, planner: RepairPlanner, dialogue: Repai
             f"{blocked_recovery(lost)}. To continue at once, {confirmation_warning(lost)}."
         )
         dialogue.say(f"only then: {' && '.join(map(confirmation, lost))}")
-    elif step := _next_with_saved_plan(outcome, dialogue):
+    elif step := next_with_saved_plan(outcome, dialogue.consent, dialogue, dialogue.fix_command):
         dialogue.show(iter([next_line(step)]))
     elif remainder.referral:
         _print_referral(remainder.referral, dialogue)
@@ -96,30 +96,6 @@ def print_ending(outcome: RepairOutcome, planner: RepairPlanner, dialogue: Repai
         for broken in node_plan.broken:
             dialogue.say(f"bug in hadoctor, please report it: {broken}")
     _print_verdict(outcome, diagnosis, dialogue)
-
-
-def next_after_run(
-    outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder, dialogue: RepairDialogue
-) -> NextCommand | None:
-    """Returns the command with which the text ends, as far as it is safe without a condition."""
-    if step := _next_with_saved_plan(outcome, dialogue):
-        return step
-    if (referral := remainder.referral) and not referral.manual_fix:
-        return NextCommand(FIX_COMMAND, referral.nodes[0])
-    return next_command(diagnosis, after_fix=True)
-
-
-def _next_with_saved_plan(outcome: RepairOutcome, dialogue: RepairDialogue) -> NextCommand | None:
-    consent = dialogue.consent
-    if consent.plan_file and outcome.shown:
-        return NextCommand(dialogue.fix_command("--approve", consent.plan_file))
-    if (
-        outcome.failed
-        or consent.dialogue_with(dialogue)
-        or not (outcome.open_jobs or outcome.missed)
-    ):
-        return None
-    return NextCommand(dialogue.fix_command("--dry-run", "--output", "plan=repair.json"))
 
 
 def print_left_out(outcome: RepairOutcome, dialogue: RepairDialogue) -> None:

@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from enum import Enum, auto
 from typing import NamedTuple
 
+from hadoctor.command import Command
 from hadoctor.diagnosis.advice import nodes_to_confirm
 from hadoctor.diagnosis.health import Operation, judge_operation
+from hadoctor.diagnosis.next_command import NextCommand, next_command
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.finding import Reported
+from hadoctor.phrase import FIX_COMMAND
 from hadoctor.repair.achievements import has_quorum
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.loop import RepairOutcome
+from hadoctor.repair.permit.consent import Consent
+from hadoctor.repair.permit.operator import RepairOperator
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.missing_nodes import MISSING_CODES
@@ -117,6 +122,40 @@ def remainder_of(
         # Advice for later would only distract from the way out.
         return remainder._replace(to_confirm=lost, later_defects=(), later_codes=())
     return remainder
+
+
+def needs_all_steps(
+    consent: Consent, operator: RepairOperator, scope: Scope, *, is_verbose: bool
+) -> bool:
+    """A script cannot be offered the work on the other nodes, so its dry run shows how to do that by hand.
+    What --fix-cluster leaves can only be done by hand."""
+    is_wanted = consent.dry_run or is_verbose or scope is Scope.CLUSTER
+    return is_wanted and not consent.is_reviewed(operator)
+
+
+def next_with_saved_plan(
+    outcome: RepairOutcome,
+    consent: Consent,
+    operator: RepairOperator,
+    fix_command: Callable[..., Command],
+) -> NextCommand | None:
+    """Returns the command that approves this run's plan, or saves one for what a script has left."""
+    if consent.plan_file and outcome.shown:
+        return NextCommand(fix_command("--approve", consent.plan_file))
+    if (
+        outcome.failed
+        or consent.dialogue_with(operator)
+        or not (outcome.open_jobs or outcome.missed)
+    ):
+        return None
+    return NextCommand(fix_command("--dry-run", "--output", "plan=repair.json"))
+
+
+def next_after_run(diagnosis: Diagnosis, remainder: Remainder) -> NextCommand | None:
+    """Returns the command with which a run ends otherwise, as far as it is safe without a condition."""
+    if (referral := remainder.referral) and not referral.manual_fix:
+        return NextCommand(FIX_COMMAND, referral.nodes[0])
+    return next_command(diagnosis, after_fix=True)
 
 
 def _manual_work(plans: Mapping[str, Plan]) -> list[ManualWork]:

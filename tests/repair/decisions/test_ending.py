@@ -13,10 +13,11 @@ from hadoctor.repair.gate.jobs import NOT_PREDICTED_YET, RepairPlan
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.on_node.agent_result import Status
+from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.daemons import JOIN_RISK
-from hadoctor.repair.remainder import Referral, remainder_of
+from hadoctor.repair.remainder import Referral, needs_all_steps, remainder_of
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.work.actions import (
     COROSYNC,
@@ -34,6 +35,7 @@ from hadoctor.report.short_plan import job_lines
 from hadoctor.thing import node
 from tests.diagnosis.test_without_ssh import facts as facts_with_pcsd
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
+from tests.repair.states.runs import Person
 from tests.repair.tables import table
 
 from .fakes import NODES, FakeCluster, FakePlanner, finding, repair, rollout, stored_run, transfer
@@ -315,3 +317,13 @@ def test_the_copy_of_a_key_shows_no_lines():
     key = job._replace(work=job.work._replace(old=None, new=None))
     assert text_of(job_lines(key, 1, with_node=True)) == ["1. copy"]
     assert len(text_of(job_lines(job, 1, with_node=True))) == 3
+
+
+@table("consent, scope, expected", {
+    "--fix --yes": (Consent(yes=True), Scope.NODE, False),
+    "its dry run": (Consent(yes=True, dry_run=True), Scope.NODE, True),
+    "--fix-cluster --yes": (Consent(yes=True), Scope.CLUSTER, True),
+    "a terminal": (Consent(), Scope.CLUSTER, False),
+})  # fmt: skip
+def test_who_gets_all_manual_steps(consent, scope, expected):
+    assert needs_all_steps(consent, Person(), scope, is_verbose=False) is expected
