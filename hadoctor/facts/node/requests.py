@@ -25,8 +25,7 @@ class RequestResult(NamedTuple):
     resource: str
     outcome: Outcome
     text: str = ""
-    """The masked error if it was refused, the reason if it was not tried, and otherwise the HTTP status or a
-    replica's answer that it is read-only."""
+    """The masked error if it was refused, the reason if it was not tried, and otherwise the HTTP status."""
     node: str = ""
     """The node of the instance; empty if the service does not run."""
     address: str = ""

@@ -116,11 +116,14 @@ def test_each_of_all_nodes_asks_only_its_share():
 @pytest.mark.parametrize(
     ("line", "on_replica"),
     [
-        ("ERROR:  cannot execute CREATE TABLE in a read-only transaction", ANSWERED),
-        ("ERROR:  cannot execute txid_current() during recovery", ANSWERED),
-        ("ERROR 1290 (HY000): The MariaDB server is running with the --read-only option", ANSWERED),
-        ("READONLY You can't write against a read only replica.", ANSWERED),
-        ("Nur Lesen", ANSWERED),
+        ("ERROR:  cannot execute CREATE TABLE in a read-only transaction", NOT_TRIED),
+        ("ERROR:  cannot execute txid_current() during recovery", NOT_TRIED),
+        (
+            "ERROR 1290 (HY000): The MariaDB server is running with the --read-only option",
+            NOT_TRIED,
+        ),
+        ("READONLY You can't write against a read only replica.", NOT_TRIED),
+        ("Nur Lesen", NOT_TRIED),
         ('FATAL:  password authentication failed for user "readonly"', REFUSED),
         ('ERROR:  could not open file "base/5/1259": Read-only file system', REFUSED),
         ('could not connect to server: FATAL:  no pg_hba.conf entry for host "10.0.0.2"', REFUSED),
@@ -134,6 +137,7 @@ def test_only_a_replica_may_decline_to_write(line, on_replica):
     requests, _ = asked(DATABASE, PROMOTED, SITE + 'replica_answers = ["Nur Lesen"]', replies)
     assert requests.on_node("db", "n1").outcome is REFUSED
     assert requests.on_node("db", "n2").outcome is on_replica
+    assert not requests.untried_site_requests
 
 
 CURL_ADVICE = (

@@ -225,7 +225,8 @@ def _judge_command(question: _Question, reply: Reply) -> RequestResult:
     entry = question.target.site_entry
     patterns = (_READ_ONLY, *(entry.replica_answers if entry else ()))
     if any(re.search(pattern, line) for pattern in patterns for line in reply.lines):
-        return result._replace(outcome=Outcome.ANSWERED, text="it is read-only, as a replica is")
+        # That is right for a replica, but it may stay read-only after its promotion.
+        return result._replace(text=f"a replica cannot write before its promotion ({text})")
     # Only an error from the service itself shows a fault: a replica need not listen, and a silent failure
     # may just mean that it does not write.
     if not lines or any(map(_NO_CONNECTION.search, lines)):
