@@ -141,9 +141,7 @@ class DifferingSettings(NamedTuple):
     with_own_lines: frozenset[str] = frozenset()
     """The nodes on which the service would start with a setting that another node does not have."""
     is_tuning: bool = False
-    """Whether all differences only affect speed, capacity or logging."""
-    depends_on_client: bool = False
-    """Whether only some clients are affected, so that a request from a node shows nothing about them."""
+    """Whether all differences only affect speed or logging."""
 
     def separates(self, *nodes: str) -> bool:
         """Returns whether these nodes have more than one version."""

@@ -13,14 +13,14 @@ addresses are left out. Equal files never differ, even if they list all nodes.
 With `--all` or `--on`, the settings in effect are compared too, and the finding names each setting and its line.
 That covers the files that a configuration includes, and a unit's drop-ins and environment files.
 
-The finding is only information if the nodes differ in nothing but tuning, or if a request has passed with each
-version of the settings.
+The finding is only information if the nodes differ in nothing but tuning, such as log levels and the sizes of
+caches. A limit that can refuse a client, such as `maxmemory`, is not tuning.
 
 ## When to ignore it
 
 If the file must differ in more than the host's own names and addresses, as for nodes with different amounts of
 memory, or if the service reads another file. Until you ignore the finding in hadoctor.toml, `plan --stop` does not
-say yes to a move of that service, unless a request has passed on the target, or the nodes differ only in tuning.
+say yes to a move of that service, unless the nodes differ only in tuning.
 
 ## Bad
 
@@ -54,7 +54,6 @@ from typing import NamedTuple
 from hadoctor.command import sh
 from hadoctor.defect import DifferingSettings
 from hadoctor.facts.node.readiness import ComparedSetting, Readiness, ServiceSettings
-from hadoctor.facts.node.requests import Requests, combined_requests
 from hadoctor.facts.node.service_files import ServiceConfigs
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
@@ -119,7 +118,6 @@ def service_config_differs(peers: Peers) -> Findings:
             yield Unchecked(why, peer.evidence(service.unread_files[0]))
         else:
             differing[name], examined[name] = _differing_lines(nodes), nodes
-    requests = combined_requests(peer.get(Requests) for peer in peers.members)
     reported: set[str] = set()
     compared: set[tuple[frozenset[str], frozenset[Peer]]] = set()
     for resource in configuration.services:
@@ -169,12 +167,12 @@ def service_config_differs(peers: Peers) -> Findings:
                 why=WHY,
                 fix=FIX,
                 about=minority_nodes(groups),
-                severity=_severity(difference, requests),
+                severity=Severity.INFO if difference.is_tuning else None,
                 data=difference,
             )
     for name, lines in differing.items():
         if remaining := [line for line in lines if line.path not in reported]:
-            yield _settings_finding(name, remaining, examined[name], requests)
+            yield _settings_finding(name, remaining, examined[name])
 
 
 def _settings_by_resource(
@@ -256,21 +254,6 @@ def _difference(
     return DifferingSettings(tuple(readers), names, cib_names(with_own_lines), is_tuning)
 
 
-def _severity(difference: DifferingSettings, requests: Requests) -> Severity | None:
-    """Returns INFO if something shows that the services work with each version of their settings."""
-    has_served = bool(difference.resources) and all(
-        any(_has_served(requests, resource, name) for name in group)
-        for resource in difference.resources
-        for group in difference.groups
-    )
-    return Severity.INFO if difference.is_tuning or has_served else None
-
-
-def _has_served(requests: Requests, resource: str, lower_name: str) -> bool:
-    names = {result.node for result in requests.results if result.node.lower() == lower_name}
-    return any((result := requests.on_node(resource, name)) and result.has_served for name in names)
-
-
 def _show_commands(lines: Sequence[_Line]) -> str:
     """Returns the command that shows the first setting, for each node with a line of its own. Which of
     these lines is the wrong one is not known."""
@@ -295,7 +278,7 @@ def _group_by_settings(peers: dict[Peer, ServiceSettings]) -> tuple[ValueGroup, 
 
 
 def _settings_finding(
-    resource: str, lines: list[_Line], peers: dict[Peer, ServiceSettings], requests: Requests
+    resource: str, lines: list[_Line], peers: dict[Peer, ServiceSettings]
 ) -> Finding:
     first, names = lines[0], _names(lines)
     if len(lines) == 1 and len(peers) == 2:
@@ -311,7 +294,7 @@ def _settings_finding(
         first.note.at,
         tuple(line.note for line in lines[1:LINES_MAX]),
         WHY,
-        severity=_severity(difference, requests),
+        severity=Severity.INFO if difference.is_tuning else None,
         fix=guided(
             f"give all nodes the correct settings; to see the line, {_show_commands(lines)}"
         ),

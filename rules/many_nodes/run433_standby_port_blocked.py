@@ -114,9 +114,7 @@ def standby_port_blocked(peers: Peers) -> Findings:
                     finding = finding._replace(
                         message=f"{finding.message}, for some sources that {active.name} accepts",
                         why=f"after a failover to {standby.name}, clients at those addresses get no answer",
-                        data=DifferingSettings(
-                            (name,), (others, standby.names), depends_on_client=True
-                        ),
+                        data=DifferingSettings((name,), (others, standby.names)),
                     )
                 yield finding
 

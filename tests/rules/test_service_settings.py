@@ -241,18 +241,15 @@ def test_a_difference_in_tuning(tmp_path, monkeypatch, first, second, only_tunin
 
 
 @pytest.mark.real
-@pytest.mark.parametrize(
-    ("on_bob", "severity"),
-    [(Outcome.ANSWERED, Severity.INFO), (Outcome.NOT_TRIED, Severity.WARNING)],
-)
-def test_a_difference_with_which_a_request_has_passed(tmp_path, monkeypatch, on_bob, severity):
+@pytest.mark.parametrize("on_bob", [Outcome.ANSWERED, Outcome.NOT_TRIED])
+def test_a_passed_request_cancels_no_difference(tmp_path, monkeypatch, on_bob):
     requests = [
         RequestResult("app", Outcome.ANSWERED, node="alice"),
         RequestResult("app", on_bob, node="bob"),
     ]
     second = {"hba": "host shop shop 10.10.0.0/24 md5"}
     (finding,) = compare(tmp_path, monkeypatch, "pgsql", {}, second, requests=requests)
-    assert (finding.severity or Severity.WARNING) is severity
+    assert finding.severity is None
 
 
 @pytest.mark.real

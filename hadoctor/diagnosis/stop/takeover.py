@@ -28,7 +28,6 @@ from hadoctor.finding import Reported, Severity
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.model.pacemaker.settings import setting_text
-from hadoctor.phrase import listed
 from hadoctor.scheduler.moves import ActiveNodes, active_nodes
 from hadoctor.scheduler.objection import Objection, Risk
 from hadoctor.scheduler.plan.stop import Handover
@@ -241,17 +240,15 @@ class TakeoverJudge:
 
     def _check_settings(self, change: ResourceChange, names: Sequence[str]) -> ResourceChange:
         """Returns a change with the differences in its configuration between these nodes. Each is a doubt,
-        unless something shows that the service works despite it."""
+        unless it is tuning. A passed request shows too little: other clients may ask for other things."""
         doubts, notes = [*change.doubts], []
         for reported, difference in self.findings_with(DifferingSettings):
             if not (change.resource in difference.resources and difference.separates(*names)):
                 continue
             message = reported.finding.message
-            if not difference.depends_on_client and self.requests.is_tried(change.resource):
-                notes.append(f"{message}; but a request has passed on {listed(change.nodes)}")
-            elif difference.is_tuning:
+            if difference.is_tuning:
                 notes.append(
-                    f"{message}; that only affects speed, capacity or logging"
+                    f"{message}; that only affects speed or logging"
                     " (secrets and the nodes' own names were not compared)"
                 )
             else:
