@@ -229,7 +229,7 @@ def test_a_connection_that_ends_on_one_node(tmp_path, address, alice, bob, neede
     ("first", "second", "only_tuning"),
     [
         ("", "work_mem = 8MB", True),
-        ("max_connections = 200", "max_connections = 100", True),
+        ("max_connections = 200", "max_connections = 100", False),
         ("max_connections = 200", "max_connections = 4", False),
         ("", "work_mem = 8MB\nport = 5433", False),
     ],
@@ -282,22 +282,36 @@ def test_the_fix_shows_the_line_in_effect_on_each_node(tmp_path, monkeypatch):
     [
         ("worker_processes", "auto", "0"),
         ("worker_processes", "1", "9999"),
-        ("worker_connections", "512", "2"),
-        ("max-connections", "32", "31"),
-        ("maxconn", "2000", "9000000"),
-        ("LimitNOFILE", "65536", "9"),
-        ("maxmemory", "256mb", "1mb"),
-        ("maxmemory", "1000000000", "1000"),
-        ("MemoryMax", "2G", "5M"),
         ("shared_buffers", "64MB", "99999GB"),
         ("innodb_buffer_pool_size", "64M", "64X"),
-        ("timeout", "server 30s", "server 30ms"),
-        ("statement_timeout", "5min", "1"),
         ("KeepAliveTimeout", "5", "never"),
     ],
 )
 def test_an_amount_is_tuning_unless_it_is_extreme(name, harmless, harmful):
     assert (is_tuning(name, harmless), is_tuning(name, harmful)) == (True, False)
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "worker_connections 512",
+        "max-connections 32",
+        "maxconn 2000",
+        "maxclients 10000",
+        "MaxRequestWorkers 150",
+        "thread_pool_max_threads 100",
+        "LimitNOFILE 65536",
+        "maxmemory 256mb",
+        "MemoryMax 2G",
+        "max_binlog_cache_size 8M",
+        "proxy_buffer_size 1m",
+        "temp_buffers 8MB",
+        "timeout server 30s",
+        "statement_timeout 5min",
+    ],
+)
+def test_a_limit_that_can_refuse_a_client_is_not_tuning(line):
+    assert not is_tuning(*line.split(" ", 1))
 
 
 def test_a_log_level_is_tuning_but_other_numbers_are_not():
