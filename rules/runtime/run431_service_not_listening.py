@@ -7,8 +7,8 @@ A service runs, but does not listen where its clients connect.
 Most monitors look at the process, or ask on localhost. They succeed although the service has no socket, or is bound to
 the node's own address instead of the floating IP.
 
-A service that listens only on loopback is reported as info if another program listens on the floating IP, as that
-may be its proxy.
+A service is not reported if a web server, proxy or application of the cluster serves the same floating IP. One that
+listens only on loopback is reported as info if another program may be its proxy, judging by its port.
 
 ## When to ignore it
 
@@ -48,9 +48,9 @@ from hadoctor.thing import resources
 
 START_SECONDS = 20.0
 """A service may take this long to open its sockets."""
-HOST_PORTS = frozenset((22, 111, 2224, 3121, 5355, 5403, 7630, 9100))
-"""The ports of programs that are not proxies: sshd, rpcbind, pcsd, Pacemaker Remote, systemd-resolved, qnetd,
-Hawk and Prometheus's node exporter."""
+PROXY_PORTS = {3306: (4006, 6033, 6446), 5432: (6432, 9999)}
+"""By the port of a database, the usual ones of its proxies: MaxScale, ProxySQL and MySQL Router, and PgBouncer
+and Pgpool-II."""
 
 
 @rule(
@@ -88,27 +88,45 @@ def service_not_listening(
                 ),
                 about=resources(service.resource),
             )
-        elif service.addresses and not any(
-            _listens_or_is_down(other, service.addresses) for other in running.services
+        elif service.addresses and not (
+            _ports(service, service.addresses)
+            or _ports(service, service.addresses, "udp")
+            or any(_is_in_front(other, service) for other in running.services)
         ):
             yield from _bound_elsewhere(service, running, requests)
 
 
-def _listens_or_is_down(service: RunningService, addresses: tuple[str, ...]) -> bool:
-    """Returns whether a service listens at one of these addresses, or is down for another reason."""
-    ports = (
-        service.ports_at(address, protocol) for address in addresses for protocol in ("tcp", "udp")
-    )
-    return any(ports) or (service.is_down and not set(addresses).isdisjoint(service.addresses))
+def _ports(service: RunningService, addresses: tuple[str, ...], protocol: str = "tcp") -> set[int]:
+    return {port for address in addresses for port in service.ports_at(address, protocol)}
+
+
+def _proxy_ports(service: RunningService) -> set[int]:
+    """Returns the ports at which a proxy would accept the clients of a service."""
+    own = {*service.usual_ports, *(listener.port for listener in service.listeners)}
+    usual = (proxy for port in own for proxy in PROXY_PORTS.get(port, ()))
+    return {*own, *(WEB_PORTS if service.is_front_end else usual)}
+
+
+def _is_in_front(other: RunningService, service: RunningService) -> bool:
+    """Returns whether clients may reach a service through another resource at its floating IP. If that one
+    is down, it has its own finding."""
+    addresses = {*other.addresses, *(listener.address for listener in other.listeners)}
+    if addresses.isdisjoint(service.addresses) or (other.is_server and not other.is_front_end):
+        return False
+    ports = _ports(other, service.addresses)
+    # An application is usually behind a web server.
+    if service.is_front_end and not other.is_front_end:
+        ports &= _proxy_ports(service)
+    return other.is_down or bool(ports)
 
 
 def _may_have_proxy(service: RunningService, running: RunningServices) -> bool:
     if running.all_listeners is None or not service.is_server:
         return True
-    host = RunningService("", listeners=running.all_listeners)
-    ports = {port for address in service.addresses for port in host.ports_at(address)}
-    own = {listener.port for listener in service.listeners}
-    return bool(ports & {*WEB_PORTS, *own} if service.is_front_end else ports - HOST_PORTS)
+    # `_is_in_front` has ruled out the services with a floating IP.
+    unrelated = {item for other in running.services if other.addresses for item in other.listeners}
+    host = RunningService("", listeners=tuple({*running.all_listeners} - unrelated))
+    return bool(_ports(host, service.addresses) & _proxy_ports(service))
 
 
 def _bound_elsewhere(
