@@ -71,14 +71,15 @@ def run_request(command: Sequence[str], limit: float = REQUEST_TIMEOUT) -> Reply
 
 def _trusted_program(name: str) -> str | Unknown:
     """Returns the path of a program. Root does not run one that another user could replace."""
-    if not name.startswith("/"):
-        return find_program(name)
-    state = inspect_path(name, "", ())
+    path = name if name.startswith("/") else find_program(name)
+    if isinstance(path, Unknown):
+        return path
+    state = inspect_path(path, "", ())
     if state.kind != FILE:
-        return Unknown(f"{name} is not installed")
+        return Unknown(f"{path} is not installed")
     if os.geteuid() == 0 and not state.is_trusted:
-        return Unknown(f"users other than root can change {name}, or a folder above it")
-    return name
+        return Unknown(f"users other than root can change {path}, or a folder above it")
+    return path
 
 
 def get(address: str, port: int, is_tls: bool, name: str, limit: float = REQUEST_TIMEOUT) -> Reply:

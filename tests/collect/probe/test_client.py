@@ -122,3 +122,13 @@ def test_root_does_not_run_a_program_that_others_can_change(tmp_path):
     program.chmod(0o777)
     assert run_request([str(program)]).is_conclusive == (os.geteuid() != 0)
     assert run_request(["/bin/true"]) == Reply()
+
+
+def test_the_owner_of_a_program_without_a_path_is_checked(tmp_path, monkeypatch):
+    program = tmp_path / "ask"
+    program.write_text("#!/bin/sh\n")
+    program.chmod(0o777)
+    monkeypatch.setattr("hadoctor.collect.probe.programs.PROGRAM_FOLDERS", (str(tmp_path), "/bin"))
+    monkeypatch.setattr(os, "geteuid", lambda: 0)
+    assert f"other than root can change {program}" in run_request(["ask"]).text
+    assert run_request(["true"]) == Reply()
