@@ -49,10 +49,10 @@ def check(
     paths = [paths] if isinstance(paths, str) else list(paths)
     with ExitStack() as site:
         site_rules = []
-        if config.rules:
+        if config.has_site_additions:
             from hadoctor.engine.site_rules import rule_folders_loaded
 
-            site_rules = site.enter_context(rule_folders_loaded(config.rules))
+            site_rules = site.enter_context(rule_folders_loaded(config))
         rules = select_rules(config.select, config.ignore, site_rules)
         inputs = read_paths(paths, targets, config.counted_kinds)
         if text is not None:

@@ -182,12 +182,12 @@ def run_trust(settings: str | None) -> NoReturn:
 
 
 def _load_config_with_rules(settings: str | None) -> Config:
-    """Returns the settings. Ends the program if they name no site rules."""
+    """Returns the settings. Ends the program if they have neither site rules nor services."""
     try:
         config = find_config(settings, is_for_this_node=True)
     except ConfigError as error:
         fail(str(error), Exit.USAGE)
-    if not config.rules:
+    if not (config.rules or config.services):
         fail(
             f'no site rules: add rules = ["FOLDER"] to {config.path or "hadoctor.toml"}', Exit.USAGE
         )

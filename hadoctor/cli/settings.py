@@ -23,7 +23,7 @@ def load_config_and_rules(options: Options) -> ConfigAndRules:
     try:
         config = _load_config(options)
         site_rules = []
-        if config.rules:
+        if config.has_site_additions:
             from hadoctor.engine.site_rules import load_site_rules
 
             site_rules = load_site_rules(config)

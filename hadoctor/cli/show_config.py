@@ -36,6 +36,9 @@ def config_lines(
             value, origin = overrides[key], "command line"
         if key == "target":
             yield from _target_lines(targets, config.targets)
+        elif key == "services" and value:
+            for name in value:
+                yield f"# services.{_format_toml(name)} is set, but not shown: it may have a password"
         elif value is None:
             yield f"# {key} is not set"
         else:

@@ -44,6 +44,7 @@ KEYS = (
     "unfixable",
     "baseline",
     "rules",
+    "services",
     "count",
 )
 
@@ -80,6 +81,14 @@ class Config(NamedTuple):
     counted_kinds: tuple[str, ...] = ()
     """The setting `count`. By default, the findings in some kinds of files that are found in a folder
     (`folders.COUNTABLE_KINDS`) do not affect the exit code. The kinds that are listed here do affect it."""
+    services: Mapping[str, Any] = {}
+    """The site's entries for the catalogue of services, not yet validated. They may have passwords."""
+    unused_requests: tuple[tuple[str, str], ...] = ()
+    """The settings files with a request that is not among `services`, with the reason."""
+
+    @property
+    def has_site_additions(self) -> bool:
+        return bool(self.rules or self.services or self.unused_requests)
 
     def settings(self, *, with_fix_limits: bool = False) -> Settings:
         """Returns the settings for a run.
@@ -105,11 +114,33 @@ def find_config(
 ) -> Config:
     """Loads the settings of any command: the named file, or the one for the inputs at `paths`, or else those
     of this node. The latter do not apply to files or to other machines. Raises ConfigError."""
-    if named:
-        return load(named)
-    config = _discover(paths)
+    config = load(named) if named else _discover(paths)
     if not is_for_this_node:
         return config
+    config, path = config if named else _or_node_settings(config), node_settings_path()
+    is_used = config.path and os.path.realpath(config.path) == os.path.realpath(path)
+    if is_used or not _has_further_requests(path, config):
+        return config
+    why = dict(config.unused_files).get(path, f"{config.path} takes precedence")
+    return config._replace(unused_requests=(*config.unused_requests, (path, why)))
+
+
+def node_settings_path() -> str:
+    return os.path.join(NODE_FOLDER, FILE_NAMES[0])
+
+
+def _has_further_requests(path: str, used: Config) -> bool:
+    """Returns whether a settings file seems to have a request that the settings in use do not replace."""
+    if not (os.path.isfile(path) and os.access(path, os.R_OK)):
+        return False
+    try:
+        other = load(path)
+    except ConfigError:
+        return b"request" in _read(path)
+    return bool(other.unused_requests or other.services.keys() - used.services.keys())
+
+
+def _or_node_settings(config: Config) -> Config:
     node = _discover([NODE_FOLDER])
     unused = dict((*config.unused_files, *node.unused_files))
     if not config.path:
@@ -194,7 +225,13 @@ def load(path: str) -> Config:
     # kept, so that `parse_config` rejects it as a misspelling.
     unknown = tuple(key for key in data if key not in KEYS and not suggest(key, KEYS))
     known = {key: value for key, value in data.items() if key not in unknown}
-    return parse_config(path, known)._replace(unknown_keys=unknown)
+    # A request under another heading, as in a services.toml, must not be lost like that.
+    misplaced = tuple(
+        (path, f"a request belongs under [services.NAME], not under {key!r}")
+        for key in unknown
+        if "{address}" in str(data[key])
+    )
+    return parse_config(path, known)._replace(unknown_keys=unknown, unused_requests=misplaced)
 
 
 def _has_table(path: str) -> bool:
@@ -238,7 +275,14 @@ def parse_config(path: str, data: Mapping[str, Any]) -> Config:
         rules=_parse_folders(path, data.get("rules", [])),
         raw_table=data,
         counted_kinds=parse_count(f"{path}: count", data.get("count", [])),
+        services=_parse_services(path, _get_table(path, "services", data)),
     )
+
+
+def _parse_services(path: str, tables: dict[str, Any]) -> dict[str, Any]:
+    if not all(isinstance(table, dict) for table in tables.values()):
+        raise ConfigError(f"{path}: each service needs its own table, such as [services.shop]")
+    return tables
 
 
 def parse_count(place: str, value: object) -> tuple[str, ...]:

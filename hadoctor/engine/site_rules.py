@@ -18,7 +18,7 @@ from hadoctor.engine.apply_rule import MAX_FINDINGS, describe_exception
 from hadoctor.engine.config import Config, find_config
 from hadoctor.engine.old_names import install_old_names
 from hadoctor.engine.registry import SITE_PACKAGE, SiteRule
-from hadoctor.engine.site_trust import why_unsafe, why_untrusted
+from hadoctor.engine.site_trust import why_services_untrusted, why_unsafe, why_untrusted
 from hadoctor.facts import NODE_FACTS_PREFIX
 from hadoctor.facts.conf_fleet import Fleet
 from hadoctor.facts.pacemaker_file import PacemakerFile
@@ -30,6 +30,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.services import (
     CATALOGUE_NAME,
     ServiceEntry,
+    parse_entries,
     read_catalogue,
     set_site_services,
 )
@@ -50,12 +51,34 @@ class _NotARuleError(Exception):
     """A file is not in the form of a rule."""
 
 
+class _UnloadedServices(Input):
+    """A settings file whose own entries for services are not in use."""
+
+
 def load_site_rules(config: Config) -> list[SiteRule | Input]:
-    """Loads the rules that a settings file names, if they may run."""
-    if why := why_untrusted(config):
-        unloaded = _unloaded_requests(config.rules, why)
+    """Loads the services of a settings file and the rules that it names, if they may run."""
+    services, unloaded = _services_in_settings(config)
+    if config.rules and (why := why_untrusted(config)):
+        set_site_services(services)
+        unloaded += _unloaded_requests(config.rules, why)
         return [Input(config.path, "rule", f"site rules not loaded: {why}"), *unloaded]
-    return load_rule_folders(config.rules)
+    return [*unloaded, *load_rule_folders(config.rules, services)]
+
+
+def _services_in_settings(config: Config) -> tuple[list[ServiceEntry], list[Input]]:
+    """Returns the entries under `services` that may be used, and the reasons why others are not."""
+    services: list[ServiceEntry] = []
+    reasons = [*config.unused_requests]
+    if config.services and (why := why_services_untrusted(config)):
+        reasons.append((config.path, why))
+    else:
+        try:
+            services += parse_entries(config.services)
+        except ValueError as error:
+            reasons.append((config.path, str(error)))
+    return services, [
+        _UnloadedServices(path, "rule", f"services not loaded: {why}") for path, why in reasons
+    ]
 
 
 def _unloaded_requests(folders: Iterable[str], why: str) -> Iterator[Input]:
@@ -71,9 +94,11 @@ def _unloaded_requests(folders: Iterable[str], why: str) -> Iterator[Input]:
 
 
 def may_have_requests(entry: Input) -> bool:
-    """Returns whether an input that was not loaded is a site's catalogue, or a folder that is missing."""
+    """Returns whether an input that was not loaded has a site's services, or is a folder that is missing."""
     return entry.kind == "rule" and (
-        entry.path.endswith(CATALOGUE_NAME) or not os.path.exists(entry.path)
+        isinstance(entry, _UnloadedServices)
+        or entry.path.endswith(CATALOGUE_NAME)
+        or not os.path.exists(entry.path)
     )
 
 
@@ -83,6 +108,7 @@ def load_site_services(*, is_for_this_node: bool) -> None:
     services: list[ServiceEntry] = []
     with suppress(ValueError, OSError):
         config = find_config(is_for_this_node=is_for_this_node)
+        services, _ = _services_in_settings(config)
         if config.rules and not why_untrusted(config):
             for folder in config.rules:
                 if not why_unsafe(folder):
@@ -95,9 +121,11 @@ def _read_services(folder: str) -> tuple[ServiceEntry, ...]:
     return read_catalogue(decode_text(path.read_bytes())) if path.is_file() else ()
 
 
-def load_rule_folders(folders: Iterable[str]) -> list[SiteRule | Input]:
+def load_rule_folders(
+    folders: Iterable[str], first_services: Iterable[ServiceEntry] = ()
+) -> list[SiteRule | Input]:
     """Loads the rules in the folders. Returns an `Input` with the reason for each file that cannot be
-    used. The site's entries for the catalogue of services are loaded too."""
+    used. The site's entries for the catalogue of services are loaded too, after `first_services`."""
     for name in [name for name in sys.modules if name.startswith(f"{SITE_PACKAGE}.")]:
         del sys.modules[name]
     invalidate_caches()
@@ -105,7 +133,7 @@ def load_rule_folders(folders: Iterable[str]) -> list[SiteRule | Input]:
     # The rules become attributes of the package, where `registry.rule_of` looks for them.
     rules_by_code = vars(_register_package(SITE_PACKAGE))
     results: list[SiteRule | Input] = []
-    services: list[ServiceEntry] = []
+    services = [*first_services]
     for number, folder in enumerate(dict.fromkeys(folders)):
         if why := why_unsafe(folder) if os.path.isdir(folder) else "no such folder":
             results.append(Input(folder, "rule", f"site rules not loaded: {why}"))
@@ -128,11 +156,11 @@ def load_rule_folders(folders: Iterable[str]) -> list[SiteRule | Input]:
 
 
 @contextmanager
-def rule_folders_loaded(folders: Iterable[str]) -> Iterator[list[SiteRule | Input]]:
+def rule_folders_loaded(config: Config) -> Iterator[list[SiteRule | Input]]:
     """Loads the rules like `load_rule_folders`, and removes the site's services from the catalogue at the
     end, as the same process may go on with other settings."""
     try:
-        yield load_rule_folders(folders)
+        yield load_rule_folders(config.rules, parse_entries(config.services))
     finally:
         set_site_services(())
 

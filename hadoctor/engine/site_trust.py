@@ -1,16 +1,19 @@
 """Decides whether the site rules of a settings file may run.
 
 Ownership alone does not decide it: a user who unpacks somebody else's archive owns the hadoctor.toml in it.
-So the user also has to name the file, on the command line or once in the list of trusted files."""
+So the user also has to name the file, on the command line or once in the list of trusted files.
+Only the services in the node's own settings need no such step, as no archive is unpacked there."""
 
 from __future__ import annotations
 
 import os
 
 from hadoctor.command import sh
-from hadoctor.engine.config import NAMED_BY_OPTION, Config
+from hadoctor.engine.config import NAMED_BY_OPTION, Config, node_settings_path
 from hadoctor.util.formats import TRUSTED
 from hadoctor.util.permissions import why_open_to_others
+
+ROOT_UID = 0
 
 
 def trust_list_path() -> str:
@@ -49,6 +52,13 @@ def why_untrusted(config: Config) -> str:
     if _trust_entry(config.path) in _trusted_entries():
         return ""
     return sh("they are code; if they are yours, run: hadoctor rule trust -- {}", config.path)
+
+
+def why_services_untrusted(config: Config) -> str:
+    """Returns why the entries under `services` must not be used; empty if they may."""
+    if _trust_entry(config.path) == _trust_entry(node_settings_path()):
+        return why_open_to_others(config.path, user=ROOT_UID)
+    return why_untrusted(config)
 
 
 def why_unsafe(path: str) -> str:

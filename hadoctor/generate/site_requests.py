@@ -32,9 +32,9 @@ EXAMPLES = {"pgsql": _POSTGRESQL, "paf": _POSTGRESQL, "mysql": _MARIADB, "redis"
 write, but changes no data."""
 _HEADER = """\
 # Requests with which hadoctor acts as a client. To use them:
-# 1. Copy this file to /etc/hadoctor/rules/, and put in the user, database and table of your application.
-# 2. Write rules = ["rules"] into /etc/hadoctor/hadoctor.toml.
-# 3. Run: hadoctor diagnose --all --config /etc/hadoctor/hadoctor.toml
+# 1. Add the entries to /etc/corosync/hadoctor.toml on each node, with [services.NAME] in place of [NAME].
+# 2. Put in the user, database and table of your application.
+# 3. Run: hadoctor diagnose --all
 """
 
 

@@ -5,7 +5,7 @@ A service refuses the request of a client, although Pacemaker shows it as runnin
 ## Why
 
 Only a request shows that a service works. Web servers and proxies get a GET, and any service can have the site's own
-command in services.toml. A GET is refused if it gets no connection or no answer in time, a status such as 502, or a
+command in hadoctor.toml. A GET is refused if it gets no connection or no answer in time, a status such as 502, or a
 certificate that has expired. A command is refused if it fails or takes too long.
 
 It is a warning if a replica or another instance without clients refuses: they will be refused after a failover. A

@@ -1,7 +1,16 @@
 """Every command on a node finds its settings, and `plan --stop` gives no yes without the site's requests."""
 
+import os
+from pathlib import Path
+
 import pytest
 
+import hadoctor
+from hadoctor.cli.collector import Collector
+from hadoctor.cli.options import Options
+from hadoctor.diagnosis.wait_conditions import unloaded_requests
+from hadoctor.engine.config import find_config
+from hadoctor.engine.site_rules import load_site_rules, may_have_requests
 from hadoctor.engine.site_trust import trust
 from hadoctor.model.pacemaker import services
 from tests.differential.scheduler import simulator
@@ -9,6 +18,7 @@ from tests.distributions import FIXTURES
 
 SETTINGS = 'rules = ["rules"]\n'
 SERVICES = '[shop]\nresources = ["web"]\nrequest = ["curl", "-fsS", "http://{address}/"]\n'
+ENTRY = SERVICES.replace("[shop]", "[services.shop]").replace("-fsS", "Medlar")
 CRM = """\
 node 1: n1
 node 2: n2
@@ -64,8 +74,18 @@ def test_the_settings_next_to_corosync_conf(cli, write, monkeypatch, line, is_lo
         ({"rules/services.toml": SERVICES}, False, 3, "requests not loaded"),
         ({}, True, 3, "no such folder"),
         ({"rules/acme001_broken.py": "("}, True, 0, "site rule not loaded"),
+        ({"hadoctor.toml": ENTRY}, True, 0, "may be stopped"),
+        ({"hadoctor.toml": ENTRY}, False, 3, "services not loaded"),
     ],
-    ids=["loaded", "misspelt", "not trusted", "no folder", "only a rule is broken"],
+    ids=[
+        "loaded",
+        "misspelt",
+        "not trusted",
+        "no folder",
+        "only a rule is broken",
+        "entry",
+        "foreign entry",
+    ],
 )
 def test_a_stop_needs_the_sites_requests(cli, write, against, files, is_trusted, code, reason):
     simulator()
@@ -73,3 +93,117 @@ def test_a_stop_needs_the_sites_requests(cli, write, against, files, is_trusted,
     option = "--config hadoctor.toml" * is_trusted
     done = cli(f"plan --stop n2 --against {against} --fail-on unsafe {option}")
     assert (done.code, (done.out + done.err).count(reason)) == (code, 1), done
+
+
+@pytest.fixture
+def node_file(write, monkeypatch):
+    """The node's settings, with an entry. The user of the tests stands in for root."""
+    folder = write({"etc/hadoctor.toml": ENTRY}) / "etc"
+    monkeypatch.chdir(folder.parent)
+    monkeypatch.setattr("hadoctor.engine.config.NODE_FOLDER", str(folder))
+    monkeypatch.setattr("hadoctor.engine.site_trust.ROOT_UID", os.geteuid())
+    return folder / "hadoctor.toml"
+
+
+def load(named=None):
+    """Returns the names of the entries in use, and the reasons that block planned work."""
+    errors = load_site_rules(find_config(named, is_for_this_node=True))
+    reasons = " ".join(entry.error for entry in errors if may_have_requests(entry))
+    return [entry.name for entry in services._site_entries], reasons
+
+
+def test_the_nodes_entry_needs_no_trust_but_its_rules_do(node_file, write):
+    assert load() == (["shop"], "")
+    write({"etc/hadoctor.toml": SETTINGS + ENTRY, "etc/rules/acme001_x.py": "open('ran', 'w')"})
+    assert load() == (["shop"], "")
+    assert not Path("ran").exists()
+
+
+def test_the_entry_comes_before_a_catalogue(node_file, write):
+    write(
+        {
+            "etc/hadoctor.toml": SETTINGS + ENTRY,
+            "etc/rules/services.toml": SERVICES.replace("shop", "old"),
+        }
+    )
+    assert load(str(node_file)) == (["shop", "old"], "")
+
+
+@pytest.mark.parametrize("opened", ["etc/hadoctor.toml", "etc", "."])
+@pytest.mark.parametrize("named", [None, "etc/hadoctor.toml"])
+def test_an_entry_that_others_can_change_blocks(node_file, opened, named):
+    Path(opened).chmod(0o777)
+    assert load(named) == (
+        [],
+        f"services not loaded: other users can write to {Path(opened).absolute()}",
+    )
+
+
+def test_the_nodes_file_must_belong_to_root_whoever_asks(node_file, monkeypatch):
+    monkeypatch.setattr("hadoctor.engine.site_trust.ROOT_UID", 0)
+    if os.geteuid() == 0:
+        os.chown(node_file, 1, 1)
+        monkeypatch.setattr(os, "geteuid", lambda: 1)
+    names, reasons = load()
+    assert (names, "belongs to another user" in reasons) == ([], True)
+
+
+@pytest.mark.parametrize(
+    ("files", "named", "reason"),
+    [
+        ({"etc/hadoctor.toml": ENTRY.replace("resources", "resource")}, None, "unknown key"),
+        ({"etc/hadoctor.toml": SERVICES}, None, "belongs under [services.NAME]"),
+        ({"hadoctor.toml": ""}, None, "takes precedence"),
+        ({"other.toml": ""}, "other.toml", "takes precedence"),
+        ({"other.toml": "", "etc/hadoctor.toml": ENTRY + "["}, "other.toml", "takes precedence"),
+    ],
+)
+def test_an_entry_that_is_not_used_blocks(node_file, write, files, named, reason):
+    write(files)
+    names, reasons = load(named)
+    assert (names, reason in reasons) == ([], True)
+
+
+def test_other_settings_may_replace_the_nodes(node_file, write):
+    write({"other.toml": ENTRY})
+    assert load("other.toml") == (["shop"], "")
+    node_file.write_text("[")
+    assert load("other.toml") == (["shop"], "")
+
+
+def test_the_entry_in_a_bundle_is_not_used(cli, write, monkeypatch):
+    monkeypatch.chdir(write({"sos/etc/corosync/hadoctor.toml": ENTRY}) / "sos/etc/corosync")
+    names, reasons = load()
+    assert (names, "rule trust" in reasons) == ([], True)
+
+
+def test_an_entry_elsewhere_can_be_trusted(cli, write):
+    write({"hadoctor.toml": ENTRY})
+    assert cli("rule trust").code == 0
+    assert load() == (["shop"], "")
+
+
+@pytest.mark.parametrize("line", ["show config", "check . --format json"])
+@pytest.mark.parametrize(
+    "text", [ENTRY, ENTRY[:-2], ENTRY.replace("curl", "a Medlar"), ENTRY.replace(".shop", "")]
+)
+def test_no_word_of_a_request_is_shown(cli, write, line, text):
+    write({"hadoctor.toml": text, "three.crm": CRM})
+    done = cli(f"{line} --config hadoctor.toml")
+    assert done.code in (0, 1, 2, 3)
+    assert "Medlar" not in done.out + done.err
+
+
+def test_the_python_interface_reads_entries():
+    with pytest.raises(ValueError, match="needs agents"):
+        hadoctor.check(text=CRM, settings={"services": {"shop": {}}})
+
+
+@pytest.mark.parametrize("rules", ["", SETTINGS])
+def test_waits_and_drills_learn_of_an_unloaded_entry(cli, write, rules):
+    write({"hadoctor.toml": rules + ENTRY})
+    collector = Collector(
+        Options(paths=()), None, [f"{FIXTURES}/services/database-on-loopback.json"]
+    )
+    (reason,) = unloaded_requests(collector.poll())
+    assert "services not loaded" in reason

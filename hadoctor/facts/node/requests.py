@@ -30,7 +30,7 @@ class RequestResult(NamedTuple):
     """The node of the instance; empty if the service does not run."""
     address: str = ""
     is_site_request: bool = False
-    """Whether it is the site's command from services.toml. Otherwise it is the built-in GET."""
+    """Whether it is the site's command. Otherwise it is the built-in GET."""
     is_standby: bool = False
     """Whether the instance has no clients now: a replica, or a clone without the floating address."""
     sender: str = ""

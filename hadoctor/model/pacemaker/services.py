@@ -7,7 +7,7 @@ from __future__ import annotations
 import os
 import posixpath
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 from hadoctor.model.address import IpLiteral
@@ -126,9 +126,14 @@ class ServiceEntry(NamedTuple):
 
 def read_catalogue(text: str) -> tuple[ServiceEntry, ...]:
     """Reads a catalogue of services. Raises ValueError with the reason."""
+    return parse_entries(parse_toml(text))
+
+
+def parse_entries(tables: Mapping[str, Any]) -> tuple[ServiceEntry, ...]:
+    """Validates entries, given by their names. Raises ValueError, which never quotes a request."""
     entries = []
     blank = ServiceEntry("")._asdict()
-    for name, table in parse_toml(text).items():
+    for name, table in tables.items():
         if not isinstance(table, dict):
             raise ValueError(f"{name!r} must be a table, such as [{name}]")
         for key, value in table.items():
