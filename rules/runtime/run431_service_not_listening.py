@@ -36,12 +36,13 @@ If a program outside the cluster, or a NAT rule, forwards from the floating IP t
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.requests import Requests, is_refusing_here
 from hadoctor.facts.node.running_services import WEB_PORTS, RunningService, RunningServices
 from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import IpLiteral, parse
+from hadoctor.model.pacemaker.services import catalogue_entry
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
@@ -68,6 +69,15 @@ def service_not_listening(
 ) -> Findings:
     if cluster.in_transition:
         return
+    # Databases and NFS pass no requests on.
+    databases = {
+        without_instance_number(instance.id)
+        for instance in cluster.resources
+        if (entry := catalogue_entry(instance.agent)) and entry.replication
+    }
+    fronts = [
+        item for item in running.services if not (item.in_kernel or item.resource in databases)
+    ]
     for service in running.services:
         is_starting = service.processes and service.age < START_SECONDS and not service.listeners
         is_running = service.processes or service.in_kernel
@@ -91,7 +101,7 @@ def service_not_listening(
         elif service.addresses and not (
             _ports(service, service.addresses)
             or _ports(service, service.addresses, "udp")
-            or any(_is_in_front(other, service) for other in running.services)
+            or any(_is_in_front(other, service) for other in fronts)
         ):
             yield from _bound_elsewhere(service, running, requests)
 
@@ -111,7 +121,7 @@ def _is_in_front(other: RunningService, service: RunningService) -> bool:
     """Returns whether clients may reach a service through another resource at its floating IP. If that one
     is down, it has its own finding."""
     addresses = {*other.addresses, *(listener.address for listener in other.listeners)}
-    if addresses.isdisjoint(service.addresses) or (other.is_server and not other.is_front_end):
+    if addresses.isdisjoint(service.addresses):
         return False
     ports = _ports(other, service.addresses)
     # An application is usually behind a web server.

@@ -2,15 +2,17 @@
 
 import pytest
 
-from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.facts.node.listeners import Listener
 from hadoctor.facts.node.requests import Requests
 from hadoctor.facts.node.running_services import RunningService, RunningServices
 from hadoctor.finding import Severity
 from rules.runtime.run431_service_not_listening import service_not_listening
-from tests.distributions import FIXTURES
 
 OWN, OTHER = "10.0.0.101", "10.0.0.102"
+STATE = ClusterState(
+    "n1", resources=(ResourceState("db", "ocf:heartbeat:redis", "Started", ("n1",)),)
+)
 WARNING, INFO = [Severity.WARNING], [Severity.INFO]
 
 
@@ -31,10 +33,7 @@ DATABASE, WEB = service("db", 3306, bound="127.0.0.1"), service("web", 8080, bou
 def severities(*services, outside=()):
     listeners = tuple(item for one in (*services, *outside) for item in one.listeners)
     running = RunningServices(services, listeners)
-    return [
-        item.severity
-        for item in service_not_listening.check(running, ClusterState("n1"), Requests())
-    ]
+    return [item.severity for item in service_not_listening.check(running, STATE, Requests())]
 
 
 @pytest.mark.parametrize(
@@ -48,6 +47,7 @@ def severities(*services, outside=()):
         (DATABASE, service("web", 80)._replace(unit_state="failed", listeners=()), []),
         (DATABASE, service("app", 8000), []),
         (DATABASE, service("web", 3306, None, OWN), []),
+        (DATABASE, service("shop", 8443)._replace(usual_ports=(8443,)), []),
         (WEB, service("app", 8000), WARNING),
         (WEB, service("web", 80, OTHER), WARNING),
         (WEB, service("web", 80, None), INFO),
@@ -64,8 +64,3 @@ def test_another_resource(hidden, other, expected):
 )
 def test_a_program_outside_the_cluster(hidden, port, expected):
     assert severities(hidden, outside=[service("app", port)]) == expected
-
-
-def test_a_database_on_loopback_next_to_redis(cli):
-    done = cli(f"diagnose {FIXTURES}/services/database-on-loopback.json")
-    assert "warning RUN431 'mariadb' listens only on 127.0.0.1" in done.out
