@@ -24,12 +24,16 @@ from hadoctor.collect.inputs.file_content import read_bytes, read_stdin, too_lar
 from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
 from hadoctor.collect.inputs.notations import limit_exceeded_by, recognise
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
+from hadoctor.command import sh
+from hadoctor.diagnosis.standby_command import holds_for_standby
+from hadoctor.diagnosis.stop import StopPlan
 from hadoctor.diagnosis.stop.loss import objections_to_loss
 from hadoctor.engine.inputs import without_other_text
 from hadoctor.engine.pipeline import run
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.replication import Replications
+from hadoctor.facts.node.shell import Shell
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import COROSYNC, NODE, Input, Subject
 from hadoctor.facts.subject_streams import with_parts
@@ -78,10 +82,12 @@ class Predictor:
         )
 
     def stop(self, name: str, nodes: Sequence[str]) -> Forecast:
-        answer = answer_stop(
+        return Forecast(name, self.name, {"stop": self._answer_stop(nodes)})
+
+    def _answer_stop(self, nodes: Sequence[str]) -> StopPlan:
+        return answer_stop(
             nodes, self.options, self.against, self.on, self._old_subjects, self._loaded
         )
-        return Forecast(name, self.name, {"stop": answer})
 
     def forecast(self, mode: LoadMode | None) -> Forecast:
         name, path = self.options.names[0], self.options.paths[0]
@@ -98,7 +104,14 @@ class Predictor:
         request = read_stop_commands(data.decode("utf-8", "replace"))
         # The standby of a named node in a file is an edit of the CIB, whose JSON programs rely on.
         if request and (is_command or not request.only_standby or THIS_NODE in request.nodes):
-            return self.stop(name, request.nodes)
+            answer = self._answer_stop(request.nodes)
+            if not request.only_standby or holds_for_standby(answer):
+                return Forecast(name, self.name, {"stop": answer})
+            stop = sh("hadoctor plan {}", [f"--stop={node}" for node in answer.nodes])
+            say(f"this is only about the standby; a stop may not be safe, see '{stop}'")
+            # The command may have named its node through ssh, or not at all.
+            data = "".join(f"{Shell.CRM.standby(node)}\n" for node in answer.nodes).encode()
+            inputs = list(subjects_in_text(COMMAND_NAME, data, self.targets))
         for entry in self.rules.unloadable_site_rules:
             say(f"{entry.path}: {entry.error}")
         subjects = _readable_subjects(inputs)

@@ -24,6 +24,7 @@ which has the steps of `hadoctor check`.
 * `planned_states` lists the nodes that are out of service on purpose.
 * `stop/` says what the standby, stop or loss of nodes does, by what `examined_nodes` knows of them. It asks
   `reboot` whether the nodes would come back. `verdicts` asks it for each configuration of a check.
+  `standby_command` says whether the answer for a stop holds for a mere standby.
 * `service_faults` says whether the services work where they run now.
 * `wait_conditions` says whether the cluster is ready after planned work, and `survival` whether it would
   survive the loss of a node. Both use the member that `member_view` chooses. `running_verdicts` adds
