@@ -204,8 +204,19 @@ def test_a_request_that_cannot_be_made_neither_passes_nor_is_refused(instances, 
     assert not requests.answering
 
 
-def test_the_output_is_masked():
-    site = SITE.replace('"ask"', '"ask", "--password=tangerine7"')
+def test_a_command_that_is_not_split_into_words_is_masked():
+    program = "/bin/ask -ptangerine7"
+    replies = {VIP: Reply(f"{program} is not installed", False)}
+    assert "tangerine7" not in repr(
+        asked(DATABASE, PROMOTED, SITE.replace("ask", program), replies)[0]
+    )
+
+
+@pytest.mark.parametrize(
+    "option", ["--password=", "-p", '-a", "', '-u", "app:', "Authorization: Bearer "]
+)
+def test_the_output_is_masked(option):
+    site = SITE.replace('"ask"', f'"ask", "{option}tangerine7"')
     reply = failure("error: tangerine7 is rejected by postgresql://app:quince42@db/app")
     (result, *_) = asked(DATABASE, PROMOTED, site, {VIP: reply})[0].refused
     assert "is rejected" in result.text

@@ -33,6 +33,10 @@ _READ_ONLY = (
 _NO_CONNECTION = re.compile(
     r"(?i)connection refused|(?:n't|failed to) connect|not accepting connections|is starting up"
 )
+_UNNAMED_PASSWORD = re.compile(
+    r""" (?:-p|-a |-u ?[^\s:]+:|--user [^\s:]+:|Bearer )["']?([^\s"']{4,})"""
+)
+"""Matches the passwords among the arguments of mariadb, redis-cli and curl."""
 _CURL_ERROR = re.compile(r"curl: \(\d+\) ")
 
 
@@ -213,9 +217,10 @@ def _reason(lines: Sequence[str]) -> str:
 def _judge_command(question: _Question, reply: Reply) -> RequestResult:
     result = question.result
     # A client may repeat a password from its command line.
-    masks = Masks([" ".join(question.command).encode()])
+    command = " ".join(question.command)
+    masks = Masks([_UNNAMED_PASSWORD.sub(r" password=\1 ", command).encode()])
     lines = [shorten_and_mask(masks.line(line)) for line in reply.lines]
-    text = quote_line(_reason(lines)) or reply.text
+    text = quote_line(_reason(lines)) or masks.passwords(reply.text)
     if not reply.is_conclusive:
         return result._replace(text=f"on {result.sender}, {text}")
     if not reply.is_refused:
