@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 from hadoctor.diagnosis.stop import StopPlan
-from hadoctor.scheduler.objection import Risk
-
-_RISKS_OF_LEAVING = {Risk.QUORUM, Risk.WATCHDOG, Risk.DLM, Risk.FENCING, Risk.REBOOT, Risk.LOCKED}
+from hadoctor.scheduler.objection import RISKS_OF_LEAVING, Risk
 
 
 def holds_for_standby(plan: StopPlan) -> bool:
@@ -14,5 +12,5 @@ def holds_for_standby(plan: StopPlan) -> bool:
     risks = {objection.risk for objection in plan.objections}
     if risks:
         # Without quorum, the resources were predicted to stop instead of moving.
-        return Risk.QUORUM not in risks and not risks <= _RISKS_OF_LEAVING
+        return Risk.QUORUM not in risks and not risks <= RISKS_OF_LEAVING
     return not (plan.unknown and plan.handover and plan.quorum is None)

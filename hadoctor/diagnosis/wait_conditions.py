@@ -27,7 +27,7 @@ from hadoctor.facts.node.requests import Outcome, Requests, combined_requests
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED_ROLES
-from hadoctor.model.pacemaker.services import CATALOGUE_NAME, unused_requests
+from hadoctor.model.pacemaker.services import unused_requests
 from hadoctor.phrase import listed
 
 if TYPE_CHECKING:
@@ -161,7 +161,7 @@ def unchecked_parts(snapshots: Snapshots) -> Iterator[str]:
         return
     if isinstance(pacemaker := view.facts.get(Pacemaker), Pacemaker):
         for name in unused_requests(pacemaker):
-            yield f"the request of [{name}] in {CATALOGUE_NAME}: it fits no resource of this cluster"
+            yield f"the request of [{name}]: it fits no resource of this cluster"
     for replication, answered_copies in _replications(view):
         if nodes := [
             copy.node for copy in replication.replicas if copy.node not in answered_copies

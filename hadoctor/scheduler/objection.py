@@ -29,6 +29,12 @@ class Risk(Enum):
     REJOIN = auto()  # the resource whose primary does not come back as a replica
 
 
+RISKS_OF_LEAVING = frozenset(
+    {Risk.QUORUM, Risk.WATCHDOG, Risk.DLM, Risk.FENCING, Risk.REBOOT, Risk.LOCKED}
+)
+"""A mere standby does not have these."""
+
+
 class Objection(NamedTuple):
     """A reason not to stop a node."""
 

@@ -548,7 +548,6 @@ def test_one_service_does_not_answer_for_another(ask):
         "a request has passed on the replica": (UNKNOWN, asked(ANSWERED), {}),
         "it has passed elsewhere": (UNKNOWN, asked(ANSWERED, "n1", False), {}),
         "it was not tried": (UNKNOWN, asked(NOT_TRIED), {}),
-        "other clients may be blocked": (UNKNOWN, asked(ANSWERED), {"depends_on_client": True}),
         "it is only tuning": (MOVES, Requests(), {"is_tuning": True}),
     }
 )

@@ -110,6 +110,7 @@ def test_a_redis_user_that_only_the_primary_has(lab: Lab) -> None:
         for node in cluster.nodes:
             assert run(node, "diagnose", "--wait", "0").code == 1
 
+        replica.sh(f"echo 'user {user}' >> {REDIS.config}", check=True)
         assert REDIS.ask(cluster, f"ACL SETUSER {user}").code == 0
         assert until(lambda: run(replica, "diagnose", "--all", "--wait", "0").code == 0, bool)
         planned = run(replica, "plan", "--stop", replica.name, "--all")

@@ -26,7 +26,7 @@ from hadoctor.facts.node.shell import shell_of
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair.observe.status import PacemakerStatus
-from hadoctor.scheduler.objection import Objection, Risk, StopKind
+from hadoctor.scheduler.objection import RISKS_OF_LEAVING, Objection, Risk, StopKind
 from hadoctor.scheduler.plan.stop import Handover, predict_handover, with_stopped_offline
 from hadoctor.scheduler.preview import BusyError, require_idle
 from hadoctor.scheduler.simulate import CRM_SIMULATE, Scheduler
@@ -35,14 +35,6 @@ from hadoctor.target import Targets
 
 PREVIEW_TIMEOUT = 60.0
 _NEVER_ALLOWED = (Risk.NOT_READY, Risk.TRANSITION, Risk.UNMANAGED, Risk.REPLICA)
-_ONLY_AT_A_REAL_STOP = (
-    Risk.QUORUM,
-    Risk.WATCHDOG,
-    Risk.DLM,
-    Risk.FENCING,
-    Risk.REBOOT,
-    Risk.LOCKED,
-)
 _REPORTING_LAYERS = {
     Risk.QUORUM: ("quorum",),
     Risk.WATCHDOG: ("quorum", "fencing"),
@@ -226,7 +218,7 @@ def objections_to(
         elif not (allow_down or examination.ignores(objection)):
             if risk is Risk.OUTAGE:
                 text = f"'{subject}' would be down during the test"
-            elif risk in _ONLY_AT_A_REAL_STOP:
+            elif risk in RISKS_OF_LEAVING:
                 text = f"a real stop of {answer.nodes[0]} would be unsafe: {text}"
             outages.append(f"{text} (override with --allow-down)")
     outages += (

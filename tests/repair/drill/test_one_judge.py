@@ -17,6 +17,8 @@ from hadoctor.collect.inputs.snapshot import ADDRESSES
 from hadoctor.diagnosis.stop import StopAnswer
 from hadoctor.diagnosis.wait_conditions import unmet_conditions
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.repair.drill.drill_permission import objections_to, preview_standby, read_examination
@@ -27,6 +29,7 @@ from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
 from tests.diagnosis.recorded import alone
 from tests.repair.fake_cluster import Cluster, conf
+from tests.repair.share.test_plan import tutorial
 from tests.scheduler.plan.votes import running
 from tests.scheduler.verdict.available import require
 
@@ -63,6 +66,7 @@ def diagnosed(faults):
     result = ANSWER._replace(outcome=Outcome.REFUSED if "refused" in faults else outcome)
     node = load_facts(json.dumps(saved).encode())
     more = {Requests: Requests((result,)), QuorumState: running([1, 1, 1], 3, 2)}
+    more |= {Names: Names(()), Identity: tutorial().facts[Identity]._replace(hostname="n1")}
     return alone(node._replace(facts=node.facts | more)), saved["texts"]["cib.xml"]["text"].encode()
 
 
