@@ -3,7 +3,7 @@
 # make test           lint, check types, and run the tests that need no cluster software; installs only into .venv
 # make test-real      run the tests against the real programs; as root on Debian, it installs those with apt
 # make lab            on real clusters, run all tests against harm, and one for each kind of cluster and service
-# make lab LAB=all    run every test; this takes hours, and TESTS=FILE... runs a part
+# make lab LAB=all    run every test; this takes hours. TESTS=FILE... runs a part, and SEED=N a tenth of the exhaustive cases
 # make mutants        measure the tests of the functions that have changed; BASE=COMMIT says since when
 # make portable       build an archive that runs on any node, with its own Python
 #
@@ -61,8 +61,8 @@ test-real:
 lab:
 	@test "$(LAB)" = "$(ALL)" || { echo "LAB must be 'all' or unset, not '$(LAB)'"; exit 2; }
 	@$(MAKE) --no-print-directory -j 3 stack services bytecode
-	$(PYTEST) -n $(or $(WORKERS),4) $(if $(ALL),--check-pastes,-m "lab and not exhaustive") \
-		$(or $(TESTS),$(if $(ALL),$(if $(STACK),tests/lab),tests/lab))
+	$(PYTEST) -n $(or $(WORKERS),4) $(if $(ALL),--check-pastes $(if $(SEED),--tenth $(SEED)),-m "lab and not exhaustive") \
+		$(or $(TESTS),$(if $(ALL),$(if $(STACK)$(SEED),tests/lab),tests/lab))
 
 # pytest has its own bytecode for the tests. Without it, each worker would spend half of its start on compiling them.
 bytecode: $(VENV)/.dev

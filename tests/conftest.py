@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gc
 import os
+import random
 import signal
 from collections.abc import Iterator
 
@@ -65,6 +66,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         action="store_true",
         help="During each fault of the lab, also diagnose the logs that somebody would paste.",
     )
+    parser.addoption(
+        "--tenth", type=int, metavar="SEED", help="Run only a tenth of the exhaustive cases."
+    )
 
 
 @pytest.fixture(autouse=True)
@@ -103,8 +107,12 @@ def pytest_sessionfinish() -> None:
     gc.freeze()
 
 
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     for item in items:
         if item.get_closest_marker("exhaustive") and not item.get_closest_marker("lab"):
             raise pytest.UsageError(f"{item.nodeid}: only a test of the lab can be exhaustive")
     items[:] = filter(selection.is_meant_for_its_stack, items)
+    if (seed := config.getoption("tenth")) is not None:
+        cases = sorted(item.nodeid for item in items if item.get_closest_marker("exhaustive"))
+        drawn = {*random.Random(seed).sample(cases, len(cases) // 10)}
+        items[:] = (item for item in items if item.nodeid in drawn)
