@@ -45,7 +45,10 @@ def drill(
         ),
     ] = None,
     dry_run: Annotated[
-        bool, typer.Option("--dry-run", help="Only show what the scheduler predicts.")
+        bool,
+        typer.Option(
+            "--dry-run", help="Examine the nodes, make the requests, and show the prediction."
+        ),
     ] = False,
     keep_standby: Annotated[
         bool,

@@ -57,11 +57,11 @@ GUIDES = {
             "What to check": "--target --verdict --select --platform --profile",
             "Input": "--count --show-files --stdin-name --pre-commit",
             "Fixes": "--ask --unsafe-fixes --fixable --unfixable",
-            "Report": "--open --output --statistics --color",
+            "Report": "--full --open --output --statistics --color",
             "Exit code": "--fail-on --exit-zero",
             "Known findings": "--write-baseline --baseline --no-baseline",
             **_SETTINGS_GROUP,
-            VARIANTS: "--full --pedantic",
+            VARIANTS: "--pedantic",
         },
         {
             "Check this node's corosync.conf": "hadoctor check",

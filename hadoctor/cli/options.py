@@ -104,7 +104,7 @@ ConfigFile = Annotated[
 ]
 NoConfig = Annotated[bool, typer.Option("--no-config", help="Read no settings file.")]
 Verbose = Annotated[
-    bool, typer.Option("-v", "--verbose", help="Also show info findings and skipped checks.")
+    bool, typer.Option("-v", "--verbose", help="Also show info findings, and what was not checked.")
 ]
 StdinName = Annotated[
     str, typer.Option("--stdin-name", metavar="NAME", help="Name for standard input in messages.")

@@ -353,7 +353,7 @@ def _hidden_parts(
     if infos and not report.causes:
         yield plural(infos, "info finding")
     if report.skipped:
-        yield plural(len(report.skipped), "skipped check")
+        yield plural(len(report.skipped), "unchecked item")
 
 
 def _closing_lines(

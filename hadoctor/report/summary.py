@@ -82,7 +82,7 @@ def summary(
         more.append("--full (lines, reasons, fixes)")
     omitted = [plural(hidden, "info finding")] if hidden else []
     if report.skipped and not verbose:
-        omitted.append(plural(len(report.skipped), "skipped check"))
+        omitted.append(plural(len(report.skipped), "unchecked item"))
     if omitted:
         more.append(f"-v ({', '.join(omitted)})")
     if more:

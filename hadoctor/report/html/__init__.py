@@ -173,7 +173,7 @@ def _background(report: Report, diagnosis: Diagnosis | None) -> Iterator[Html]:
     yield collapsible("Inputs", bullets([*inputs, *unread_lines(report.unread, verbose=True)]))
     # The first line of `skipped_lines` is its title, which is dropped.
     _, *reasons = [styled(line) for line in skipped_lines(report) if line] or [Html()]
-    yield collapsible(plural(len(report.skipped), "skipped check"), bullets(reasons))
+    yield collapsible(plural(len(report.skipped), "unchecked item"), bullets(reasons))
     notes = [
         f"{comment.at.source.name}:{comment.at.line}: {comment.why}" for comment in report.unused
     ]
