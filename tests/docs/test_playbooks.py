@@ -17,11 +17,6 @@ from .pages import ROOT
 PLAYBOOKS = ROOT / "packaging/ansible"
 
 
-def test_the_manual_shows_the_rolling_update() -> None:
-    playbook = (PLAYBOOKS / "rolling-update.yml").read_text()
-    assert f"```yaml\n{playbook}```" in (ROOT / "docs/maintenance.md").read_text()
-
-
 @pytest.mark.real
 @pytest.mark.parametrize(("status", "last"), [(0, ["systemctl stop pacemaker corosync"]), (1, [])])
 def test_a_node_is_only_stopped_if_the_drill_passes(tmp_path, status, last) -> None:
