@@ -41,6 +41,7 @@ def divided(report: Report, *, is_hook: bool, scripts_and_notes: Container[str] 
         findings=counted,
         inputs=tuple(item for item in inputs if item.path not in with_only_advice),
         releases=tuple(dict.fromkeys((*report.releases, *optional.releases))),
+        input_releases=(*report.input_releases, *optional.input_releases),
         targets=report.targets if report.inputs else optional.targets,
         uncounted=optional._replace(inputs=apart) if others else None,
     )

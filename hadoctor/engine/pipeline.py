@@ -26,7 +26,7 @@ from hadoctor.facts.subject import FLEET, NODE, PEERS, VERDICT, Input, Subject
 from hadoctor.facts.subject_streams import with_parts
 from hadoctor.facts.templates import Template
 from hadoctor.finding import Reported
-from hadoctor.target import DEFAULT_TARGETS, Target, Targets
+from hadoctor.target import DEFAULT_TARGETS, Targets
 
 if TYPE_CHECKING:
     from hadoctor.collect.remote.route import SshRoute
@@ -120,7 +120,12 @@ def _report_on(
 ) -> Report:
     """Returns a report that says what was checked, without any finding."""
     results = checked.results
-    releases = tuple(sorted(set(_releases(subjects, targets))))
+    input_releases = tuple(
+        (program, getattr(subject.targets or targets, program), subject.input.path)
+        for subject in subjects
+        for program in NOTATIONS.get(subject.input.kind, NOTATIONS[CONF]).programs
+    )
+    releases = tuple(sorted({(program, target) for program, target, _ in input_releases}))
     return Report(
         version=__version__,
         targets=_common_targets(subjects, targets)._replace(**dict(releases)),
@@ -135,6 +140,7 @@ def _report_on(
         clusters=_cluster_files(checked.groups),
         unseen=tuple(_unexamined_parts(subjects)),
         releases=releases,
+        input_releases=input_releases,
         dropped=dropped_from(subjects, findings),
     )
 
@@ -199,12 +205,6 @@ def _template_paths(subjects: Iterable[Subject]) -> set[str]:
         for subject in subjects
         if isinstance(subject.facts.get(Template), Template)
     }
-
-
-def _releases(subjects: tuple[Subject, ...], targets: Targets) -> Iterator[tuple[str, Target]]:
-    for subject in subjects:
-        for program in NOTATIONS.get(subject.input.kind, NOTATIONS[CONF]).programs:
-            yield program, getattr(subject.targets or targets, program)
 
 
 def _common_targets(subjects: tuple[Subject, ...], targets: Targets) -> Targets:

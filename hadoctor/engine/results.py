@@ -191,6 +191,8 @@ class Report(NamedTuple):
     """The parts of the inputs that were left out. They do not affect the exit code."""
     untouched_paths: frozenset[str] = frozenset()
     """In a hook: the files that the commit does not change. Empty if nothing is staged."""
+    input_releases: tuple[tuple[str, Target, str], ...] = ()
+    """The items of `releases`, each with the path of an input that has it."""
 
     def with_changes(self) -> Report:
         """Returns this report with the upgrade's findings added to the others.

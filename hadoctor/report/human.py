@@ -96,13 +96,8 @@ def _report_lines(
         _current_causes(report, options) if report.causes and not options.full else ([], None)
     )
     findings = report.findings if remaining is None else remaining
-    uncounted, older_release_line = report.uncounted_findings, ""
-    if report.searched and not infos:
-        from hadoctor.report.older_releases import omit_upgrade_findings
-
-        uncounted, older_release_line = omit_upgrade_findings(uncounted, report.targets)
     # A hook fails on the mistakes in a file, but not on the advice that is a part of them.
-    uncounted = tuple(without_covered(uncounted, findings))
+    uncounted = tuple(without_covered(report.uncounted_findings, findings))
     folded = fold(findings, infos_apart=options.full)
     shown = [entry for entry in folded if infos or not _is_info(entry)]
     if not (options.full and report.causes):
@@ -158,8 +153,8 @@ def _report_lines(
         ],
     }
     yield from _section_lines(sections, uncounted_in_full, options.columns, ())
-    for line in filter(None, (older_release_line, old_advice_line)):
-        yield [HANG, ("plain", line)]
+    if old_advice_line:
+        yield [HANG, ("plain", old_advice_line)]
     for broken in report.broken:
         yield [
             HANG,
@@ -185,7 +180,7 @@ def _report_lines(
         hidden,
         visible_uncounted,
         has_compact_list=has_compact_list,
-        omits_upgrade_findings=bool(older_release_line or old_advice_line),
+        omits_old_advice=bool(old_advice_line),
         verbose=options.verbose,
         has_commit_line=bool(mistakes or advice),
     )

@@ -11,10 +11,11 @@ from hadoctor.command import sh
 from hadoctor.engine import Baselined
 from hadoctor.engine.hook import is_mistake
 from hadoctor.finding import Applicability, Severity
+from hadoctor.phrase import listed
 from hadoctor.report.entry import fix_applicability, is_blocking
 from hadoctor.report.gaps import truncated_rule_gaps
 from hadoctor.report.text import HANG, Piece, plural, printable
-from hadoctor.target import dotted
+from hadoctor.target import Target, dotted
 
 if TYPE_CHECKING:
     from hadoctor.engine import Report
@@ -46,7 +47,7 @@ def summary(
     uncounted: Sequence[ShownFinding],
     *,
     has_compact_list: bool,
-    omits_upgrade_findings: bool,
+    omits_old_advice: bool,
     verbose: bool,
     has_commit_line: bool = False,
 ) -> Iterator[list[Piece]]:
@@ -54,20 +55,21 @@ def summary(
 
     `shown` and `uncounted` are the displayed findings that do and do not affect the exit code. `hidden` is
     the number of info findings that are not in `shown`. `has_compact_list` says whether some findings got
-    only one line, and `omits_upgrade_findings` whether `omit_upgrade_findings` has removed findings from
+    only one line, and `omits_old_advice` whether `without_old_advice` has removed findings from
     `uncounted`. With `has_commit_line`, that line has the total instead.
     """
     if report.searched and (read := _describe_files_read(report)):
         yield [HANG, ("dim", read)]
-    if has_commit_line:
-        yield [HANG, ("dim", f"target: {describe_targets(report)}")]
-    elif report.inputs or not report.uncounted:
-        yield _counts(report, shown, hidden, has_uncounted=bool(uncounted))
+    targets = describe_targets(report, verbose=verbose)
+    if has_commit_line or (report.uncounted and not report.inputs):
+        yield [HANG, ("dim", f"target: {targets}")]
+    else:
+        yield _counts(report, shown, hidden, targets, has_uncounted=bool(uncounted))
     if has_commit_line and uncounted:
         yield [HANG, ("dim", "to fail on all advice: --count all")]
     elif report.uncounted:
         yield from _uncounted_lines(
-            report, report.uncounted, uncounted, omits_upgrade_findings=omits_upgrade_findings
+            report, report.uncounted, uncounted, omits_old_advice=omits_old_advice
         )
     fixes = _describe_fixes(shown, fixable_files(report))
     if fixes:
@@ -138,7 +140,7 @@ def _uncounted_lines(
     uncounted: Report,
     shown: Sequence[ShownFinding],
     *,
-    omits_upgrade_findings: bool,
+    omits_old_advice: bool,
 ) -> Iterator[list[Piece]]:
     if shown:
         mistakes = sum(is_mistake(entry.reported) for entry in shown)
@@ -146,7 +148,7 @@ def _uncounted_lines(
         files = plural(len({entry.file for entry in shown}), "file")
         yield [HANG, ("plain", f"{kinds} in {files} (to fail on these: --count all)")]
     elif paths := fixable_files(uncounted) - fixable_files(report):
-        other = "other " if omits_upgrade_findings else ""
+        other = "other " if omits_old_advice else ""
         files = plural(len(paths), "further file" if report.inputs else "file")
         yield [HANG, ("plain", f"no {other}errors or warnings in {files}")]
 
@@ -186,7 +188,12 @@ def failed_actions(report: Report) -> Iterator[str]:
 
 
 def _counts(
-    report: Report, shown: Sequence[ShownFinding], hidden: int, *, has_uncounted: bool = False
+    report: Report,
+    shown: Sequence[ShownFinding],
+    hidden: int,
+    targets: str,
+    *,
+    has_uncounted: bool = False,
 ) -> list[Piece]:
     words = []
     worst = max((entry.reported.severity for entry in shown), default=None)
@@ -220,14 +227,14 @@ def _counts(
         return [
             HANG,
             ("warning", f"{no} errors or warnings in the checked part of {checked}"),
-            ("dim", f" (target: {describe_targets(report)})"),
+            ("dim", f" (target: {targets})"),
         ]
     clusters = f", {plural(len(report.clusters), 'cluster')}" if report.clusters else ""
     return [
         HANG,
         ("good" if worst is None else worst.word, totals),
         ("plain", f" in {checked}{clusters}"),
-        ("dim", f" (target: {describe_targets(report)})"),
+        ("dim", f" (target: {targets})"),
     ]
 
 
@@ -267,24 +274,46 @@ def _describe_fixes(shown: Sequence[ShownFinding], fixable: frozenset[str]) -> s
     return ", ".join(parts)
 
 
-def describe_targets(report: Report) -> str:
+def describe_targets(report: Report, *, verbose: bool = False) -> str:
     """Returns the programs and releases that the inputs were checked for, and where each release comes
     from.
 
     The origin is left out for a node's own releases and for those that the user chose."""
     origins: dict[str, dict[str, list[str]]] = {}
     unknown = []
+    has_nodes = any(item.kind == "node" for item in report.inputs)
     for program, name in _PROGRAMS.items():
-        for target in (candidate for owner, candidate in report.releases if owner == program):
+        for target, files in _files_by_release(report, program, verbose=verbose).items():
             programs = origins.setdefault(_ORIGINS.get(target.origin, ""), {})
-            programs.setdefault(name, []).append(target.words)
+            programs.setdefault(name, []).append(target.words + ("" if has_nodes else files))
             if not target.known:
                 unknown.append(f"unknown {name} {target.words} treated as {dotted(target.release)}")
+    separator = "/" if has_nodes else ", "
     parts = [
-        origin + ", ".join(f"{name} {'/'.join(words)}" for name, words in programs.items())
+        origin + ", ".join(f"{name} {separator.join(words)}" for name, words in programs.items())
         for origin, programs in origins.items()
     ]
     return "; ".join(parts + unknown)
+
+
+def _files_by_release(report: Report, program: str, *, verbose: bool) -> dict[Target, str]:
+    """Returns the releases of a program. If there are several, each has words such as ` for a.crm`."""
+    uncounted = report.uncounted.input_releases if report.uncounted else ()
+    paths: dict[Target, dict[str, None]] = {}
+    for owner, target, path in sorted((*report.input_releases, *uncounted)):
+        if owner == program:
+            paths.setdefault(target, {})[printable(path)] = None
+    if len(paths) < 2:
+        return dict.fromkeys(paths, "")
+    words = {
+        target: f" for {listed(names, len(names) if verbose else _MAX_NAMES)}"
+        for target, names in paths.items()
+    }
+    usual = max(paths, key=lambda target: len(paths[target]))
+    if len(paths[usual]) > 1:
+        del words[usual]  # "Other files" come last.
+        words[usual] = f" for {len(paths[usual])} other files"
+    return words
 
 
 def statistics(report: Report) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""In a folder, what only newer releases object to is combined for people."""
+"""The report on a folder follows the release that was decided for each file."""
 
 import json
 
@@ -23,14 +23,33 @@ def test_files_that_count_are_reported_as_if_they_were_named(tmp_path):
         assert "would reject" not in check(tmp_path, ".", *more).stdout
 
 
-def test_one_line_for_files_that_do_not_count(tmp_path):
+def test_the_report_makes_no_guess_of_its_own(tmp_path):
     (tmp_path / "corosync.conf").write_text(GOOD)
     (tmp_path / "a.crm.j2").write_text(OLD)
     shown = check(tmp_path, ".").stdout
-    assert "written for Pacemaker 1: ./a.crm.j2; -v shows 3 findings for newer releases" in shown
-    assert "PCM022" not in shown
+    assert ("PCM022" in shown, "default corosync 3.1, Pacemaker 2.1" in shown) == (True, True)
+    assert "written for" not in shown
+    (tmp_path / "a.crm.j2").write_text(OLD.replace("property", "property dc-version=1.1.24"))
+    shown = check(tmp_path, ".").stdout
+    assert ("PCM022" in shown, "the CIB's Pacemaker 1.1.24" in shown) == (False, True)
     assert "cidr_netmaks" in shown
     assert "PCM022" in check(tmp_path, ".", "-v").stdout
+
+
+def test_the_report_says_which_file_has_which_release(write):
+    versions = dict.fromkeys("abcdefg", "2.1.5") | dict.fromkeys("uvwxyz", "2.0.5")
+    files = {
+        f"{name}.crm": f"property dc-version={version}\n" for name, version in versions.items()
+    }
+    folder = write(files | {"new.crm.j2": OLD})
+    assert "./y.crm and ./z.crm, 2.1.5 for 7 other files" in check(folder, ".", "-v").stdout
+    shown = check(folder, ".").stdout
+    assert "Pacemaker 2.0.5 for ./u.crm, ./v.crm, ./w.crm, ./x.crm and 2 more, 2.1.5" in shown
+    assert "default Pacemaker 2.1 for ./new.crm.j2, crmsh 4.4)" in shown
+
+
+def test_the_release_is_named_if_no_file_counts(write):
+    assert "target: default Pacemaker 2.1" in check(write({"a.crm.j2": OLD}), ".").stdout
 
 
 def test_an_obsolete_agent_alone_proves_nothing(tmp_path):
