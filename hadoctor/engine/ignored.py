@@ -37,6 +37,8 @@ def _applies_to(reported: Reported, subject: Subject, commands: CommandList) -> 
     for number, (step, guards) in enumerate(steps.items()):
         if step and step.source.name != subject.input.path and (not number or guards):
             return False
-    if not has_trait(reported, Trait.CONTRADICTION) or len(steps) == 1 or not any(steps.values()):
+    if not has_trait(reported, Trait.CONTRADICTION):
         return True
+    if len(steps) == 1 or not any(steps.values()):
+        return not commands.deletes_one_of(places)
     return not (exclude_each_other(steps.values()) or commands.may_be_alternatives(places))

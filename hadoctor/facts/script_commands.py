@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from bisect import bisect_left
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 from itertools import combinations, product
 from typing import NamedTuple
@@ -17,10 +17,16 @@ DELETES = (
     r"(?:delete|remove|rm|clear|unclone|ungroup)\b"
 )
 DEFINES = (
-    r"(?:(?:resource|stonith) create|primitive|group|clone|ms|location|colocation|order) (\S+)"
+    r"(?:(?:resource|stonith) create|primitive|group|clone|ms|location|colocation|order)"
+    r" ((?:\{\{[^{}]*\}\}|\S)+)"
     r"|(cluster setup)|(?:constraint|stonith level|resource (?:clone|promotable|master|op add)) .*"
 )
 """A command that must not be given twice. Group 1 is the id that it defines, if it has one."""
+_DECLARED_NAME = (
+    r"(?=(?:\b(?:create|primitive|group(?: add)?|clone|ms|master|promotable|tag|rsc_template) "
+    r"""|\b(?:id|name)(?:=|: ))["']?(\w[\w.-]*))"""
+)
+"""A word that may be the name of a new resource, in any notation."""
 _CONFIGURING_WORDS = frozenset(
     "create primitive constraint colocation order location property defaults update meta level clone"
     " promotable group fencing_topology".split()
@@ -67,6 +73,8 @@ class ScriptCommand(NamedTuple):
     guards: Guards = ()
     call: Span | None = None
     """The call that runs it, which the statements of a here-document share. None in plain crm text."""
+    words_with_options: str = ""
+    """For pcs: all its arguments, such as `--group web`."""
 
     @property
     def defined_id(self) -> str:
@@ -78,25 +86,47 @@ class CommandList:
     """The commands of a text in the order in which they run, including those of all branches."""
 
     def __init__(self, commands: Sequence[ScriptCommand]) -> None:
-        self._commands = commands
+        self.commands = commands
 
     @cached_property
     def creates_resources(self) -> bool:
         starts = "primitive ", "<primitive ", "resource create "
-        return any(command.words.startswith(starts) for command in self._commands)
+        return any(command.words.startswith(starts) for command in self.commands)
 
     @property
     def configures(self) -> bool:
         """Returns whether they change the configuration, and do not merely operate the cluster."""
-        words = (word for command in self._commands for word in re.findall(r"\w+", command.words))
+        words = (word for command in self.commands for word in re.findall(r"\w+", command.words))
         return not _CONFIGURING_WORDS.isdisjoint(words)
+
+    @property
+    def creates_one_set_of_resources(self) -> bool:
+        """Returns whether pcs creates resources, none of which is an alternative to another."""
+        starts = "resource create ", "stonith create "
+        creations = {item.words: item for item in self.commands if item.words.startswith(starts)}
+        ids = {command.defined_id for command in creations.values()}
+        guards = (command.guards for command in creations.values())
+        return 0 < len(ids) == len(creations) and not exclude_each_other(guards)
+
+    @cached_property
+    def declared_names(self) -> list[str]:
+        """The words that may be the names of new resources, as often as they occur."""
+        return re.findall(_DECLARED_NAME, self._text)
+
+    @cached_property
+    def names(self) -> set[str]:
+        """All words that may be names."""
+        return set(re.findall(r"\w[\w.-]*", self._text))
+
+    def may_promote(self, resource: str) -> bool:
+        name = rf"{re.escape(resource)}(?![\w.-])"
+        promotion = rf"\b(?:promotable|master|ms) (?:\S+ )?{name}|{name}.*\bpromotable\b"
+        return re.search(promotion, self._text) is not None
 
     @property
     def ends_with_fencing_on(self) -> bool:
         switch = r"""\b(?:stonith|fencing)-enabled=["']?(\w+)"""
-        values = [
-            value for command in self._commands for value in re.findall(switch, command.words)
-        ]
+        values = [value for command in self.commands for value in re.findall(switch, command.words)]
         return values[-1:] == ["true"]
 
     def command_at(self, at: Span) -> ScriptCommand | None:
@@ -105,6 +135,16 @@ class CommandList:
             if command.at.source.name == at.source.name and command.at.start <= at.start:
                 return command
         return None
+
+    def span_at(self, at: Span) -> Span:
+        """Returns the command at a place, or else its line. The rest of the last line is included, as a
+        shell takes the `<value>` and `|` of a synopsis for operators."""
+        source = at.source
+        # A place may begin before its command, at a prompt or `sudo`.
+        command = self.command_at(at) or self.command_at(source.span(at.end, at.end))
+        start = command.at.start if command else source.line_starts[at.line - 1]
+        last = command.at.last.line if command else at.line
+        return source.span(start, source.line_starts[last - 1] + len(source.line_bytes(last)))
 
     def are_in_several_calls(self, places: Iterable[Span]) -> bool:
         return len({command.call for command in map(self.command_at, places) if command}) > 1
@@ -117,27 +157,41 @@ class CommandList:
         has_rival = len(commands) > 1 and any(
             self._definitions.get(command.defined_id, set()) - own_words for command in commands
         )
-        path = places[0].source.name
-        starts = [at.start for at in places if at.source.name == path]
-        between = range(min(starts) + 1, max(starts))
         return (
             has_rival
             or exclude_each_other(command.guards for command in commands)
-            or any(at.source.name == path and at.end in between for at in self._deletions)
+            or any(self._deletions_between(places))
         )
+
+    def deletes_one_of(self, places: Sequence[Span]) -> bool:
+        """Returns whether a command between these places deletes what is defined at one of them."""
+        ids = {command.defined_id for command in map(self.command_at, places) if command}
+        return any(ids & set(command.words.split()) for command in self._deletions_between(places))
+
+    def _deletions_between(self, places: Sequence[Span]) -> Iterator[ScriptCommand]:
+        path = places[0].source.name
+        starts = [at.start for at in places if at.source.name == path]
+        between = range(min(starts) + 1, max(starts))
+        for command in self._deletions:
+            if command.at.source.name == path and command.at.end in between:
+                yield command
+
+    @cached_property
+    def _text(self) -> str:
+        return "\n".join(command.words_with_options or command.words for command in self.commands)
 
     @cached_property
     def _by_end(self) -> list[ScriptCommand]:
-        return sorted(self._commands, key=_end_of)
+        return sorted(self.commands, key=_end_of)
 
     @cached_property
-    def _deletions(self) -> list[Span]:
-        return [command.at for command in self._commands if re.match(DELETES, command.words)]
+    def _deletions(self) -> list[ScriptCommand]:
+        return [command for command in self.commands if re.match(DELETES, command.words)]
 
     @cached_property
     def _definitions(self) -> dict[str, set[str]]:
         definitions: dict[str, set[str]] = {}
-        for command in self._commands:
+        for command in self.commands:
             if name := command.defined_id:
                 definitions.setdefault(name, set()).add(command.words)
         return definitions

@@ -10,7 +10,7 @@ resources with the same roles or actions, even with another score or kind. The e
 and a script with `set -e` ends there. Often a line was copied and not changed.
 
 Commands in a branch, with a guard such as `|| true`, or after a deletion are not reported. Neither are
-those of documents, and tasks with a condition, which may be alternatives.
+those of documents, and tasks with different conditions, which may be alternatives.
 
 ## When to ignore it
 

@@ -20,9 +20,11 @@ GUARDS = ("exists.rc != 0", "has_{}.rc != 0", "\"'item{}' not in status.stdout\"
 def as_playbook(script, guard=""):
     # An indented line stays in its task, even if the backslash before it is lost.
     commands = re.split(r"(?<!\\)\n(?=\S)", script.strip())
+    # A task that is copied keeps its guard.
     tasks = (
-        f"- shell: |\n{indent(command, '    ')}\n" + (guard and f"  when: {guard.format(number)}\n")
-        for number, command in enumerate(commands)
+        f"- shell: |\n{indent(command, '    ')}\n"
+        + (guard and f"  when: {guard.format(commands.index(command))}\n")
+        for command in commands
         if not command.startswith(("#!", "set "))
     )
     return f"- hosts: first\n  tasks:\n{indent(''.join(tasks), '    ')}"
@@ -53,9 +55,7 @@ def test_a_mistake_gets_one_answer_in_every_notation(cli, monkeypatch):  # noqa:
         kind, text = mutate(original, dice)
         script, playbook, guarded = answers(text)
         results.append((script, playbook, guarded))
-        # Behind a guard, the second of two equal commands does not run.
-        is_cured = kind.startswith("duplicated") and not guarded
-        if script != playbook or (script != guarded and not is_cured):
+        if not script == playbook == guarded:
             changed = set(text.splitlines()) ^ set(original.splitlines())
             differences.append(f"{kind}: {script}, {playbook}, {guarded}: {changed}")
     stopped = [sum(map(bool, column)) for column in zip(*results, strict=True)]

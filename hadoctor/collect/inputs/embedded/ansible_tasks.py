@@ -79,6 +79,11 @@ class Task(NamedTuple):
     def parameter(self, name: str) -> Node | None:
         return node_at(self.value, name) or node_at(self.keys, f"args.{name}")
 
+    def has_parameter(self, name: str) -> bool:
+        """Returns whether it has a parameter, also as a word of a free-form command."""
+        words = text_at(self.value).split()
+        return bool(self.parameter(name)) or any(word.startswith(f"{name}=") for word in words)
+
     @property
     def items(self) -> Sequence[Node | None]:
         """Returns the items of its loop; a single None if it has no loop over a literal list."""
@@ -122,25 +127,32 @@ def changing_tasks(node: Node | None) -> Iterator[Span]:
     # A mapping is a Salt file, and a sequence is a list of plays or tasks.
     if isinstance(node, YamlMapping):
         yield from (in_state_file(state.at) for _, state in node.entries.values())
-    if not isinstance(node, YamlSequence):
-        return
-    for task in node.items:
-        keys = (
-            {key.rpartition(".")[2] for key in task.entries}
-            if isinstance(task, YamlMapping)
-            else {""}
-        )
-        # A play or a block changes nothing itself, unless it has roles. Its tasks are examined below.
+    for task, _ in nested_tasks(node):
+        keys = keys_of(task)
+        # A play or a block changes nothing itself, unless it has roles.
         if "roles" in keys or keys.isdisjoint(
             (*_UNCONDITIONAL_SECTIONS, "hosts", *_READ_ONLY_MODULES)
         ):
             yield task.at
-        if isinstance(task, YamlMapping):
-            yield from (
-                at
-                for key in (*_UNCONDITIONAL_SECTIONS, *_CONDITIONAL_SECTIONS)
-                for at in changing_tasks(task.get(key))
-            )
+
+
+def nested_tasks(node: Node | None, outer: Iterable[str] = ()) -> Iterator[tuple[Node, set[str]]]:
+    """Yields all plays, blocks and tasks in a list, each with its keys and those that it inherits."""
+    if not isinstance(node, YamlSequence):
+        return
+    for task in node.items:
+        keys = keys_of(task)
+        # The variables of a play are the same for all its tasks.
+        keys = keys - {"vars"} if "hosts" in keys else keys.union(outer)
+        yield task, keys
+        for section in (*_UNCONDITIONAL_SECTIONS, *_CONDITIONAL_SECTIONS):
+            yield from nested_tasks(node_at(task, section), keys)
+
+
+def keys_of(task: Node) -> set[str]:
+    """Returns the keys of a task, with its module's short name."""
+    keys = task.entries if isinstance(task, YamlMapping) else {}
+    return {key.rpartition(".")[2] for key in keys}
 
 
 def file_tasks(roots: list[Node]) -> list[Task]:

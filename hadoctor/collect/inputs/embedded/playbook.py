@@ -6,8 +6,8 @@ from __future__ import annotations
 import os
 import re
 from bisect import bisect_right
-from collections.abc import Iterator
-from itertools import groupby
+from collections import Counter
+from collections.abc import Hashable, Iterator
 
 from hadoctor.collect.inputs.embedded import EmbeddedPart
 from hadoctor.collect.inputs.embedded.ansible_modules import (
@@ -20,12 +20,18 @@ from hadoctor.collect.inputs.embedded.ansible_tasks import (
     changing_tasks,
     equivalent_commands,
     file_tasks,
+    keys_of,
+    nested_tasks,
     yaml_roots,
 )
 from hadoctor.collect.inputs.embedded.salt_states import in_state_file
-from hadoctor.collect.inputs.embedded.script import ScriptStep, parts_of_steps
+from hadoctor.collect.inputs.embedded.script import ScriptStep, join_steps, parts_of_steps
+from hadoctor.collect.inputs.embedded.script_parts import ALWAYS, PartCollector, TaskContext
+from hadoctor.collect.inputs.embedded.script_text import follow_script
+from hadoctor.collect.inputs.embedded.shell_flow import Call, ShellFlow
+from hadoctor.collect.inputs.embedded.wrappers import SHELL
 from hadoctor.collect.inputs.embedded.yaml_values import parts_in_values
-from hadoctor.facts.script_commands import Guard, exclude_each_other
+from hadoctor.facts.script_commands import CommandList, Guard, Guards
 from hadoctor.source import Source, Span, TooLargeError
 from hadoctor.syntax.derived import (
     JoinedSource,
@@ -40,30 +46,27 @@ from hadoctor.syntax.yaml import (
     YamlSequence,
     items_at,
     node_at,
+    text_at,
 )
 
 MAX_SCRIPT_BYTES = 4 * 1024 * 1024
 """The maximum size of the joined script. Loops and YAML aliases can multiply a text."""
-_REMOVES = re.compile(
-    r"\b(?:pcs|crm)\b[^\n]{0,200}?\s(?:delete|remove|erase|destroy|unclone|ungroup)\b"
+_UNREAD_MODULES = frozenset(
+    "roles include include_tasks include_role import_tasks import_role import_playbook script action"
+    " local_action".split()
 )
-_CREATION = re.compile(r"\b(?:resource|stonith) create +((?:\{\{[^{}]*\}\}|\S)+)")
-_UNKNOWN_TASK = re.compile(
-    r"\b(?:roles|include|(?:include|import)_(?:tasks|role|playbook)|script|(?:local_)?action"
-    r"|(?!pcs_auth)(?:pcs|pacemaker|crm|cib)\w*):"
-)
-"""The key of a task that may change the cluster in a way that is not read."""
-_UNKNOWN_COMMAND = re.compile(r"\A\s*\{\{|\.(?:sh|py)\b|\b(?:crm|cibadmin|bash|sh) ")
-_MAY_SKIP = re.compile(
-    r"\b(?:ignore_errors|failed_when|rescue|creates|removes|delegate_to|tags|chdir|set_fact)[:=]"
-)
+_CLUSTER_MODULE_PREFIXES = ("pcs", "pacemaker", "crm", "cib")
+_MAY_FAIL = ("failed_when", "ignore_errors")
+_MAY_RUN_APART = (*_MAY_FAIL, "rescue", "delegate_to", "tags", "vars")
+"""With these keys, a task may fail harmlessly, or run at another time or place than its neighbours."""
+_LOOKUPS = ("lookup", "query", "q")
 
 
 def parts(source: Source) -> list[EmbeddedPart]:
     """Returns the configurations in the tasks, in the variables of `ha_cluster`, and in strings."""
     roots = yaml_roots(source)
     tasks = file_tasks(roots)
-    found = _with_hosts(_script_parts(source, tasks), _plays(roots))
+    found = _script_parts(source, roots, tasks)
     if not source.name.endswith(".sls"):
         found += parts_in_values(source, roots, {task.at: task for task in tasks})
     # The `hadoctor:` comments are collected for the whole file, so only the first part has them.
@@ -92,62 +95,97 @@ def is_self_contained(source: Source) -> bool:
     if is_part_of_role or source.name.endswith(".sls"):
         return False
     roots = yaml_roots(source)
-    tasks = file_tasks(roots)
-    found = equivalent_commands(tasks, MAX_SCRIPT_BYTES) or []
-    own = [command for command in found if re.search(r"\bpcs ", command.text)]
-    known = {task.at for task in tasks if task.module in (*COMMAND_MODULES, *MODULE_FORMS)}
-    others = (at.text for root in roots for at in changing_tasks(root) if at not in known)
-    if any(map(_UNKNOWN_TASK.search, others)):
+    keys = {key for root in roots for task, _ in nested_tasks(root) for key in keys_of(task)}
+    if any(
+        key in _UNREAD_MODULES or key.startswith(_CLUSTER_MODULE_PREFIXES)
+        for key in keys - {"pcs_auth", *MODULE_FORMS}
+    ):
         return False
-    if any(_UNKNOWN_COMMAND.search(command.text) for command in found):
-        return False
-    creations = {command.text: command.task for command in own if _CREATION.search(command.text)}
-    ids = [name for text in creations for name in _CREATION.findall(text)]
+    flow, tasks = _follow(source, file_tasks(roots))
+    collector = PartCollector(
+        flow, [TaskContext(task.conditions) for task in tasks], is_notes=False
+    )
+    for step in flow.finish():
+        if isinstance(step, Call) and _runs_unknown_commands(step):
+            return False
+        collector.add(step)
+    return CommandList(collector.commands).creates_one_set_of_resources
+
+
+def _runs_unknown_commands(call: Call) -> bool:
+    """Returns whether a call may change the cluster in a way that the list of pcs commands lacks."""
+    name, arguments, _ = call.program
     return (
-        bool(ids)
-        and len(ids) == len(set(ids))
-        and not exclude_each_other(task.conditions for task in creations.values())
+        name in ("", "crm", "cibadmin")
+        or (name == SHELL and not arguments)
+        or call.text_with_prompt.text.startswith("{{")
+        or any(word.endswith((".sh", ".py")) for word in (name, *(item.text for item in arguments)))
     )
 
 
-def uninterrupted_scripts(source: Source) -> Iterator[list[ScriptStep]]:
-    """Yields each run of commands within one play that no other task interrupts; none if the playbook may
-    skip a task or ignore its failure in another way than by `when`."""
-    if _MAY_SKIP.search(source.text):
-        return
-    steps, others = commands(source)
-    breaks = sorted(at.start for at in (*others, *_plays(yaml_roots(source))))
-    for _, run in groupby(steps, key=lambda step: bisect_right(breaks, step[0][0].start)):
-        yield list(run)
+def flow_with_runs(source: Source) -> tuple[ShellFlow, list[Hashable]]:
+    """Returns the calls of a playbook, and the `TaskContext.run` for each of their block numbers."""
+    roots = yaml_roots(source)
+    flow, tasks = _follow(source, file_tasks(roots))
+    runs = _runs(roots, tasks)
+    return flow, [runs.get(task.at) for task in tasks]
 
 
-def _plays(roots: list[Node]) -> dict[Span, Guard]:
+def _follow(source: Source, tasks: list[Task]) -> tuple[ShellFlow, list[Task]]:
+    """Returns the calls of the tasks, and the task for each of their block numbers."""
+    found = [
+        item for item in equivalent_commands(tasks, MAX_SCRIPT_BYTES) or () if item.text.strip()
+    ]
+    script = join_steps(source, ((command.pieces, False) for command in found))
+    return follow_script(*script), [command.task for command in found]
+
+
+def _runs(roots: list[Node], tasks: list[Task]) -> dict[Span, Hashable]:
+    """Returns equal values for the tasks that run together: they have the same conditions, and nothing
+    between them can change the value of those, or change the cluster in an unknown way."""
+    by_place = {task.at: task for task in tasks if task.module in COMMAND_MODULES}
+    unknown = {at for root in roots for at in changing_tasks(root)} - by_place.keys()
+    runs: dict[Span, Hashable] = {}
+    registered: Counter[str] = Counter()
+    breaks = 0
+    for node, keys in (pair for root in roots for pair in nested_tasks(root)):
+        breaks += node.at in unknown or not keys_of(node).isdisjoint(("hosts", "set_fact", "setup"))
+        if (task := by_place.get(node.at)) and _is_predictable(task, keys):
+            words = (word for guard in task.conditions for word in re.findall(r"\w+", guard.text))
+            runs[task.at] = (
+                breaks,
+                frozenset(task.conditions),
+                sum(registered[word] for word in words),
+            )
+        registered[text_at(node, "register")] += 1
+    return runs
+
+
+def _is_predictable(task: Task, keys: set[str]) -> bool:
+    """Returns whether only the variables in its conditions decide if a task has to succeed."""
+    has_loop = any(key == "loop" or key.startswith("with_") for key in keys)
+    return (
+        keys.isdisjoint(_MAY_RUN_APART)
+        and not any(map(task.has_parameter, ("creates", "removes", "chdir")))
+        and not (has_loop and task.conditions)
+        and all(
+            guard.variables and guard.variables.isdisjoint(_LOOKUPS) for guard in task.conditions
+        )
+    )
+
+
+def _hosts_by_task(roots: list[Node]) -> dict[Span, Guards]:
+    """Returns the hosts of each task's play as a guard, as other hosts may be another cluster."""
     return {
-        play.at: Guard(hosts.at.text, frozenset({"hosts"}))
+        task.at: (Guard(hosts.at.text, frozenset({"hosts"})),)
         for root in roots
         for play in items_at(root)
         if (hosts := node_at(play, "hosts"))
+        for task, _ in nested_tasks(YamlSequence(play.at, (play,)))
     }
 
 
-def _with_hosts(found: list[EmbeddedPart], plays: dict[Span, Guard]) -> list[EmbeddedPart]:
-    """Adds the hosts of its play to the guards of each command, as other hosts may be another cluster."""
-    if len(plays) < 2 or not found:
-        return found
-
-    def hosts_at(at: Span) -> Iterator[Guard]:
-        for play, guard in plays.items():
-            if play.source is at.source and play.start <= at.start < play.end:
-                yield guard
-
-    listed = tuple(
-        command._replace(guards=(*hosts_at(command.at), *command.guards))
-        for command in found[0].commands
-    )
-    return [part._replace(commands=listed) if part.commands else part for part in found]
-
-
-def _script_parts(source: Source, tasks: list[Task]) -> list[EmbeddedPart]:
+def _script_parts(source: Source, roots: list[Node], tasks: list[Task]) -> list[EmbeddedPart]:
     """Returns the configurations that the tasks build, together with the related tasks of their role."""
     if (own := equivalent_commands(tasks, MAX_SCRIPT_BYTES)) is None:
         raise TooLargeError(
@@ -155,32 +193,30 @@ def _script_parts(source: Source, tasks: list[Task]) -> list[EmbeddedPart]:
         )
     if not any(re.search(r"(?i)pcs|crm|totem", command.text) for command in own):
         return []
-    found = with_role_commands(source, own)
+    found = [command for command in with_role_commands(source, own) if command.text.strip()]
     files = dict.fromkeys(task.at.source for *_, task in found if task.at.source is not source)
     joined = JoinedSource(source, files)
-    steps = []
-    for pieces, text, task in found:
-        # A task that deletes is usually a clean-up, which runs before the others or instead of them. So it
-        # is marked as optional, and does not delete what the others define. A module, or a task that may
-        # fail, may define again what already exists.
-        optional = (
-            task.conditions
-            or task.module in MODULE_FORMS
-            or _REMOVES.search(text)
-            or not task.keys.entries.keys().isdisjoint(("failed_when", "ignore_errors"))
+    runs, hosts = _runs(roots, tasks), _hosts_by_task(roots)
+    steps, contexts = [], []
+    for pieces, _, task in found:
+        # A module, or a task that may fail, may define again what already exists.
+        is_optional = (
+            task.conditions or task.module in MODULE_FORMS or any(map(task.keys.get, _MAY_FAIL))
         )
+        guards = (*hosts.get(task.at, ()), *task.conditions)
+        contexts.append(TaskContext(guards, runs.get(task.at) if is_optional else ALWAYS))
         if offset := joined.offsets.get(task.at.source):
             # The comments for hadoctor in another file apply when that file is checked.
             pieces = [
                 Piece(words.replace("hadoctor:", "hadoctor "), start + offset, end + offset)
                 for words, start, end in pieces
             ]
-        steps.append((pieces, bool(optional)))
+        steps.append((pieces, False))
 
     conditions = {task.at: task.conditions for *_, task in found}
     return [
         part._replace(alternatives=conditions)
-        for part in parts_of_steps(joined if files else source, steps)
+        for part in parts_of_steps(joined if files else source, steps, contexts)
         if not files or _has_text_of(part.source, source)
     ]
 

@@ -15,16 +15,19 @@ from hadoctor.collect.inputs.embedded.script_faults import (
     faults,
     with_fault_findings,
 )
-from hadoctor.collect.inputs.embedded.script_parts import PartCollector
+from hadoctor.collect.inputs.embedded.script_parts import PartCollector, TaskContext
 from hadoctor.collect.inputs.embedded.script_text import follow_script
 from hadoctor.source import Source
 from hadoctor.syntax.derived import DerivedSource, Piece, added_piece
 
 
-def parts(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> list[EmbeddedPart]:
-    """Returns the configurations in a shell text. `blocks` is explained in `follow_script`."""
+def parts(
+    source: Source, blocks: Sequence[tuple[int, int]] = (), tasks: Sequence[TaskContext] = ()
+) -> list[EmbeddedPart]:
+    """Returns the configurations in a shell text. `blocks` is explained in `follow_script`. In a playbook,
+    `tasks` has an item for each block."""
     flow = follow_script(source, blocks)
-    collector = PartCollector(flow, is_notes=not blocks and not is_script(source))
+    collector = PartCollector(flow, tasks, is_notes=not blocks and not is_script(source))
     steps = flow.finish()
     for step in steps:
         collector.add(step)
@@ -36,7 +39,9 @@ ScriptStep = tuple[Sequence[Piece], bool]
 """Some commands, and whether they may be left out."""
 
 
-def parts_of_steps(source: Source, steps: Iterable[ScriptStep]) -> list[EmbeddedPart]:
+def parts_of_steps(
+    source: Source, steps: Iterable[ScriptStep], tasks: Sequence[TaskContext] = ()
+) -> list[EmbeddedPart]:
     """Returns the configurations that the commands of these steps build."""
     text, ranges = join_steps(source, steps)
     if not ranges:
@@ -44,7 +49,7 @@ def parts_of_steps(source: Source, steps: Iterable[ScriptStep]) -> list[Embedded
     in_text = continuation_faults(text, has_hash_comments=True)
     # The faults in the other files of a role are reported when those are checked.
     own = [fault for fault in in_text if fault.at.source.name == source.name]
-    return with_fault_findings(parts(text, ranges), own)
+    return with_fault_findings(parts(text, ranges, tasks), own)
 
 
 def join_steps(source: Source, steps: Iterable[ScriptStep]) -> tuple[Source, list[tuple[int, int]]]:

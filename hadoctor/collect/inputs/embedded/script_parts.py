@@ -8,7 +8,8 @@ own."""
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.collect.inputs.embedded import EmbeddedPart, is_script
 from hadoctor.collect.inputs.embedded.samples import is_glossary_entry
@@ -21,7 +22,7 @@ from hadoctor.collect.inputs.embedded.shell_flow import (
     ShellInput,
 )
 from hadoctor.collect.inputs.notations import CONF, CRM, NOTATIONS, PCS
-from hadoctor.facts.script_commands import DEFINES, DELETES, ScriptCommand, separate_step
+from hadoctor.facts.script_commands import DEFINES, DELETES, Guards, ScriptCommand, separate_step
 from hadoctor.model.crm.session import COMMANDS, CRM_PROMPT, statement_of
 from hadoctor.source import Source
 from hadoctor.syntax.derived import DerivedSource, Piece, added_piece, original_span
@@ -57,10 +58,26 @@ _DELETES = re.compile(DELETES)
 _DEFINES = re.compile(DEFINES)
 
 
+ALWAYS = "always"
+
+
+class TaskContext(NamedTuple):
+    """What a playbook says about the commands of one task."""
+
+    guards: Guards = ()
+    run: Hashable = ALWAYS
+    """Equal for tasks of which all run or none. None if that cannot be said of this task."""
+
+
+def _context_of(call: Call, tasks: Sequence[TaskContext]) -> TaskContext:
+    return tasks[call.block_number] if tasks else TaskContext()
+
+
 class _Commands:
     """The commands of one program, sorted into the main part and its alternatives."""
 
-    def __init__(self) -> None:
+    def __init__(self, tasks: Sequence[TaskContext]) -> None:
+        self.tasks = tasks
         self.texts: dict[Branch, list[Piece]] = {_MAIN: []}
         """The text of each part."""
         self.changed: set[Branch] = set()
@@ -84,7 +101,8 @@ class _Commands:
         """Returns the part to which a command that changes the configuration belongs; None to leave it out.
         `words` are its arguments."""
         if _DELETES.match(words):
-            if not call.always_runs:
+            # A task that deletes is usually a clean-up, which runs before the others or instead of them.
+            if self.tasks or not call.always_runs:
                 self.may_have_deleted = True
                 return None
             self.seen.clear()
@@ -97,12 +115,15 @@ class _Commands:
                 return None  # The same command again, as in a loop over the nodes.
             self.seen.add((call.text_with_prompt.start, words))
             earlier = self.defined.setdefault((part, defines[1] or defines[0]), call)
-            if earlier is not call and (
-                self.may_have_deleted or not (call.always_runs and earlier.always_runs)
-            ):
+            run, earlier_run = (_context_of(item, self.tasks).run for item in (call, earlier))
+            both_run = call.always_runs and earlier.always_runs and run and run == earlier_run
+            if earlier is not call and (self.may_have_deleted or not both_run):
                 # A second definition is an alternative if the first may not be in effect. Outside any
-                # branch, it gets a key of its own: no `if` has the number -1.
-                return call.branches[-1] if call.branches else (-1, call.text_with_prompt.start)
+                # branch, it or its optional task gets a key of its own: no `if` has a negative number.
+                own = (
+                    (-1, call.text_with_prompt.start) if run == ALWAYS else (-2, call.block_number)
+                )
+                return call.branches[-1] if call.branches else own
         return part
 
 
@@ -110,11 +131,11 @@ class PartCollector:
     """Collects the configurations from the calls of a script. In notes, lines between the commands may
     be crm statements."""
 
-    def __init__(self, flow: ShellFlow, *, is_notes: bool) -> None:
+    def __init__(self, flow: ShellFlow, tasks: Sequence[TaskContext], *, is_notes: bool) -> None:
         self.source, self.is_notes = flow.source, is_notes
-        self.guards = flow.guards
+        self.guards, self.tasks = flow.guards, tasks
         self.commands: list[ScriptCommand] = []
-        self.programs = {CRM: _Commands(), PCS: _Commands()}
+        self.programs = {CRM: _Commands(tasks), PCS: _Commands(tasks)}
         self.pending_suppressions: list[Piece] = []
         """The `hadoctor:` comments that wait for the next command."""
         self.files: dict[str, list[Piece] | None] = {}
@@ -166,7 +187,8 @@ class PartCollector:
         last = (call.program.word, *call.program.arguments)[-1].written[-1]
         start = min(call.program.word.written[0].start, last.start)
         at = original_span(self.source.span(start, last.end))
-        return ScriptCommand(at, words, tuple(self.guards[branch] for branch in call.branches), at)
+        branches = (self.guards[branch] for branch in call.branches)
+        return ScriptCommand(at, words, (*_context_of(call, self.tasks).guards, *branches), at)
 
     def _write(self, kind: str, part: Branch, pieces: Sequence[Piece], *, changes: bool) -> None:
         """Appends a command to a part, after the `hadoctor:` comments that wait for it."""
@@ -214,7 +236,9 @@ class PartCollector:
         # Other lines are prose, unless they look like `pcs resorce create` or `pcs constrant order`.
         if not _PCS_TOPIC.match(words) and not re.match(_PCS_VERB, words):
             return
-        self.commands.append(self._command(call, words))
+        self.commands.append(
+            self._command(call, words)._replace(words_with_options=" ".join(texts))
+        )
         if (part := self.programs[PCS].place(call, words)) is not None:
             changes = bool(_PCS_TOPIC.match(words) and _PCS_CHANGES.match(words))
             assert call.program.word is not None
@@ -286,6 +310,7 @@ class PartCollector:
             elif (
                 content
                 and call.always_runs
+                and _context_of(call, self.tasks).run == ALWAYS
                 and (earlier := self.files.setdefault(path, [])) is not None
             ):
                 earlier += content.value

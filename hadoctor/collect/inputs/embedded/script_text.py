@@ -58,7 +58,8 @@ def follow_script(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> She
     flow = ShellFlow(text, re.compile(_FOREIGN_LINE_IN_SCRIPT, re.MULTILINE))
     script = whole_file and is_script(source)
     has_hash_comments = script or (whole_file and source.name.endswith(WITH_COMMENTS))
-    for start, end in blocks:
+    for number, (start, end) in enumerate(blocks):
+        flow.block_number = number
         is_session = not script and not text.text.startswith("#!", start)
         foreign_line_start = re.compile(
             _FOREIGN_LINE_IN_SESSION if is_session else _FOREIGN_LINE_IN_SCRIPT, re.MULTILINE

@@ -70,6 +70,8 @@ class Call(NamedTuple):
     """The branches of `if` and `case` that it is in, outermost first."""
     always_runs: bool
     """Whether it always runs, and is expected to succeed."""
+    block_number: int
+    """The block of a guide or the task that it is in."""
 
 
 class OtherLine(NamedTuple):
@@ -113,6 +115,7 @@ class ShellFlow:
         self.uncertain_depth = 0
         """The number of enclosing constructs that make a call uncertain."""
         self.depth = 0
+        self.block_number = 0
         self.budget = 100_000 + 3 * len(source.data)
         """How many more characters may be expanded or followed again."""
 
@@ -297,7 +300,16 @@ class ShellFlow:
             self.scope = self.scope._replace(parameters=parameters and parameters[1:])
         comment = node.comment and text.piece(node.comment.start, node.comment.end)
         self.recorded.append(
-            Call(callee, line, comment, stdin, outputs, self.branches, not self.uncertain_depth)
+            Call(
+                callee,
+                line,
+                comment,
+                stdin,
+                outputs,
+                self.branches,
+                not self.uncertain_depth,
+                self.block_number,
+            )
         )
         if callee.name == "echo" and callee.arguments:
             pieces = _join_arguments(
