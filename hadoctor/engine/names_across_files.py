@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import re
-from collections import Counter
 from collections.abc import Iterable, Iterator
 from functools import cached_property
 
-from hadoctor.collect.inputs.embedded.mentions import declared_names
+from hadoctor.collect.inputs.embedded.command_index import CommandIndex
 from hadoctor.facts.pacemaker_file import PacemakerFile
-from hadoctor.facts.subject import PACEMAKER, Certainty, Input, Subject
+from hadoctor.facts.subject import Certainty, Input, Subject
 from hadoctor.facts.subject_streams import with_parts
 from hadoctor.facts.templates import Template
 from hadoctor.model.refusal import ConfigRefusal, RefusalStage, RefusalTopic
@@ -17,7 +15,6 @@ from hadoctor.source import Span
 from hadoctor.spelling import suggest
 from hadoctor.target import Targets
 
-_NAME = r"\w[\w.-]*"
 _MIN_LENGTH = 5
 """Shorter names of unrelated clusters often differ by one letter."""
 _MAX_SEARCHES = 100
@@ -28,18 +25,15 @@ class NamesAcrossFiles:
     """Compares the names that fragments leave undefined with those that the texts of a run define."""
 
     def __init__(self, items: Iterable[Subject | Input]) -> None:
-        self._texts = {
-            part.input.path: (part.source.file.text, part.certainty)
-            for part in with_parts(items)
-            if isinstance(part, Subject) and part.scope == PACEMAKER and part.source
-        }
+        self._index = CommandIndex(part for part in with_parts(items) if isinstance(part, Subject))
+        self._paths = {subject.input.path for subject in self._index.subjects}
         self._suggestions: dict[str, str] = {}
 
     def with_misspellings(self, item: Subject | Input) -> Subject | Input:
         """Returns the input, with an error instead of each undefined name that is misspelt."""
         if isinstance(item, Input) or item.certainty is not Certainty.FRAGMENT:
             return item
-        return self._corrected(item) if len(self._texts) > 1 else item
+        return self._corrected(item) if len(self._paths) > 1 else item
 
     def _corrected(self, subject: Subject) -> Subject:
         facts, reread = subject.facts, subject.reread
@@ -85,18 +79,17 @@ class NamesAcrossFiles:
     def _suggestion(self, name: str) -> str:
         """Returns the defined name that resembles one which no other text uses; empty if there is none."""
         if name not in self._suggestions and len(self._suggestions) < _MAX_SEARCHES:
-            if len(name) < _MIN_LENGTH or self._files_by_word[name] != 1 or name in self._defined:
+            index = self._index
+            users = (
+                name in index.possible_commands[path].names for path in index.paths_naming(name)
+            )
+            if len(name) < _MIN_LENGTH or sum(users) != 1 or index.paths_declaring(name):
                 return ""
             self._suggestions[name] = suggest(name, self._defined) or ""
         return self._suggestions.get(name, "")
 
     @cached_property
-    def _files_by_word(self) -> Counter[str]:
-        return Counter(
-            word for text, _ in self._texts.values() for word in set(re.findall(_NAME, text))
-        )
-
-    @cached_property
     def _defined(self) -> list[str]:
-        texts = (text for text, level in self._texts.values() if level is not Certainty.EXAMPLE)
-        return sorted({name for text in texts for name in declared_names(text)})
+        scripts = (part for part in self._index.subjects if part.certainty is not Certainty.EXAMPLE)
+        lists = map(self._index.commands_of, scripts)
+        return sorted({name for commands in lists for name in commands.declared_names})

@@ -8,14 +8,8 @@ from collections.abc import Iterable
 from functools import cached_property
 from os.path import dirname
 
-from hadoctor.collect.inputs.embedded.mentions import (
-    MentionIndex,
-    declared_names,
-    file_text,
-    may_promote,
-)
+from hadoctor.collect.inputs.embedded.command_index import CommandIndex
 from hadoctor.collect.inputs.embedded.samples import has_real_values
-from hadoctor.engine.other_releases import logical_line
 from hadoctor.engine.registry import has_trait
 from hadoctor.facts.groups import Group
 from hadoctor.facts.pacemaker_file import UndefinedName
@@ -24,7 +18,7 @@ from hadoctor.facts.subject import COROSYNC, PACEMAKER, Certainty, Subject
 from hadoctor.facts.templates import Template
 from hadoctor.finding import Finding, Reach, Reported, Severity
 from hadoctor.rule import Trait
-from hadoctor.source import Source, Span
+from hadoctor.source import Span
 from hadoctor.thing import ThingKind
 
 
@@ -49,16 +43,7 @@ class PartialTexts:
     """Judges the mistakes in one text by all the texts of a run."""
 
     def __init__(self, subjects: Iterable[Subject]) -> None:
-        self._subjects = tuple(subjects)
-        self._lists: dict[Source | None, CommandList] = {}
-
-    def commands_of(self, subject: Subject) -> CommandList:
-        if (source := subject.source) not in self._lists:
-            from hadoctor.collect.inputs.embedded.script_parts import statements_in
-
-            statements = statements_in(source) if source and subject.scope == PACEMAKER else ()
-            self._lists[source] = CommandList(subject.commands or tuple(statements))
-        return self._lists[source]
+        self.index = CommandIndex(subjects)
 
     def holds(self, reported: Reported, certainty: Certainty, group: Group) -> bool:
         """Returns whether a mistake is one whatever the rest of the configuration may be."""
@@ -78,11 +63,11 @@ class PartialTexts:
         if may_miss_something and self._may_be_completed(finding, subject):
             return False
         is_note = subject.input.path.endswith(".txt") and not _is_whole(subject)
-        commands, places = self.commands_of(subject), _places(finding)
+        commands, places = self.index.commands_of(subject), _places(finding)
         steps = dict(map(subject.step_at, places))
         spans_commands = len(steps) > 1 or commands.are_in_several_calls(places)
         if _is_local(reported, certainty, spans_commands=spans_commands):
-            return not (is_note and subject.scope == PACEMAKER and _is_reminder(finding))
+            return not (is_note and subject.scope == PACEMAKER and _is_reminder(finding, commands))
         own_paths = _own_paths(subject)
         if not paths_of(finding) | {member.input.path for member in group.members} <= own_paths:
             return False  # Nothing says that these files are used together.
@@ -91,7 +76,7 @@ class PartialTexts:
         if (is_example or is_note) and has_trait(reported, Trait.NEEDS_PROMOTION):
             return self._is_never_promotable(finding, subject)
         if is_example or is_note:
-            return _is_in_real_command(reported)
+            return _is_in_real_command(reported, commands)
         return not (exclude_each_other(steps.values()) or commands.may_be_alternatives(places))
 
     def turns_fencing_on_elsewhere(self, reported: Reported, subject: Subject) -> bool:
@@ -109,20 +94,20 @@ class PartialTexts:
     def _steps_with_fencing_on(self) -> list[Subject]:
         return [
             part
-            for part in self._pacemaker_texts
+            for part in self.index.subjects
             if part.certainty is not Certainty.WHOLE
             and not _is_whole(part)
-            and self.commands_of(part).ends_with_fencing_on
+            and self.index.commands_of(part).ends_with_fencing_on
         ]
 
     def _is_never_promotable(self, finding: Finding, subject: Subject) -> bool:
         """Returns whether a guide creates the resource in a finding's note once, with real values, and no
         text has a command that may make it promotable."""
-        created_at = finding.notes[0].at
+        name, lists = finding.notes[0].at, self.index.possible_commands
         return (
-            declared_names(file_text(subject)).count(created_at.text) == 1
-            and has_real_values(logical_line(created_at))
-            and not any(may_promote(part, created_at.text) for part in self._pacemaker_texts)
+            lists[subject.input.path].declared_names.count(name.text) == 1
+            and has_real_values(self.index.commands_of(subject).span_at(name))
+            and not any(commands.may_promote(name.text) for commands in lists.values())
         )
 
     def _is_defined_nowhere(
@@ -132,11 +117,11 @@ class PartialTexts:
             return True
         # pcs makes up the name of a clone from that of its resource.
         stem = re.sub(r"-(?:clone|master)$", "", name.text)
-        index, own_path = self._pacemaker_index, subject.input.path
+        index, own_path = self.index, subject.input.path
         return (
             name.is_misspelt
             and own_path not in index.paths_declaring(name.text)
-            and all(path == own_path for path in index.paths_declaring(stem))
+            and index.paths_declaring(stem) <= {own_path}
         )
 
     def _may_be_completed(self, finding: Finding, subject: Subject) -> bool:
@@ -146,37 +131,23 @@ class PartialTexts:
             return False
         if not (names := _resource_names(finding)):
             return self._has_additions(subject)
-        paths = (path for name in names for path in self._additions_index.paths_naming(name))
-        own_paths = _own_paths(subject)
-        return any(path not in own_paths for path in paths)
+        paths = {path for name in names for path in self.index.paths_naming(name)}
+        return not self._additions.isdisjoint(paths - _own_paths(subject))
 
     def _has_additions(self, subject: Subject) -> bool:
-        own_paths = _own_paths(subject)
-        return any(other.input.path not in own_paths for other in self._additions)
+        return not self._additions <= _own_paths(subject)
 
     @cached_property
-    def _additions_index(self) -> MentionIndex:
-        return MentionIndex(self._additions)
-
-    @cached_property
-    def _pacemaker_index(self) -> MentionIndex:
-        return MentionIndex(self._pacemaker_texts)
-
-    @cached_property
-    def _additions(self) -> list[Subject]:
-        """The texts that add to some cluster. A whole configuration is that of another cluster, and a
+    def _additions(self) -> set[str]:
+        """The files that add to some cluster. A whole configuration is that of another cluster, and a
         document usually repeats what the scripts do."""
-        return [
-            part
-            for part in self._pacemaker_texts
+        return {
+            part.input.path
+            for part in self.index.subjects
             if part.certainty is not Certainty.EXAMPLE
             and not _is_whole(part)
-            and self.commands_of(part).configures
-        ]
-
-    @cached_property
-    def _pacemaker_texts(self) -> list[Subject]:
-        return [part for part in self._subjects if part.scope == PACEMAKER]
+            and self.index.commands_of(part).configures
+        }
 
 
 def paths_of(finding: Finding) -> set[str]:
@@ -226,7 +197,7 @@ def _is_whole_conf(subject: Subject) -> bool:
     )
 
 
-def _is_in_real_command(reported: Reported) -> bool:
+def _is_in_real_command(reported: Reported, commands: CommandList) -> bool:
     """Returns whether a finding in a guide is about one command with real values, and not about a summary of
     the syntax, a sample value or the commands around it."""
     finding = reported.finding
@@ -235,13 +206,13 @@ def _is_in_real_command(reported: Reported) -> bool:
         return False
     if finding.reach is Reach.FILE and not _resource_names(finding):
         return False
-    command = logical_line(finding.at)
-    if not all(command.start <= at.start <= command.end for at in _places(finding)):
+    command = commands.span_at(finding.at)
+    if not all(command.start <= at.end and at.start <= command.end for at in _places(finding)):
         return False
     return has_real_values(command)
 
 
-def _is_reminder(finding: Finding) -> bool:
+def _is_reminder(finding: Finding, commands: CommandList) -> bool:
     """Returns whether a finding is about the mere beginning of a command, such as `pcs resource create`."""
-    words = logical_line(finding.at).text.removeprefix("sudo ").split()
+    words = commands.span_at(finding.at).text.split()
     return finding.reach is Reach.STATEMENT and len(words) <= 3

@@ -72,7 +72,7 @@ def run(
     everything = (*subjects, *optional)
     runner = RuleRunner(rules, settings, everything)
     suppressions = Suppressions(everything, runner.answer_cache)
-    weigher = Weigher(everything, rules, targets, settings)
+    weigher = Weigher(everything, rules, settings)
     # The weigher reads files again, for other releases.
     with shared_reads():
         checked = _check_groups(subjects, runner, weigher, suppressions, on_final_findings)

@@ -1,7 +1,9 @@
 """Decides which release a file is checked for, before the rules run.
 
 The order is: the user's target, what the input states, the installed program, a guess, the default. The
-readers have applied all but the guess. Later steps follow `Subject.targets`, and the report names it."""
+readers have applied all but the guess. Later steps follow `Subject.targets`, and the report names it.
+
+A guide or a script in a repository may have commands for several releases, so it gets `other_targets`."""
 
 from __future__ import annotations
 
@@ -11,18 +13,43 @@ from hadoctor.engine.apply_rule import applies, apply_rule
 from hadoctor.engine.registry import select_rules
 from hadoctor.facts import Facts
 from hadoctor.facts.input_facts import AsCorosync2, AsCorosync3
-from hadoctor.facts.subject import COROSYNC, NODE, Subject
+from hadoctor.facts.subject import COROSYNC, NODE, Certainty, Subject
 from hadoctor.facts.templates import Template
 from hadoctor.finding import Finding
-from hadoctor.target import COROSYNC_2, DEFAULT_TARGETS, Targets
+from hadoctor.target import COROSYNC_2, DEFAULT_TARGETS, PROGRAMS, Targets
+
+_STACK_GENERATIONS = (
+    ("2.4", "2.0", "4.4", "0.9"),
+    ("3.0", "2.1", "4.6", "0.10"),
+    ("3.1.10", "2.1.11", "4.6", "0.11"),
+    ("3.1.10", "3.0", "5", "0.12"),
+)
+"""Releases that were shipped together, in the order of `PROGRAMS`."""
 
 
 def read_for_their_releases(subjects: tuple[Subject, ...], targets: Targets) -> tuple[Subject, ...]:
     """Returns the subjects of a run with their final targets. Nothing is guessed about a node, as that
     could hide why it does not start."""
+    subjects = tuple(_with_other_targets(subject, targets) for subject in subjects)
     if any(subject.scope == NODE and not subject.saved_facts_path for subject in subjects):
         return subjects
     return tuple(read_for_its_release(subject, targets) for subject in subjects)
+
+
+def _with_other_targets(subject: Subject, targets: Targets) -> Subject:
+    own = (
+        [targets.corosync]
+        if subject.scope == COROSYNC
+        else [targets.pacemaker, targets.crmsh, targets.pcs]
+    )
+    if subject.certainty is Certainty.WHOLE or any(target.origin == "chosen" for target in own):
+        return subject
+    others = []
+    for releases in _STACK_GENERATIONS:
+        for program, release in zip(PROGRAMS, releases, strict=True):
+            targets = targets.with_(program, release)
+        others.append(targets)
+    return subject._replace(other_targets=tuple(others))
 
 
 def read_for_its_release(
@@ -80,12 +107,12 @@ def is_for_corosync_2(subject: Subject) -> bool:
 
 
 def is_for_pacemaker_1(subject: Subject) -> bool:
-    """Returns whether the file states that release: by its dc-version, or by commands of pcs 0.9."""
+    """Returns whether dc-version names that release, or the commands or this machine show pcs 0.9."""
     if subject.targets is None:
         return False
     pacemaker, pcs = subject.targets.pacemaker, subject.targets.pcs
     if pacemaker.assumed:
-        return pcs.origin == "file" and pcs.before("0.10")
+        return pcs.origin != "chosen" and pcs.before("0.10")
     return pacemaker.origin == "cib" and pacemaker.exact[:1] == (1,)
 
 

@@ -5,18 +5,20 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.defect import ForOlderRelease
+from hadoctor.defect import EffectiveInPacemaker1, ForNewerRelease, ForOlderRelease
 from hadoctor.engine.duplicates import deduplicate
-from hadoctor.engine.other_releases import OtherReleases, logical_line
 from hadoctor.engine.partial_texts import PartialTexts, paths_of
+from hadoctor.engine.readings import run_on_readings
 from hadoctor.engine.registry import RuleSelection, has_trait
+from hadoctor.engine.run import RuleRunner
 from hadoctor.engine.settings import Settings
-from hadoctor.facts.groups import Group
+from hadoctor.facts.groups import Group, group_subjects
 from hadoctor.facts.pacemaker_file import UndefinedName
 from hadoctor.facts.script_commands import CommandList
-from hadoctor.facts.subject import Certainty, Subject
+from hadoctor.facts.subject import COROSYNC, VERDICT, Certainty, Subject
 from hadoctor.finding import Finding, FindingKind, Occurrence, Reported, Severity, guided
 from hadoctor.rule import Trait
+from hadoctor.syntax.derived import original_span
 from hadoctor.target import Targets
 
 _NOT_DEFINED_HERE = "another file or the cluster may define it"
@@ -34,15 +36,11 @@ class Weigher:
     """Weighs findings by the certainty of their inputs."""
 
     def __init__(
-        self,
-        subjects: Sequence[Subject],
-        rules: RuleSelection,
-        targets: Targets,
-        settings: Settings,
+        self, subjects: Sequence[Subject], rules: RuleSelection, settings: Settings
     ) -> None:
         self._texts = PartialTexts(subjects)
-        self._settings = settings
-        self._other_releases = OtherReleases(rules, targets, settings)
+        self._rules, self._settings = rules, settings
+        self._by_release: dict[tuple[str, Targets], list[Reported] | None] = {}
         self._uncertain = {
             subject.input.path: subject
             for subject in subjects
@@ -60,16 +58,19 @@ class Weigher:
             if subject is None:
                 kept.append(reported)
                 continue
-            commands = self._texts.commands_of(group.members[0])
+            commands = self._texts.index.commands_of(group.members[0])
             if _is_intended(reported, subject, commands) or _repeats_typo(
-                reported, findings, subject
+                reported, findings, subject, commands
             ):
                 continue
             if self._texts.turns_fencing_on_elsewhere(reported, subject):
                 lowered = reported.with_severity(Severity.INFO)
                 kept.append(self._settings.apply_to(lowered))
-            elif _may_be_for_other_release(reported, subject) and self._other_releases.accept(
-                reported, findings, subject, group
+            elif (
+                subject.certainty is Certainty.EXAMPLE
+                and reported.severity > Severity.INFO
+                and len(paths_of(reported.finding)) == 1
+                and self._depends_on_release(reported, findings, subject, group)
             ):
                 accepted.append(reported)
             else:
@@ -93,7 +94,7 @@ class Weigher:
         if (
             holds
             and subject.certainty is not Certainty.EXAMPLE
-            and self._other_releases.accept(reported, findings, subject, group)
+            and self._depends_on_release(reported, findings, subject, group)
         ):
             holds, remark = False, _UNLESS_OTHER_RELEASE
         elif not holds and isinstance(reported.finding.data, UndefinedName):
@@ -107,6 +108,54 @@ class Weigher:
         if holds or reported.severity is not Severity.ERROR:
             return reported._replace(finding=finding)
         return reported._replace(severity=chosen or Severity.WARNING, finding=finding, guessed=True)
+
+    def _depends_on_release(
+        self, reported: Reported, findings: list[Reported], subject: Subject, group: Group
+    ) -> bool:
+        """Returns whether one of `other_targets` has neither this finding nor a further error in the same
+        command or corosync.conf."""
+        first, at, data = group.members[0], reported.finding.at, reported.finding.data
+        other_targets = (subject if first.certainty is Certainty.WHOLE else first).other_targets
+        # For a verdict, only the installed scheduler can be asked.
+        if not other_targets or group.scope == VERDICT:
+            return False
+        # This also covers corosync 1 and Pacemaker 1, which cannot be chosen as targets.
+        if reported.upgrade or isinstance(data, ForOlderRelease | ForNewerRelease):
+            return True
+        if isinstance(data, EffectiveInPacemaker1):
+            return any(other.finding.data == ForOlderRelease("pacemaker") for other in findings)
+        # The other releases are only tried on this one file.
+        if any(member.input.path != subject.input.path for member in group.members):
+            return False
+        if first.scope == COROSYNC and first.source:
+            block = original_span(first.source.span(0, len(first.source.data)))
+        else:
+            block = self._texts.index.commands_of(first).span_at(at)
+        known = {other.finding.at.start for other in findings if other.severity is Severity.ERROR}
+
+        def is_objection(other: Reported) -> bool:
+            start, is_error = other.finding.at.start, other.severity is Severity.ERROR
+            if start == at.start:
+                return is_error or (other.code == reported.code and other.severity > Severity.INFO)
+            return is_error and start not in known and block.start <= start <= block.end
+
+        answers = (self._findings_for(subject, targets) for targets in other_targets)
+        return any(others is not None and not any(map(is_objection, others)) for others in answers)
+
+    def _findings_for(self, subject: Subject, targets: Targets) -> list[Reported] | None:
+        """Returns the findings in a file for some releases; None if it cannot be read for them."""
+        if (key := (subject.input.path, targets)) not in self._by_release:
+            self._by_release[key] = None
+            if subject.reread and isinstance(again := subject.reread(targets), Subject):
+                parts = (again, *again.parts)
+                runner = RuleRunner(self._rules, self._settings, parts)
+                self._by_release[key] = [
+                    reported
+                    for group in group_subjects(parts, self._settings.platform)
+                    if isinstance(group, Group)
+                    for reported in run_on_readings(runner, group).findings
+                ]
+        return self._by_release[key]
 
 
 def release_notices(accepted_by_other_release: Iterable[Reported]) -> Iterator[Reported]:
@@ -136,29 +185,19 @@ def _is_intended(reported: Reported, subject: Subject, commands: CommandList) ->
     return is_example and has_trait(reported, Trait.WRONG_TARGET) and bool(reported.finding.notes)
 
 
-def _repeats_typo(reported: Reported, findings: list[Reported], subject: Subject) -> bool:
+def _repeats_typo(
+    reported: Reported, findings: list[Reported], subject: Subject, commands: CommandList
+) -> bool:
     """Returns whether a guide's command lacks a parameter, and has a misspelt one."""
     if (
         not has_trait(reported, Trait.MISSING_PARAMETER)
         or subject.certainty is not Certainty.EXAMPLE
     ):
         return False
-    command = logical_line(reported.finding.at)
+    command = commands.span_at(reported.finding.at)
     return any(
         has_trait(other, Trait.UNKNOWN_PARAMETER)
         and other.finding.fix
         and command.start <= other.finding.at.start < command.end
         for other in findings
-    )
-
-
-def _may_be_for_other_release(reported: Reported, subject: Subject) -> bool:
-    # The syntax of pcs 0.9 proves that a fragment is for Pacemaker 1.
-    is_known_as_old = isinstance(reported.finding.data, ForOlderRelease) and (
-        subject.targets is not None and subject.targets.pcs.before("0.10")
-    )
-    return (
-        (subject.certainty is Certainty.EXAMPLE or is_known_as_old)
-        and reported.severity > Severity.INFO
-        and len(paths_of(reported.finding)) == 1
     )

@@ -114,6 +114,8 @@ class Subject(NamedTuple):
     """Whether a simulation was requested. Its facts then have a `Simulation`, or why there is none."""
     commands: tuple[ScriptCommand, ...] = ()
     """All commands of its file, if it comes from a script, playbook or guide."""
+    other_targets: tuple[Targets, ...] = ()
+    """The other releases that a fragment or an example may be for."""
 
     def step_at(self, at: Span) -> tuple[Span | None, Guards]:
         """Returns the task or block that has a place of the user's file, and its conditions."""

@@ -254,6 +254,85 @@ def test_a_task_that_certainly_runs_twice(between, write):
     assert bool(stoppers(write({"site.yml": text}))) == (not between)
 
 
+PROBE = "- command: pcs resource config one\n  failed_when: false\n  register: exists\n"
+
+
+@pytest.mark.parametrize(
+    ("between", "second_guard", "run_together"),
+    [
+        ("", "exists.rc != 0", True),
+        (PROBE.replace("exists", "other"), "exists.rc != 0", True),
+        ("# tags: later", "exists.rc != 0", True),
+        ("", "other.rc != 0", False),
+        (PROBE, "exists.rc != 0", False),
+        ("  register: exists", "exists.rc != 0", False),
+        ("- stat: path=/done\n  register: exists", "exists.rc != 0", False),
+        ("- set_fact: {exists: {rc: 0}}", "exists.rc != 0", False),
+        ("- command: pcs resource delete one\n  when: reset", "exists.rc != 0", False),
+        ("- command: '{{ reset }}'", "exists.rc != 0", False),
+        ("  tags: first", "exists.rc != 0", False),
+        ("  loop: '{{ sites }}'", "exists.rc != 0", False),
+        ("  args: {creates: /done}", "exists.rc != 0", False),
+    ],
+)
+def test_tasks_with_one_guard_run_together(between, second_guard, run_together, write):
+    task = playbook(ADDRESS)
+    text = f"{PROBE}{task}  when: exists.rc != 0\n{between}\n{task}  when: {second_guard}\n"
+    assert stoppers(write({"site.yml": text})) == ({"PCM273"} if run_together else set())
+
+
+@pytest.mark.parametrize(
+    ("command", "key", "codes"),
+    [
+        (ADDRESS, "when: is_new", {"PCM273"}),
+        (CRM_COMMAND.strip(), "when: is_new", {"PCM011"}),
+        (f"{CRM_COMMAND.strip()} || true", "when: is_new", set()),
+        (f"{ADDRESS} creates=/done", "when: is_new", set()),
+        (ADDRESS, "when: lookup('file', '/state')", set()),
+        (ADDRESS, "when: false", set()),
+        (ADDRESS, "ignore_errors: true", set()),
+    ],
+)
+def test_a_repeat_in_a_block(command, key, codes, write):
+    text = f"- {key}\n  block:\n" + f"  - shell: {command}\n" * 2
+    assert stoppers(write({"site.yml": text})) == codes
+
+
+@pytest.mark.parametrize("deleted", ["one", "other"])
+def test_a_deletion_has_the_same_effect_in_a_script_and_a_playbook(deleted, write):
+    commands = f"{ADDRESS}\npcs resource delete {deleted}\n{SAME_ADDRESS}\n"
+    folder = write({"a.sh": commands, "a.yml": playbook(commands)})
+    for name in ("a.sh", "a.yml"):
+        assert ("RES011" in check(folder, name).stdout) == (deleted == "other"), name
+
+
+@pytest.mark.parametrize(
+    ("text", "may_define"),
+    [
+        ("NEW=mial-ip1\npcs resource create $NEW Dummy", True),
+        ("pcs resource create \\\n  mial-ip1 Dummy", True),
+        ("pcs resource create app Dummy --group mial-ip1", True),
+        ("cibadmin -C -o resources -X '<group id=\"mial-ip1\"/>'", True),
+        ("# never create mial-ip1", False),
+    ],
+)
+def test_the_commands_of_another_script_may_define_a_name(text, may_define, write):
+    files = {"a.sh": RESOURCES + MISSPELT, "b.sh": f"#!/bin/sh\n{ADDRESS}\n{text}\n"}
+    assert stoppers(write(files)) == (set() if may_define else {"CON001"})
+
+
+def test_only_a_command_proves_that_a_name_is_misspelt(write):
+    tasks = f"{playbook(ADDRESS)}- service: name=mail-ip1\n"
+    assert stoppers(write({"a.yml": tasks, "b.sh": f"#!/bin/sh\n{MISSPELT}"})) == set()
+
+
+def test_words_in_the_name_of_a_task_do_not_make_a_playbook_partial(write):
+    text = (
+        f"- name: 'pacemaker: start'\n  service: name=pcsd\n{playbook(SETUP + RESOURCES + SIBLING)}"
+    )
+    assert stoppers(write({"site.yml": text})) == {"CON001"}
+
+
 @pytest.mark.parametrize(
     "line",
     [

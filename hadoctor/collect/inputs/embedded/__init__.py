@@ -11,7 +11,7 @@ to that file (`syntax/derived.py`). Nothing is ever executed.
   `ansible_modules` has the pcs commands that modules run, in the notation of `command_forms`.
 
 All three give one list of commands (`facts/script_commands.py`), each with its `guards`. `samples` recognises
-the lines that only describe a command, and `mentions` searches the text around the commands."""
+the lines that only describe a command, and `command_index` has the lists of all files."""
 
 from __future__ import annotations
 
@@ -36,6 +36,8 @@ DOCUMENTS = (".md", ".markdown", ".mdx", ".adoc", ".asciidoc", ".rst")
 YAML = (".yml", ".yaml", ".sls")
 WITH_COMMENTS = (*YAML, *".ini .toml .tf .env Dockerfile Makefile Vagrantfile".split())
 """In files with these names, `#` begins a comment, not a prompt."""
+_YAML_START = rb"---|- |(?:(?:#.*|(?:---)?[ \t\r]*)\n){1,200} *- [a-z_.]+:\s"
+"""Standard input has no name. After comments, a key is required, as Markdown has lists too."""
 _TASK = (
     rb"[\s{.](?:command|shell|raw|cmd\.run|pacemaker_(?:resource|stonith|cluster)"
     rb"|pcs_(?:resource(?:_defaults)?|constraint_[a-z]+|property|stonith_level|cluster|quorum_qdevice)):\s"
@@ -114,7 +116,7 @@ def _is_document(source: Source) -> bool:
 
 
 def _is_playbook(source: Source) -> object:
-    begins = source.data.startswith((b"---", b"- "))
+    begins = re.match(_YAML_START, source.data)
     if not (begins or source.name.endswith(YAML)):
         return False
     if source.name.endswith(".sls") and re.search(SALT_COMMAND, source.text):

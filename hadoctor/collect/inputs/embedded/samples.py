@@ -20,9 +20,8 @@ def is_glossary_entry(arguments: str) -> bool:
     return re.fullmatch(_GLOSSARY_ENTRY, arguments) is not None
 
 
-def has_real_values(line: Span) -> bool:
-    # A prompt may have brackets.
-    words = re.sub(r"\A.*?\b(?=pcs |crm[ (])", "", line.text)
+def has_real_values(command: Span) -> bool:
+    words = command.text
     unquoted = re.sub(r""""[^"]*"|'[^']*'|#.*""", "", words)
     return (
         re.search(r"=|\bINFINITY\b", words) is not None
