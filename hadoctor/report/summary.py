@@ -283,9 +283,12 @@ def describe_targets(report: Report, *, verbose: bool = False) -> str:
     unknown = []
     has_nodes = any(item.kind == "node" for item in report.inputs)
     for program, name in _PROGRAMS.items():
-        for target, files in _files_by_release(report, program, verbose=verbose).items():
+        files = _files_by_release(report, program, verbose=verbose)
+        for target in sorted(files) if has_nodes else files:
             programs = origins.setdefault(_ORIGINS.get(target.origin, ""), {})
-            programs.setdefault(name, []).append(target.words + ("" if has_nodes else files))
+            programs.setdefault(name, []).append(
+                target.words + ("" if has_nodes else files[target])
+            )
             if not target.known:
                 unknown.append(f"unknown {name} {target.words} treated as {dotted(target.release)}")
     separator = "/" if has_nodes else ", "
