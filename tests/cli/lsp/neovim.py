@@ -1,4 +1,4 @@
-"""Headless Neovim, set up as docs/ci.md says."""
+"""Headless Neovim, set up as docs/editors.md says."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-MANUAL = Path(__file__).parents[3] / "docs" / "ci.md"
+MANUAL = Path(__file__).parents[3] / "docs" / "editors.md"
 DRIVER = """
 local function now() return vim.loop.hrtime() / 1e9 end
 local function version() return vim.lsp.util.buf_versions[vim.api.nvim_get_current_buf()] end
