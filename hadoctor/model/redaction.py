@@ -13,10 +13,8 @@ from typing import TYPE_CHECKING
 from hadoctor.finding import Finding, Fix
 from hadoctor.source import Evidence, Source, Span, decode_for_display
 from hadoctor.util.secret_arguments import quoted_argument_places, unknown_argument_places
-from hadoctor.util.secret_names import mentions_secret
-from hadoctor.util.secret_phrases import phrase_places
 from hadoctor.util.secret_values import starred
-from hadoctor.util.secrets import secret_places
+from hadoctor.util.secrets import XML_START, comment_places, secret_places
 
 if TYPE_CHECKING:
     from hadoctor.syntax.shell import ShellStep
@@ -25,12 +23,6 @@ QUOTE_DISTANCE = 1000
 """Secrets are searched for within this many bytes of the positions that a finding and its notes point to."""
 _TEXT_READER = re.compile(rb"\b(?:crm|cibadmin|tee)\b")
 """The programs that may read a configuration from a pipe."""
-_FREE_TEXT = re.compile(
-    rb"(?<!\S)#(?![ \t]*(?:pcs|crm|primitive|params)\b)([^\n]*)|<!--((?:(?!-->)[^\n])*)"
-    rb"|description=\"([^\"\n]*)"
-)
-"""Matches a comment or a description. A `#` before a cluster command is a prompt."""
-
 _BETWEEN_QUOTATIONS = re.compile(r"(?<=\w)'[,:;]? [^']* '(?=\w)")
 """Matches the words of a message from the end of one quotation to the start of the next."""
 _TIMING_OR_WORD = re.compile(r"(?P<timing>\b(?:interval|timeout)=\"?\d+s?\b)|\w+")
@@ -81,26 +73,17 @@ def shown_bytes(source: Source, start: int, end: int) -> bytes:
     return starred(without_arguments(source)[start:end], places)
 
 
-def _free_text_places(data: bytes) -> Iterator[tuple[int, int]]:
-    """Yields the places of the secrets in the comments and descriptions of a file."""
-    if mentions_secret(data):
-        for text in _FREE_TEXT.finditer(data):
-            at = text.start(text.lastindex or 0)
-            places = phrase_places(text[text.lastindex or 0])
-            yield from ((at + start, at + end) for start, end in places)
-
-
 @lru_cache(maxsize=8)
 def without_arguments(source: Source) -> bytes:
     """Returns the text of a script, a playbook or a document with stars for the arguments of unknown
     programs, any of which may be a password. In any file, this also masks the secrets in comments. Positions
     stay valid."""
     data = source.data
-    places = list(_free_text_places(data))
+    places = list(comment_places(data))
     is_script = data.startswith(b"#!") or source.name.endswith((".sh", ".bash"))
     has_commands = is_script or re.search(rb"(?:pcs|crm|PCS|CRM)[ }\"]", data)
-    # Evidence is the output of a command rather than a file. The last test recognizes XML.
-    if isinstance(source, Evidence) or not has_commands or re.match(rb"\s*<[?!A-Za-z]", data):
+    # Evidence is the output of a command rather than a file.
+    if isinstance(source, Evidence) or not has_commands or re.match(XML_START, data):
         return starred(data, places)
     # This also finds the commands in comments, quotes and here-documents.
     places += quoted_argument_places(data)

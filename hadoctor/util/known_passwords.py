@@ -8,7 +8,7 @@ from collections.abc import Iterable
 
 from hadoctor.util.secret_values import damaged_value_place, secret_value_places, starred
 
-_ENTITIES = {b"lt": b"<", b"gt": b">", b"quot": b'"', b"apos": b"'", b"amp": b"&"}
+ENTITIES = {b"lt": b"<", b"gt": b">", b"quot": b'"', b"apos": b"'", b"amp": b"&"}
 
 
 def known_passwords(cibs: Iterable[bytes], vocabulary: Iterable[bytes] = ()) -> set[bytes]:
@@ -40,7 +40,7 @@ def unquoted(value: bytes) -> bytes:
 def _unescaped(value: bytes) -> bytes:
     def character(entity: re.Match[bytes]) -> bytes:
         if entity[3]:
-            return _ENTITIES.get(entity[3], entity[0])
+            return ENTITIES.get(entity[3], entity[0])
         return chr(int(entity[1], 16) if entity[1] else int(entity[2])).encode("utf-8", "replace")
 
     return re.sub(rb"&(?:#x([\dA-Fa-f]{1,5})|#(\d{1,6})|(\w+));", character, value)

@@ -14,10 +14,19 @@ from hadoctor.util.known_passwords import any_of, known_passwords, unquoted
 from hadoctor.util.secret_names import is_secret_name
 from hadoctor.util.secret_values import (
     corosync_key_places,
+    is_corosync_conf,
     secret_value_places,
     starred,
 )
-from hadoctor.util.secrets import exit_reason_places, mask_line, mask_secrets
+from hadoctor.util.secrets import (
+    XML_START,
+    comment_places,
+    exit_reason_places,
+    mask_line,
+    mask_secrets,
+    parameter_places,
+    secret_places,
+)
 
 _MASKING_WORD = re.compile(rb"\"(?:[^\"\\\n]|\\.)*\"|'[^'\n]*'|[^\s\"<]+|\".*")
 _MOUNT_OPTION = re.compile(rb"[^\s,]+")
@@ -57,7 +66,8 @@ class Masks:
 
     def text(self, data: bytes, path: str = "") -> bytes:
         """Masks the secrets in a file, or in the output of a command."""
-        data = _mask_by_name(data, _MOUNT_OPTION if path == "/etc/fstab" else _MASKING_WORD)
+        word = _MOUNT_OPTION if path == "/etc/fstab" else _MASKING_WORD
+        data = _mask_by_name(data, word, _hidden_in_reports(data))
         data = starred(data, exit_reason_places(data, self.in_messages))
         return _hide(self._anywhere, data)
 
@@ -82,12 +92,30 @@ class Masks:
         return data.decode("utf-8", "replace")
 
 
-def _mask_by_name(data: bytes, word: re.Pattern[bytes]) -> bytes:
-    """Masks the values of secret names, and replaces corosync keys. `word` matches one value."""
+def _hidden_in_reports(data: bytes) -> list[tuple[int, int]]:
+    """Returns the places that a report hides in a file, as far as its syntax can do without them."""
+    # JSON has neither comments nor parameters, and what looks like one may go past the end of a string.
+    if re.match(rb"[\s\[]*\{", data):
+        return []
+    is_conf = is_corosync_conf(data) and not re.match(XML_START, data)
+    return [*(secret_places(data) if is_conf else parameter_places(data)), *comment_places(data)]
+
+
+def _mask_by_name(
+    data: bytes, word: re.Pattern[bytes], more: Iterable[tuple[int, int]] = ()
+) -> bytes:
+    """Masks the values of secret names and `more` places, and replaces corosync keys. `word` matches one
+    value."""
+
+    # In an INI file, the value is the rest of the line. In XML, it ends with its attribute or comment.
+    rest = (
+        rb"\"[^\"<]*\"(?=[\s/>])|(?:(?!-->)[^\r\n\"<])*"
+        if re.match(XML_START, data)
+        else rb"[^\r\n]*"
+    )
 
     def value_after(name: re.Match[bytes]) -> tuple[int, int]:
-        # In an INI file, the value is the rest of the line.
-        setting = re.compile(rb"[ \t]+=[ \t]*([^\r\n]*)").match(data, name.end())
+        setting = re.compile(rb"[ \t]+=[ \t]*(%s)" % rest).match(data, name.end())
         if setting and is_secret_name(name[0]):
             return setting.span(1)
         sign = re.compile(rb"=| +" if name[0][:2] == b"--" else rb"=").match(data, name.end())
@@ -98,7 +126,7 @@ def _mask_by_name(data: bytes, word: re.Pattern[bytes]) -> bytes:
     changes = (
         change.span(2) for change in _LOGGED_CHANGE.finditer(data) if is_secret_name(change[1])
     )
-    for start, end in (*secret_value_places(data, value_after), *changes):
+    for start, end in (*secret_value_places(data, value_after), *changes, *more):
         masked[start:end] = _stars(data[start:end])
     for start, end in sorted(corosync_key_places(data), key=lambda place: (place[0], -place[1])):
         if start >= position:

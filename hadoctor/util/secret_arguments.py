@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from hadoctor.util.secret_values import QUOTED_STRING
+from hadoctor.util.secret_values import QUOTED_STRING, starred
 
 _CLUSTER_COMMAND = (
     rb"(?<![\w.-])(?:(?:pcs|crm|\$\{?_?(?:PCS|CRM|pcs|crm)\w{0,9}\}?\"?)[ \t]+(?:[a-z$\\]|-[fFw] |--)"
@@ -67,6 +67,44 @@ _WORD_LIST = rb"\[%s(?:, ?%s){1,200}" % (_LIST_ITEM, _LIST_ITEM)
 """Matches a command as a list of words, as Python and JSON print it."""
 _OPTION = rb"--[\w-]*=?|-[A-Za-z]"
 _PATH = rb"\d?>{0,2}(?:/[\w.-]+){2,}/?"
+RANDOM_WORD = (
+    rb"(?<![^\s\"'])(?=\w{0,99}[a-z])(?=\w{0,99}[A-Z])(?=\w{0,99}\d)([^\W_]{8,})(?![^\s\"',;)])"
+)
+"""Matches a word with small letters, capitals and digits, as few names of hosts or users have."""
+_LIKELY_PASSWORD = (
+    rb"\s(?:-[aPpw] {0,9}|--auth[ =]|(?:-[uU]|--user)[ =]{0,9}[\"']?[\w.@\\-]{1,99}[:%])"
+    rb"(?![\"']?(?:[-/$%]|\S{0,99}:/|\d{1,5}(?:[.:]\d{1,5}){0,5}(?![^\s\"';])))"
+    rb"(?:'([^']+)'|\"([^\"]+)\"|([^\s\"']{4,}))|" + RANDOM_WORD
+)
+"""Matches the value of an option with which clients take a password, unless it is a path, a variable, a port
+or an address."""
+_ARGUMENT_PUNCTUATION = (
+    rb"(?<![\w=\\])([ub]?(\\{0,3}[\"']))([^\"'\\\n]{1,200})\2(?:,\s{0,40}|(?!\w))|, "
+)
+
+
+def with_plain_arguments(text: bytes) -> bytes:
+    """Returns a text with blanks for the quotes and commas between arguments, and with hyphens for the
+    typographic dashes of options. Positions stay valid."""
+
+    def plain(item: re.Match[bytes]) -> bytes:
+        word = b" " * len(item[1]) + item[3].replace(b" ", b"_") if item[1] else b""
+        return word.ljust(len(item[0]))
+
+    text = re.sub(rb" \xe2\x80[\x90-\x94](?=[A-Za-z])", b"   -", text)
+    has_list = re.search(rb"(?:[\"']|, )--?[A-Za-z]|[\"']set\\?[\"']", text)
+    return re.sub(_ARGUMENT_PUNCTUATION, plain, text) if has_list else text
+
+
+def likely_password_places(command: bytes) -> Iterator[tuple[int, int]]:
+    """Yields those of the `quoted_argument_places` that look like a password. The other arguments of a
+    command in a configuration must stay, as rules read them and repairs write them back."""
+    if re.match(rb"\s*[\w/$]", command) and re.search(_LIKELY_PASSWORD, command):
+        hidden = starred(command, quoted_argument_places(command))
+        for match in re.finditer(_LIKELY_PASSWORD, command):
+            start, end = match.span(match.lastindex or 0)
+            if b"*" in hidden[start:end]:
+                yield start, end
 
 
 def quoted_argument_places(text: bytes) -> Iterator[tuple[int, int]]:

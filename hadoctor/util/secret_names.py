@@ -11,7 +11,7 @@ from hadoctor.util.edit_distance import edit_distance
 
 CERTAIN_SECRET_NAME = (
     rb"passw|passphrase|secret|credential|(?:api|access|private|token)_?key"
-    rb"|(?:[_-]cookie|requirepass|masterauth|sst_auth|bindpw|rootpw)$"
+    rb"|(?:[_-]cookie|requirepass|masterauth|sst[_-]auth|bindpw|rootpw|hexadecimal[_-]kg)$"
 )
 _NAME = CERTAIN_SECRET_NAME + rb"|(?:token|community|(?<![a-z])(?:pass|pwd))$"
 _HARMLESS = rb"[_-](?:script|file|path|dir|url|method|profile|use_empty)$"

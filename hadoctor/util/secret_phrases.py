@@ -1,15 +1,17 @@
 """Finds the secrets in free text, such as a log line or a comment, by the words before them. This module also
 runs under Python 3.6.
 
-Nothing shows where such a secret ends, so it extends to the end of the line, or of the brackets or quotes
-around its name."""
+After `name=`, nothing shows where a secret ends, so it extends to the end of the line, or of the brackets or
+quotes around its name. Several words without `=` are a sentence, which may give the cause of a failure. It
+loses only the words that look like a secret."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator
 
-from hadoctor.util.secret_names import is_secret_name, suspect_names
+from hadoctor.util.secret_arguments import RANDOM_WORD
+from hadoctor.util.secret_names import CERTAIN_SECRET_NAME, is_secret_name, suspect_names
 from hadoctor.util.secret_values import QUOTED_STRING, SHELL_WORD
 
 _PASSWORD = (
@@ -18,7 +20,7 @@ _PASSWORD = (
 """Matches the end of a name that a secret may follow after a mere blank."""
 _AMBIGUOUS = rb"(?:token|community|pass|pwd|pw|cookie|credentials?|key|auth)$"
 """Matches the end of a name that also is an ordinary word. It needs a colon, or a value like a secret."""
-_SEPARATOR = rb"(?P<quote>\\?[\"'],?)?(?:[ \t]*(?P<sign>=>?|:)[ \t]*|[ \t]+)"
+_SEPARATOR = rb"(?P<quote>\\?[\"'],?|[]`*]{1,2}(?= ?[:=]))?(?:[ \t]*(?P<sign>=>?|:)[ \t]*|[ \t]+)"
 _LINKING_WORDS = (
     rb"(?i)(?:for|of) [^\n:=]{1,60}?(?:[:=] *| (?:is|was|to) +)"
     rb"|(?:(?:is|was|has|been|set|changed|reset|to|now):? +){1,4}"
@@ -26,22 +28,25 @@ _LINKING_WORDS = (
 """Matches the words between a name and its value, as in "the password of root is"."""
 _ORDINARY_WORDS = """
     accepted access after again already and are as at attribute auth authentication be because before but by
-    can cannot change changes check contains could denied did does empty entry error expired expires failed
-    failure fatal field file for found from given hash if in incorrect instead invalid is key length match
-    matches may mismatch missing must needed needs no none not of on only option or other parameter
-    permission please policy prompt provided psql rejected removed required requires script set should
-    specified stored su successfully sudo supplied that the to too unable unknown update used using valid
-    validation verification via was when will with without wrong yes
+    can cannot change changes check contains could denied did does empty entry eof error expired expires
+    failed failure fatal field file for forbidden found from given hash if in incorrect instead invalid is
+    key length match matches may mismatch missing must needed needs no none not of on only option or other
+    parameter permission please policy prompt provided psql rejected removed required requires script
+    set should specified stored su successfully sudo supplied that the timeout to too unable unauthorized
+    unknown update used using valid validation verification via was when will with without wrong yes
 """.split()
-"""The words with which a sentence about a password goes on, as in "password authentication failed"."""
+"""The words with which a sentence about a password ends or goes on, as in "password expired"."""
 _NO_VALUE = (
-    rb"(?i:%s)[.,:;!)\"']{0,3}(?!\S)|--?[a-z][a-z-]*[ =]|\([a-z]* |\\\r?\n|lrm://"
+    rb"(?i:%s)[.,:;!)\"']{0,3}(?!\S)|--?[a-z][a-z-]*[ =]|\([a-z]* |\\\r?\n|lrm://|(?:/[a-z][\w.-]*){2}"
     % "|".join(_ORDINARY_WORDS).encode()
 )
-_REDIS_REFUSAL = (
-    rb"(?m)(?<=invalid username-password )pair(?: or user is disabled\.?)?(?:\"(?!\S)|\r?$)"
-)
+_REDIS_REFUSAL = rb"(?m)(?<=invalid username-password )pair(?:\"(?!\S)|\r?$)"
 """Matches the end of the fixed text with which Redis refuses a login."""
+_PROSE_WORD = (
+    rb"[(\[<]?(?:[A-Za-z][A-Za-z_./'-]*(?:\(\))?|-?\d{1,3}|[A-Z]+-?\d+:|x509|oauth2|(?:\w+:)?/\S*|\W+)"
+    rb"[.,:;)\]]*"
+)
+"""Matches a word of a sentence: plain letters, a small number, the code of an error, a path or a URL."""
 _LIKE_A_SECRET = (
     rb"[\"']?(?![/$<{%(-]|0x|\d+[a-z]{0,3}\b)(?=[^\s=]{0,99}\d)(?=\S{0,99}[A-Za-z])"
     rb"[^\s=:\"']{6,}(?![^\s\"'])"
@@ -66,12 +71,15 @@ _REJECTED_SETTING = (
 its value is shown only if it is plainly harmless."""
 
 
-def phrase_places(text: bytes) -> Iterator[tuple[int, int]]:
-    """Yields the places of all that may be a secret in lines of free text."""
+def rejected_setting_places(text: bytes) -> Iterator[tuple[int, int]]:
     if b"'" in text:
         yield from (
             match.span(match.lastindex or 0) for match in re.finditer(_REJECTED_SETTING, text)
         )
+
+
+def phrase_places(text: bytes) -> Iterator[tuple[int, int]]:
+    """Yields the places of the secrets that follow their names in lines of free text."""
     end = 0
     for name in suspect_names(text):
         start = _value_start(name, is_free_text=True) if name.start() >= end else 0
@@ -83,8 +91,21 @@ def phrase_places(text: bytes) -> Iterator[tuple[int, int]]:
             # In JSON, too, the end of a value is known.
             yield item.start() + 1, item.end() - 1
         elif not re.search(_CLUSTER_COMMAND, before):
-            end = _phrase_end(text, before, start)
-            yield start, end
+            phrase = text[start : start + _MAX_LOOKBACK]
+            phrase = phrase[: _phrase_end(phrase, before, 0)]
+            if b"=" not in text[name.end() : start] and len(phrase.split()) > 1:
+                yield from ((start + first, start + last) for first, last in _in_sentence(phrase))
+            else:
+                end = _phrase_end(text, before, start)
+                yield start, end
+
+
+def _in_sentence(words: bytes) -> Iterator[tuple[int, int]]:
+    """Yields the places of the words that look like a secret, among those after the name of one."""
+    first = re.match(rb"%s|[\"'].*|\S+" % QUOTED_STRING, words)
+    if first and not re.fullmatch(_PROSE_WORD, first[0]):
+        yield first.span()
+    yield from (word.span() for word in re.finditer(RANDOM_WORD, words))
 
 
 def secret_word_places(text: bytes) -> Iterator[tuple[int, int]]:
@@ -112,6 +133,10 @@ def _value_start(name: re.Match[bytes], *, is_free_text: bool) -> int:
     if before == b"/":
         return 0
     is_password = re.search(_PASSWORD, word)
+    # A host or a resource may be called `secret1`, and be followed by another one.
+    is_within = re.search(CERTAIN_SECRET_NAME, word) and not re.search(_AMBIGUOUS, word)
+    if is_within and not (is_password or sign) and re.search(rb"[\d.]", word):
+        return 0
     link = re.compile(_LINKING_WORDS).match(text, at) if is_password else None
     at = link.end() if link else at
     if any(re.compile(words).match(text, at) for words in (_NO_VALUE, _REDIS_REFUSAL)):

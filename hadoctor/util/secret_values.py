@@ -24,6 +24,11 @@ _LOGIN_WITHOUT_SCHEME = (
 template unit, such as `systemd:postgresql@15-main.service`, only looks like a login."""
 _SIGNATURE_IN_URL = rb"[?&;](?i:sig|(?:x-[a-z]+-)?signature|key|auth)=([^\s&\"'<]+)"
 """Matches a part of a URL's query that grants access, and whose name is harmless elsewhere."""
+_URL_WITH_PATH = rb"(https?://[\w.:@-]{1,300}/)([\w./:@%~+=-]+)"
+_WEBHOOK = rb"\balert \S+ .{0,300}\sto\s|[Rr]ecipient|(?i:webhook|\bhooks\b)|^\s*Value: "
+"""Matches a statement whose URL receives alerts. Anyone who knows the path can post to it."""
+_RANDOM_PATH = rb"(?=[\w-]{8})[\w-]{0,40}(?:\d[A-Za-z]|[a-z][A-Z]|\d{4})"
+_TAGGED_VALUE = rb">(?:<!\[CDATA\[)?([^<\n]{1,500}?)(?:\]\]>)?</(?:\w{1,20}:)?([\w.-]{1,99})>"
 _MAX_LOOKBACK = 2048
 """How far the beginning of a statement or a tag is searched for."""
 QUOTED_STRING = rb"\"(?:[^\"\\\n]|\\\r?[\s\S])*\"|'(?:[^'\\\n]|\\\r?\n?)*'"
@@ -59,7 +64,7 @@ def corosync_key_places(text: bytes) -> Iterator[tuple[int, int]]:
     if b"key" in text:
         line = rb"(?m)(?:^|[{#\r])[ \t]*(?:totem\.)?key(?: \(str\) =|[ \t]*[:=])[ \t]*(\S[^\r\n]*)"
         yield from (_stripped(match) for match in re.finditer(line, text))
-    if not _is_conf(text):
+    if not is_corosync_conf(text):
         return
     # The name is misspelt or has no colon, and the key may go on in the next line.
     name = rb"(?im)^[^a-z\n#]{0,20}(?:k[key]{1,3}|ek?y)(?![\w.-])[ \t:=]*"
@@ -72,7 +77,7 @@ def corosync_key_places(text: bytes) -> Iterator[tuple[int, int]]:
             yield run.span(1)
 
 
-def _is_conf(text: bytes) -> bool:
+def is_corosync_conf(text: bytes) -> bool:
     return b"totem" in text and re.search(rb"totem[\s:]{0,9}\{", text) is not None
 
 
@@ -90,7 +95,13 @@ def secret_value_places(
         yield from (login.span(1) for login in re.finditer(_LOGIN_WITHOUT_SCHEME, text))
     if b"://" in text:
         yield from (query.span(1) for query in re.finditer(_SIGNATURE_IN_URL, text))
-    position, has_corosync_conf = 0, _is_conf(text)
+        yield from (
+            url.span(2)
+            for url in re.finditer(_URL_WITH_PATH, text)
+            if re.search(_RANDOM_PATH, url[2])
+            and re.search(_WEBHOOK, _statement_before(url) + url[0])
+        )
+    position, has_corosync_conf = 0, is_corosync_conf(text)
     for name in suspect_names(text):
         if (
             name.start() < position
@@ -122,9 +133,12 @@ def _is_folder(name: re.Match[bytes]) -> bool:
 
 
 def _xml_values(name: re.Match[bytes]) -> list[tuple[int, int]]:
-    """Returns the place of the value of the nvpair with this name, or of all that may be its value if the
-    tag is damaged."""
+    """Returns the place of the value of the nvpair or element with this name, or of all that may be its value
+    if the tag is damaged."""
     text, (start, end) = name.string, name.span()
+    element = re.compile(_TAGGED_VALUE).match(text, end)
+    if element and element[2] == name[0] and is_secret_name(name[0]):
+        return [element.span(1)]
     before = text[max(0, start - 12) : start]
     named = re.search(rb"(?:name(?:\W{1,5}|=&quot;)|(?<!id=)[\"'])\Z", before)
     assigned = re.compile(rb"=(?![\"'][/ ])").match(text, end)

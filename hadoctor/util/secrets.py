@@ -7,13 +7,17 @@ one that cannot be parsed. This module also runs under Python 3.6."""
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import lru_cache
 
-from hadoctor.util.known_passwords import any_of, known_passwords
-from hadoctor.util.secret_arguments import quoted_argument_places
+from hadoctor.util.known_passwords import ENTITIES, any_of, known_passwords
+from hadoctor.util.secret_arguments import (
+    likely_password_places,
+    quoted_argument_places,
+    with_plain_arguments,
+)
 from hadoctor.util.secret_names import CERTAIN_SECRET_NAME, is_secret_name
-from hadoctor.util.secret_phrases import phrase_places, secret_word_places
+from hadoctor.util.secret_phrases import phrase_places, rejected_setting_places, secret_word_places
 from hadoctor.util.secret_values import (
     BLANKS,
     QUOTED_STRING,
@@ -21,6 +25,7 @@ from hadoctor.util.secret_values import (
     SHELL_WORD,
     corosync_key_places,
     damaged_value_place,
+    is_corosync_conf,
     secret_value_places,
     starred,
     value_end,
@@ -29,26 +34,81 @@ from hadoctor.util.secret_values import (
 _ORACLE_CLIENTS = (b"sqlplus", b"rman", b"dgmgrl", b"expdp", b"impdp", b"sqlldr")
 """The programs that take a login as `user/password@database`."""
 _EXIT_REASON = re.compile(rb"(?:exit-?reason|exit_reason)=\"([^\"]+)\"")
+_PARAMETER = (
+    rb"=(?<!-params=)(?<!-restart=)(?:\"(?=[^\"\n &]*[ &])((?:[^\"\\\n]|\\[\s\S])*)\"|'([^'\n]*)')"
+    rb"|\"[\w-]{1,99}=([^\"\n]*)\"|'[\w-]{1,99}=([^'\n]*)'|value: [\"']?([^\r\n]*)"
+)
+"""Matches a value that may hold a command. `op-secure-params` and `op-force-restart` in a CIB only list the
+names of parameters."""
+XML_START = rb"\s*<[?!A-Za-z]"
+_XML_COMMENT = rb"<!--((?:(?!-->)[^<])*)|description=\"([^\"\n]*)"
+_COMMENT = _XML_COMMENT + rb"|#(?<!\S#)(?![ \t]*(?:pcs|crm|primitive|params)\b)([^\n]*)"
+"""Matches a comment or a description. A `#` before a cluster command is a prompt."""
 
 
 def secret_places(text: bytes) -> list[tuple[int, int]]:
     """Returns the start and end of each secret in a text, in order. In a damaged line, a range covers
     everything that may belong to the secret."""
     merged: list[tuple[int, int]] = []
-    places = [
-        *corosync_key_places(text),
-        *secret_value_places(text, damaged_value_place),
-        *_positional_passwords(text),
-        *_passwords_in_commands(text),
-        *_secrets_in_messages(text),
-        *secret_word_places(text),
-    ]
+    places = [*corosync_key_places(text), *_named_places(text), *parameter_places(text)]
     for start, end in sorted((*places, *_variable_values(text, places))):
         if merged and start <= merged[-1][1]:
             merged[-1] = merged[-1][0], max(end, merged[-1][1])
         elif start < end:
             merged.append((start, end))
     return merged
+
+
+def _named_places(text: bytes) -> Iterator[tuple[int, int]]:
+    """Yields the places of the secrets that a name or the syntax of a command marks as such."""
+    yield from secret_value_places(text, damaged_value_place)
+    yield from _secrets_in_messages(text)
+    yield from secret_word_places(text)
+    plain = with_plain_arguments(text)
+    for form in {text, plain}:
+        yield from _positional_passwords(form)
+        yield from _passwords_in_commands(form)
+    if plain != text:
+        options = re.finditer(rb" (--[\w-]{1,99}) +(?!-)(?=(\S+))", plain)
+        yield from (option.span(2) for option in options if is_secret_name(option[1]))
+
+
+def parameter_places(text: bytes) -> Iterator[tuple[int, int]]:
+    """Yields the places of the secrets within quoted values, such as the command in `monitor_cmd`."""
+    for value in re.finditer(_PARAMETER, text):
+        yield from _places_within(value, _command_places)
+
+
+@lru_cache(maxsize=256)
+def _command_places(command: bytes) -> tuple[tuple[int, int], ...]:
+    return (*_named_places(command), *likely_password_places(command))
+
+
+def comment_places(text: bytes) -> Iterator[tuple[int, int]]:
+    """Yields the places of the secrets in the comments and descriptions of a file."""
+    is_conf = is_corosync_conf(text)
+
+    def places(comment: bytes) -> tuple[tuple[int, int], ...]:
+        # The comments of a corosync.conf say much about its token, which is a timeout.
+        comment = re.sub(rb"(?i)token", b"timer", comment) if is_conf else comment
+        return (*_named_places(comment), *phrase_places(comment))
+
+    for comment in re.finditer(_XML_COMMENT if re.match(XML_START, text) else _COMMENT, text):
+        yield from _places_within(comment, places)
+
+
+def _places_within(
+    match: re.Match[bytes], find: Callable[[bytes], Iterable[tuple[int, int]]]
+) -> Iterator[tuple[int, int]]:
+    """Yields the places that `find` returns for the last group of a match. None goes beyond the group or
+    divides an entity, so XML stays valid."""
+    at, value = match.start(match.lastindex or 0), match[match.lastindex or 0]
+    starts: Sequence[int] = range(len(value) + 1)
+    if b"&" in value:
+        characters = list(re.finditer(rb"(?s)&(#?\w+);|.", value))
+        starts = [*(character.start() for character in characters), len(value)]
+        value = b"".join(ENTITIES.get(character[1], character[0][:1]) for character in characters)
+    return ((at + starts[start], at + starts[end]) for start, end in find(value))
 
 
 def _positional_passwords(text: bytes) -> Iterator[tuple[int, int]]:
@@ -65,7 +125,7 @@ def _positional_passwords(text: bytes) -> Iterator[tuple[int, int]]:
                 yield change.span(2)
     if b"auth" in text:
         # In YAML, the options may be on further lines without a backslash.
-        auth = rb"(?:host |cluster |local-) {0,9}auth\b%s(?:\r?\n[ \t]+-[up]%s)*" % (
+        auth = rb"(?:host |cluster |local-) {0,50}auth\b%s(?:\r?\n[ \t]+-[up]%s)*" % (
             REST_OF_LINE,
             REST_OF_LINE,
         )
@@ -143,14 +203,9 @@ def exit_reason_places(text: bytes, known: re.Pattern[bytes] | None) -> Iterator
     """Yields the places of the secrets in the exit reasons of a CIB or a status, which are quoted lines.
     `known` matches the passwords of the configuration. The XML stays valid."""
     for reason in _EXIT_REASON.finditer(text):
-        # Blanks fill up the place of an entity, so that positions stay valid.
-        line = re.sub(rb"&(?:quot|apos);", b"     '", reason[1])
-        repeated = [match.span() for match in known.finditer(reason[1])] if known else []
-        entities = [entity.span() for entity in re.finditer(rb"&#?\w+;", reason[1])]
-        for start, end in (*repeated, *_line_places(line)):
-            cut = [(first, last) for first, last in entities if first < end and start < last]
-            for first, last in ((start, end), *cut):
-                yield reason.start(1) + first, reason.start(1) + last
+        yield from _places_within(reason, _line_places)
+        if known:
+            yield from (word.span() for word in known.finditer(text, *reason.span(1)))
 
 
 def _variable_values(text: bytes, places: list[tuple[int, int]]) -> Iterator[tuple[int, int]]:
@@ -198,4 +253,9 @@ def mask_line(line: str) -> str:
 
 
 def _line_places(text: bytes) -> list[tuple[int, int]]:
-    return [*secret_places(text), *phrase_places(text), *quoted_argument_places(text)]
+    return [
+        *secret_places(text),
+        *rejected_setting_places(text),
+        *phrase_places(text),
+        *quoted_argument_places(text),
+    ]

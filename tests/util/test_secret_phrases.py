@@ -1,4 +1,4 @@
-"""A quoted line loses all that follows a word such as "password", but keeps the causes that mention one."""
+"""A quoted line loses the secret after a word such as "password", but keeps the causes that mention one."""
 
 from xml.etree import ElementTree
 
@@ -12,8 +12,8 @@ from tests.patience import ends
 from tests.util.marked import masked, plain, table
 
 LINES = {
-    "after a blank": "failed for user admin with password «correct horse»",
-    "after a colon": "cannot parse line 4: db_password: «correct horse»",
+    "after a blank": "failed for user admin with password «horse»",
+    "after a colon": "cannot parse line 4: db_password: «horse»",
     "after a sign with blanks": "bad line: secret = «a b»",
     "after a sign": "login password=«a b c»",
     "after a verb": "the password is «horse»",
@@ -21,16 +21,29 @@ LINES = {
     "after a change": "password changed to «horse»",
     "a word that begins like an ordinary one": "password «failed1»",
     "a token": "rejected api_token: «horse»",
-    "an ambiguous word before a secret": "invalid token «Zq7Xw9Kv here»",
+    "an ambiguous word before a secret": "invalid token «Zq7Xw9Kv» here",
+    "digits in a sentence": "password «123456» was rejected",
+    "punctuation in a sentence": "with password «p@ss!x» for root",
+    "quotes in a sentence": "bad secret: «'correct horse'» was rejected",
+    "later in a sentence": "bad secret value «Zq7Xw9Kv» given",
+    "a tag": "sent <password>«a b»</password><user>me</user>",
+    "a name in brackets": "Array ( [password] => «horse» )",
+    "a list for pcs": '["pcs", "host", "auth", "-p", "«a b»", "n1"]',
+    "an escaped list": r'"ran [\"pcs\", \"host\", \"auth\", \"-p\", \"«abc»\", \"n1\"]"',
+    "a list on several lines": '[\n "pcs",\n "host",\n "auth",\n "-p",\n "«abc»"\n]',
+    "a list without quotes": "[pcs, host, auth, -p, «abc», n1]",
+    "quoted words": "'crm_attribute' '-n' 'passwd' '-v' '«abc»'",
+    "a long option in a tuple": "(u'pcs', u'--password', u'«abc»', u'n1')",
+    "a typographic dash": "pcs host auth n1 \u2013p «abc» n2",
     "a cookie": "erlang_cookie=«ABC»",
-    "in parentheses": "start of db: error (password «a) b») | call=5",
-    "in brackets": "stderr [ bad password «a b» ]",
+    "in parentheses": "start of db: error (password=«a) b») | call=5",
+    "in brackets": "stderr [ bad password=«a b» ]",
     "in quotes": ">>> 'requirepass «a b»' wrong number of arguments",
     "in quotes that are not closed": ">>> 'masterauth «\"abc»",
     "before the reason": "cannot open secret «db.txt»: Permission denied",
     "in JSON": '{"password": "«a b»", "user": "me"}',
     "in a command of the cluster": "pcs stonith update f password=«abc» ip=bmc",
-    "after a command of the cluster": "crm resource cleanup; password «a b»",
+    "after a command of the cluster": "crm resource cleanup; password=«a b»",
     "in SQL": "CREATE USER r IDENTIFIED BY '«a b»' failed",
     "in HAProxy": "parsing: stats auth admin:«abc» failed",
     "a misspelt setting": "unknown variable 'wsrep_sst_auht=«sst:abc»'",
@@ -40,6 +53,10 @@ LINES = {
     "sshpass": "sshpass -p «abc» pcs status",
 }
 CAUSES = [
+    "[ ERROR: Failed to get token: Connection timed out ]",
+    "cannot get token: AADSTS7000222: keys are expired",
+    "cannot read secret: /run/secrets/db",
+    "failed to get credentials: Unauthorized",
     'FATAL:  password authentication failed for user "app"',
     "Access denied for user 'x'@'localhost' (using password: YES)",
     "fe_sendauth: no password supplied",
@@ -97,12 +114,12 @@ def test_every_known_message_is_recognised_with_its_masks():
 
 
 def test_a_result_is_recognised_although_its_reason_has_a_password():
-    line = "notice: Result of start operation for db on n1: error (bad password a b) | call=5"
+    line = "notice: Result of start operation for db on n1: error (bad password abc) | call=5"
     reasons = [values.get("reason") for _, _, values in masked_matches(line, "history")]
     assert "bad password ***" in reasons
 
 
-@pytest.mark.parametrize("reason", ["password a&amp;b c", "with password &quot;a b&quot;"])
+@pytest.mark.parametrize("reason", ["password a&amp;b", "with password &quot;a b&quot;"])
 def test_an_exit_reason_stays_valid_xml(reason):
     operation = ElementTree.fromstring(
         Masks(()).text(f'<a exit-reason="{reason}" b="1"/>'.encode())
@@ -126,7 +143,19 @@ def test_a_configuration_loses_only_the_word():
 
 
 @pytest.mark.parametrize(
-    "word", ["password for ", "(password ", "['a', '-b', ", "sshpass -e ", "'pass"]
+    "word",
+    [
+        "password for ",
+        "(password ",
+        "['a', '-b', ",
+        "sshpass -e ",
+        "'pass",
+        "secret a ",
+        '="a -p ',
+        "<pwd>",
+        "http://a/1a345678 ",
+        "<!--",
+    ],
 )
 def test_a_long_line_ends(word):
     with ends():

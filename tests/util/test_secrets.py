@@ -165,7 +165,8 @@ def test_the_secret_parameters_of_real_agents():
     names = {row[1] for row in rows if row[0] == b"parameter"}
     assert b" ".join(sorted(filter(is_secret_name, names))).decode() == (
         "access_key admin_password api_key api_token apikey check_passwd community db_passwd"
-        " erlang_cookie ilo_password incoming_password monitor_password monpassword os_password passwd"
+        " erlang_cookie hexadecimal_kg ilo_password incoming_password monitor_password monpassword"
+        " os_password passwd"
         " password replication_passwd secret secret_key snmp_priv_passwd test_pass test_passwd token"
     )
 

@@ -163,7 +163,7 @@ def test_the_first_specific_error_is_quoted(before, reason, after):
 
 
 @pytest.mark.parametrize(
-    "words", ["Medlar", "pair Medlar", 'pair"Medlar', "pair or user is disabled. Medlar"]
+    "words", ["Medlar", "pair Medlar42", 'pair"Medlar', "pair or user is disabled. Medlar42"]
 )
 def test_only_the_fixed_text_of_redis_is_left_unmasked(words):
     assert "Medlar" not in mask_line(f"WRONGPASS invalid username-password {words}")
