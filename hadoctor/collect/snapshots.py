@@ -70,21 +70,25 @@ class RecognisedOutput(NamedTuple):
     """The node that the output is about; empty if the text does not say."""
 
 
-class WantedOutput(NamedTuple):
-    """A command whose output would decide what the cause is."""
+class QuotedLine(NamedTuple):
+    """A pasted line that looks like trouble, or that no reader knows."""
 
-    command: str
+    text: str
     node: str
-    """The node to run the command on; empty for any node."""
+    is_read: bool = True
+    is_detail: bool = False
+    """Whether a short report leaves it out."""
 
 
 class Pasted(NamedTuple):
-    """What a pasted text contains, and which further output would help."""
+    """What a pasted text contains."""
 
     recognised: tuple[RecognisedOutput, ...]
-    wanted_outputs: tuple[WantedOutput, ...] = ()
+    lines: tuple[QuotedLine, ...] = ()
     shows_state: bool = True
     """False if the text has only configurations and commands."""
+    is_status: bool = False
+    """Whether it has only the output of status commands."""
 
 
 class Snapshots(NamedTuple):

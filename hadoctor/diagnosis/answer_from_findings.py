@@ -88,7 +88,11 @@ def _state_of(name: str, service: Service, not_on: str) -> WhyAnswer:
     word = _STATE_WORDS.get(service.state, "unknown")
     place = f" on {listed(service.nodes)}" if service.nodes else ""
     text = f"'{name}' {'has failed' if word == 'failed' else f'is {word}'}{place}"
-    if word == "unknown":
+    if service.state is ServiceState.DUPLICATED:
+        text = f"'{name}' runs{place} at once"
+        if service.promoted_on:
+            text = f"'{name}' is promoted on {listed(service.promoted_on)} at once"
+    elif word == "unknown":
         text = f"it is not certain whether '{name}' runs{place}"
     elif word == "running" and not_on and not_on not in (service.promoted_on or service.nodes):
         word = "elsewhere"

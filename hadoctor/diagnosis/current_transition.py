@@ -132,9 +132,12 @@ def _node_clauses(
                 by_order = incident.trigger in (Trigger.FAILURE, Trigger.COMMAND)
                 phrases[name] = "was fenced" if by_order else "was lost and fenced"
     if state.dc and state.quorate:
+        leftovers = set(state.leftover_nodes)
         for node in state.nodes:
-            if node.unclean and not (
-                incident and node.name in {*incident.fenced} & {*incident.absent}
+            if (
+                node.unclean
+                and node not in leftovers
+                and not (incident and node.name in {*incident.fenced} & {*incident.absent})
             ):
                 is_member = node.online and not phrases.get(node.name)
                 if node.name in unfenced:

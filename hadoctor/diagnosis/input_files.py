@@ -101,7 +101,7 @@ def read_inputs(paths: Sequence[str], stdin: bytes, *, with_history: bool = Fals
 
 
 def _mask_logs(parts: list[ParsedPart]) -> list[ParsedPart]:
-    """Returns the parts with the passwords of the pasted configurations masked in the pasted log lines."""
+    """Returns the parts with the passwords of the pasted configurations masked in the other lines."""
     # Only the parts are searched. In a text with the log, a password would look like a name that it mentions.
     masks = configuration_masks(
         part.source.part.text.encode(errors="replace")
@@ -112,7 +112,10 @@ def _mask_logs(parts: list[ParsedPart]) -> list[ParsedPart]:
     if not masks.in_messages:
         return parts
     return [
-        part._replace(extracted=part.extracted._replace(log=masks.passwords(part.extracted.log)))
+        part._replace(
+            extracted=part.extracted._replace(log=masks.passwords(part.extracted.log)),
+            unread=tuple(map(masks.passwords, part.unread)),
+        )
         for part in parts
     ]
 

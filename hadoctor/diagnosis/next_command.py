@@ -11,8 +11,9 @@ from typing import NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.condition import Condition
+from hadoctor.defect import KeptFromRunning
 from hadoctor.diagnosis.advice import nodes_to_confirm
-from hadoctor.diagnosis.graph import causal_role, prevents_fencing
+from hadoctor.diagnosis.graph import LOGGED, causal_role, prevents_fencing
 from hadoctor.diagnosis.hints.origins import is_deliberate
 from hadoctor.diagnosis.member_view import best_member_view
 from hadoctor.diagnosis.recent_incidents import bundle_paths
@@ -22,12 +23,21 @@ from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.diagnosis.without_ssh import peers_without_pacemaker
 from hadoctor.engine import Cause
 from hadoctor.facts.invariants import Breach
+from hadoctor.facts.logs.incidents import Trigger
+from hadoctor.facts.node.action_failures import FailedOn, headline_of
+from hadoctor.facts.node.cluster import is_real_name
 from hadoctor.finding import Reported
 from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.thing import ThingKind
 
 _UNITS = {Condition.COROSYNC_DOWN: "corosync", Condition.PACEMAKER_DOWN: "pacemaker"}
 """The unit whose log says why each condition has come about."""
+_OUTPUTS_TO_PASTE = (
+    sh("crm_mon -1 -r"),
+    sh("corosync-quorumtool -s"),
+    sh("corosync-cfgtool -s"),
+    sh("journalctl -u corosync -u pacemaker -n 200"),
+)
 
 
 class NextCommand(NamedTuple):
@@ -40,14 +50,14 @@ class NextCommand(NamedTuple):
 
 def next_command(diagnosis: Diagnosis, *, after_fix: bool = False) -> NextCommand | None:
     """Returns the command to run next, or None if there is no warning or error. `after_fix` says that `--fix`
-    has just left these findings. For pasted text, the output that would show the cause comes first."""
+    has just left these findings."""
     causes, snapshots = diagnosis.report.causes, diagnosis.snapshots
     if not causes:
         return None
     root = causes[0].finding
     rule_page = NextCommand(sh("hadoctor rule {}", root.code))
     if snapshots.pasted:
-        return next((NextCommand(*output) for output in snapshots.pasted.wanted_outputs), rule_page)
+        return _diagnosis_on_node(diagnosis) if wanted_outputs(diagnosis) else rule_page
     standby = _planned_standby(diagnosis) if _is_live(diagnosis) else []
     if not (after_fix or standby) and _may_be_repaired(diagnosis):
         return NextCommand(sh("hadoctor diagnose --fix {}", diagnosis.node_options).strip())
@@ -62,6 +72,35 @@ def next_command(diagnosis: Diagnosis, *, after_fix: bool = False) -> NextComman
         steps = sh("hadoctor diagnose --fix --select {}", root.code)
         return NextCommand(steps, elsewhere, "to see the steps")
     return rule_page
+
+
+def wanted_outputs(diagnosis: Diagnosis) -> tuple[str, ...]:
+    """Returns the commands to ask for without access to a node, if pasted text shows only a symptom."""
+    if not diagnosis.report.causes:
+        return ()
+    cause = diagnosis.report.causes[0]
+    role, data = causal_role(cause.finding), cause.finding.finding.data
+    trigger = cause.incident.trigger if cause.incident else None
+    if trigger is Trigger.SHUT_DOWN or (isinstance(data, KeptFromRunning) and data.explained):
+        return ()
+    headlines = map(headline_of, data.actions if isinstance(data, FailedOn) else ())
+    if any(headline and headline.is_specific and headline.meaning for headline in headlines):
+        return ()
+    # A log says what has failed, but only the node shows what is behind that, and whether it still fails.
+    is_symptom = role.evidence == LOGGED or (role.shows and not role.causes)
+    return _OUTPUTS_TO_PASTE if is_symptom or role.shows & Condition.FENCE_DEVICE_FAILED else ()
+
+
+def _diagnosis_on_node(diagnosis: Diagnosis) -> NextCommand:
+    root, view = diagnosis.report.causes[0].finding, best_member_view(diagnosis.snapshots)
+    about = [thing.name for thing in root.finding.about if thing.kind is ThingKind.NODE]
+    failed = root.finding.data.nodes if isinstance(root.finding.data, FailedOn) else ()
+    names = [*about, *failed, *root.on, *(member.name for member in diagnosis.snapshots.members)]
+    if causal_role(root).shows & Condition.FENCING_BROKEN:
+        # The fencer runs on the surviving nodes, not on its target.
+        names = [view.state.dc] if view else [name for name in names if name not in about]
+    node = next(filter(is_real_name, names), "")
+    return NextCommand(sh("hadoctor diagnose"), node, "" if node else "on a node")
 
 
 def _is_live(diagnosis: Diagnosis) -> bool:

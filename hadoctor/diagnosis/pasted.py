@@ -7,14 +7,16 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 
 from hadoctor.collect.inputs.restore import Alteration
 from hadoctor.collect.pasted.log_facts import has_understood_line
+from hadoctor.collect.pasted.readers.ip import IP_READERS
 from hadoctor.collect.pasted.readers.log import STRAY_READER
 from hadoctor.collect.snapshots import Member, Pasted, RecognisedOutput, Snapshots
 from hadoctor.diagnosis import run
+from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.input_files import STDIN
+from hadoctor.diagnosis.pasted_lines import quoted_lines
 from hadoctor.diagnosis.pasted_nodes import pasted_logs, pasted_members
 from hadoctor.diagnosis.pasted_parts import MAX_NODES, ParsedPart, parts_by_node
 from hadoctor.diagnosis.urgency import is_current_problem, layer_of, when_of
-from hadoctor.diagnosis.wanted_output import commands_to_request
 from hadoctor.dropped import Dropped, merge_dropped
 from hadoctor.engine import Cause, Coverage
 from hadoctor.engine.registry import RuleSelection
@@ -31,7 +33,7 @@ from hadoctor.facts.subject import Input
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import listed
-from hadoctor.rule import When
+from hadoctor.rule import Condition, When
 from hadoctor.source import Evidence, Span
 from hadoctor.target import Targets
 
@@ -83,7 +85,8 @@ def diagnose(
         errors = (Input(entry.path, "unknown", entry.why) for entry in doubts)
         report = report._replace(inputs=(*report.inputs, *errors))
     report = report._replace(dropped=merge_dropped(dropped))
-    pasted = Pasted(recognised, commands_to_request(causes, parts), any(map(_shows_state, parts)))
+    lines = quoted_lines(parts, causes[0].finding.finding, current_time) if causes else ()
+    pasted = Pasted(recognised, lines, any(map(_shows_state, parts)), all(map(_is_status, parts)))
     return run.Diagnosis(report, snapshots._replace(pasted=pasted), _unless_vague(history))
 
 
@@ -94,6 +97,10 @@ def _shows_state(part: ParsedPart) -> bool:
     if part.has_cib:
         return "<node_state" in part.source.part.text
     return not part.source.reader.config_notation
+
+
+def _is_status(part: ParsedPart) -> bool:
+    return _shows_state(part) and not part.extracted.log and part.source.reader not in IP_READERS
 
 
 def _losses(parts: Sequence[ParsedPart], past_limit: Collection[str]) -> Iterator[Dropped]:
@@ -157,9 +164,16 @@ def _in_display_order(causes: Sequence[Cause]) -> list[Cause]:
     """Returns the causes in the order of the report. A line that is merely quoted gives way to an error in
     the definition of a resource, which is certain and has a fix."""
     ordered = sorted(causes, key=_display_order)
+    if ordered and Condition.NODE_ABSENT in causal_role(ordered[0].finding).shows:
+        # The text may name a missing node only by its address, so that nothing ties it to its own defect.
+        ordered.sort(key=lambda cause: not _cuts_off(cause.finding))
     if not ordered or not _is_mere_quote(ordered[0]):
         return ordered
     return sorted(ordered, key=lambda cause: not _is_error_of_resource(cause.finding))
+
+
+def _cuts_off(reported: Reported) -> bool:
+    return Condition.CUT_OFF in causal_role(reported).certain_effects
 
 
 def _is_mere_quote(cause: Cause) -> bool:

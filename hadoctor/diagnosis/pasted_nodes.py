@@ -50,15 +50,19 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.scheduler.transition import ClusterAction
 from hadoctor.source import Source
-from hadoctor.target import COROSYNC_2, DEFAULT_TARGETS, Targets
+from hadoctor.target import COROSYNC_2, DEFAULT_TARGETS, Target, Targets
 
 Key = TypeVar("Key")
 NOT_PASTED = Unknown("not in the pasted text")
 UNNAMED = "an unnamed node"
 _CLUSTER_WIDE_FACTS: tuple[type, ...] = (ClusterState, FenceHistory)
 _CONFIG_PATHS = {CONF: CONF_FILE, HOSTS: "etc/hosts", SBD: SBD_PATHS[0].lstrip("/")}
-_OUTPUT_OF_COROSYNC_2 = r"(?m)^(?:RING ID \d|runtime\.totem\.pg\.|Current DC: \S+ \(version 1\.)"
+_OUTPUT_OF_COROSYNC_2 = (
+    r"(?m)^(?:RING ID \d|runtime\.totem\.pg\.|[ *]{0,8}Current DC: \S+ \(version 1\.)"
+)
 """Lines of its corosync-cfgtool and its cmap, and the status of Pacemaker 1, which was shipped with it."""
+_STATED_RELEASE = r"Corosync Cluster Engine(?:, version)? \(?'?(\d\.\d{1,2}\.\d{1,3})"
+"""What corosync logs at its start, and prints for `-v`."""
 
 
 def pasted_members(
@@ -70,6 +74,7 @@ def pasted_members(
     nodes = parts_by_node(parts)
     shared = [part for part in parts if applies_to_all_nodes(part)]
     latest = max(part.extracted.collected_at for part in parts) or current_time
+    common_release = _shown_corosync(parts)
     for name, node_parts in nodes.items():
         node_part_ids = set(map(id, node_parts))
         shared_parts = [
@@ -88,11 +93,14 @@ def pasted_members(
         node = _build_snapshot(
             collected, [*shared_parts, *node_parts], configurations, "" if prefix else name
         )
+        shown = installed_targets(node)
+        if shown.corosync.assumed and (release := _shown_corosync(node_parts) or common_release):
+            shown = shown._replace(corosync=release)
         member = _build_member(
             node,
             prefix,
             configurations,
-            targets(_shown_targets(node, [*shared_parts, *node_parts])),
+            targets(shown),
         )
         # The rules from `undecided_rules`, and all rules about name resolution (the layer "names"), may miss
         # defects in pasted text. If they find nothing, they are reported as skipped.
@@ -100,15 +108,16 @@ def pasted_members(
         yield member._replace(undecided_rules=codes)
 
 
-def _shown_targets(node: NodeSnapshot, parts: Sequence[ParsedPart]) -> Targets:
-    """Returns the releases that the output of a node's programs shows. The style of its corosync.conf is no
-    evidence: it may be the reason why corosync 3 does not start."""
-    targets = installed_targets(node)
-    outputs = (part.source.part.text for part in parts if not part.source.config)
+def _shown_corosync(parts: Sequence[ParsedPart]) -> Target | None:
+    """Returns the release of corosync that output states, or else suggests. The style of a corosync.conf is
+    not evidence: it may be the reason why corosync 3 does not start."""
+    said = "\n".join(text for part in parts for text in (part.extracted.log, *part.unread))
+    if stated := re.findall(_STATED_RELEASE, said):
+        # The last one counts, as a log may go back to before an upgrade.
+        return DEFAULT_TARGETS.with_found({"corosync": stated[-1]}, "node").corosync
+    outputs = {part.source.part.text for part in parts if not part.source.config}
     runs_corosync_2 = any(re.search(_OUTPUT_OF_COROSYNC_2, text) for text in outputs)
-    if runs_corosync_2 and targets.corosync.assumed:
-        return targets._replace(corosync=COROSYNC_2._replace(origin="node"))
-    return targets
+    return COROSYNC_2._replace(origin="node") if runs_corosync_2 else None
 
 
 def pasted_logs(parts: Sequence[ParsedPart], current_time: float) -> Iterator[NodeLog]:

@@ -28,6 +28,8 @@ class ParsedPart(NamedTuple):
     """Whether lines of its file were cut off or left out."""
     dropped: tuple[Dropped, ...] = ()
     """What was left out in and around the part."""
+    unread: tuple[str, ...] = ()
+    """The lines in and around the part that no reader knows, with their secrets masked."""
 
     @property
     def node(self) -> str:
@@ -44,7 +46,12 @@ class ParsedPart(NamedTuple):
         come from those nodes, and does not apply to them."""
         state = self.extracted.facts.get(ClusterState)
         nodes = state.nodes if state else ()
-        return {short_name(node.name) for node in nodes if not node.online}
+        return {short_name(node.name) for node in nodes if not node.online} - self.online
+
+    @property
+    def online(self) -> set[str]:
+        state = self.extracted.facts.get(ClusterState)
+        return {short_name(node.name) for node in state.nodes if node.online} if state else set()
 
     @property
     def has_cib(self) -> bool:

@@ -11,7 +11,11 @@ from hadoctor.collect.pasted.readers.log import STRAY_READER
 from hadoctor.collect.pasted.split import PREFIX_LENGTH, typed_command
 from hadoctor.diagnosis.pasted_parts import ParsedPart, parse_parts
 from hadoctor.dropped import NOT_UNDERSTOOD, Dropped
+from hadoctor.facts.logs.records import LINE_MAX
+from hadoctor.util.secrets import mask_line
 
+_MAX_UNREAD_LINES = 100
+"""How many unknown lines are kept for each part."""
 _BINARY_BYTES = 10
 """A line with this many bytes that are not text is binary data, whichever reader has taken it."""
 
@@ -22,6 +26,7 @@ def with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> list
     `dropped`."""
     parsed: list[ParsedPart] = []
     unread: list[int] = []
+    waiting: list[str] = []
     ends = [located.part.line - 1 for located in parts[1:]] + [len(lines)]
     for located, end in zip(parts, ends, strict=False):
         part, own = located.part, parse_parts([located])
@@ -40,11 +45,18 @@ def with_stray_lines(parts: Sequence[LocatedPart], lines: Sequence[str]) -> list
         if not own:
             # The reader has found nothing in its part.
             inside = dict(_numbered_lines(part))
-        unread += (
-            number
-            for number, line in {**stray, **inside}.items()
+        unknown = {
+            number: line
+            for number, line in sorted({**stray, **inside}.items())
             if _has_content(line) and not (quoted and number in stray and _is_quoted(line))
-        )
+        }
+        unread += unknown
+        waiting += unknown.values()
+        if parsed and waiting:
+            # They are masked together, as the arguments of a command may be on several lines.
+            text = mask_line("\n".join(line[:LINE_MAX] for line in waiting[:_MAX_UNREAD_LINES]))
+            parsed[-1] = parsed[-1]._replace(unread=(*parsed[-1].unread, *text.split("\n")))
+            waiting = []
     unread += (
         number for number, line in enumerate(lines, 1) if line.count("\ufffd") >= _BINARY_BYTES
     )

@@ -127,13 +127,14 @@ def _source_fields(diagnosis: Diagnosis | None) -> dict[str, Any]:
     if diagnosis is None or diagnosis.snapshots.live:
         return {}
     if pasted := diagnosis.snapshots.pasted:
+        from hadoctor.diagnosis.next_command import wanted_outputs
+
         return {
             "recognised": [
                 {"what": what, "node": node or None} for what, node in pasted.recognised
             ],
-            "wanted": [
-                {"command": line, "node": node or None} for line, node in pasted.wanted_outputs
-            ],
+            "wanted": [{"command": line, "node": None} for line in wanted_outputs(diagnosis)],
+            "quoted": [{"text": line.text, "node": line.node or None} for line in pasted.lines],
         }
     from hadoctor.report.bundles import iso_timestamp
     from hadoctor.report.history.as_json import timeline

@@ -1,5 +1,4 @@
-"""Shows the diagnosis of pasted text: the recognised input, the cause, and the output that is still
-needed."""
+"""Shows the diagnosis of pasted text: the recognised input, the cause, and the lines with trouble."""
 
 from __future__ import annotations
 
@@ -8,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from hadoctor.defect import KeptFromRunning
 from hadoctor.diagnosis.health import ONLY_AN_EXCERPT, HealthStatus, judge_health
+from hadoctor.diagnosis.next_command import wanted_outputs
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.finding import Reported, Severity
 from hadoctor.phrase import listed
@@ -28,6 +28,9 @@ if TYPE_CHECKING:
 
 
 LOOKS_NORMAL = "this looks normal: it shows none of the problems that hadoctor knows"
+NO_KNOWN_PROBLEM = (
+    "no known problem in this text; to check the cluster, run 'hadoctor diagnose' on a node"
+)
 ONLY_CONFIGURATION = (
     "only the configuration was checked, not how the cluster runs: no errors or warnings"
 )
@@ -48,9 +51,19 @@ def describe_recognised(pasted: Pasted) -> str:
     )
 
 
-def requests_for_output(pasted: Pasted) -> Iterator[str]:
-    for command, node in pasted.wanted_outputs:
-        yield f"To find the cause, add the output of this, from {node or 'the same node'}: {command}"
+def requests_for_output(diagnosis: Diagnosis) -> Iterator[str]:
+    if commands := wanted_outputs(diagnosis):
+        yield f"without access to a node, ask for the output of: {'; '.join(commands)}"
+
+
+def describe_lines(pasted: Pasted, *, verbose: bool) -> list[str]:
+    """Returns the quoted lines, each with its node if the text has several."""
+    has_several = len({output.node for output in pasted.recognised} - {""}) > 1
+    return [
+        f"{line.node}: {line.text}" if has_several and line.node else line.text
+        for line in pasted.lines
+        if verbose or not line.is_detail
+    ]
 
 
 def pasted_document(
@@ -62,10 +75,17 @@ def pasted_document(
         yield services_line(short.services)
     yield []
     yield from full_cause_lines(short.causes, columns, Detail.VERBOSE if verbose else Detail.SHORT)
+    if lines := describe_lines(pasted, verbose=verbose):
+        more = " (-v shows more)" if len(lines) < len(pasted.lines) else ""
+        yield [
+            ("plain", "lines that look like trouble or were not understood"),
+            ("dim", more),
+            ("plain", ":"),
+        ]
+        yield from ([("dim", "  > "), HANG, ("plain", printable(line))] for line in lines)
+        yield []
     yield from _pasted_conclusion(diagnosis, short.causes, verbose, columns)
-    if pasted.wanted_outputs:
-        others = "".join(f", and of: {request.command}" for request in pasted.wanted_outputs[1:])
-        yield [HANG, ("plain", f"to find the cause, add the output of the next command{others}")]
+    yield from ([HANG, ("plain", text)] for text in requests_for_output(diagnosis))
     if short.next_command:
         yield next_line(short.next_command)
 
@@ -88,8 +108,9 @@ def _pasted_conclusion(
     yield from remaining_lines(report, verbose, columns)
     if causes:
         # Without a request for output, the rule's page is the next command.
-        has_request = diagnosis.snapshots.pasted and diagnosis.snapshots.pasted.wanted_outputs
-        more = [f"hadoctor rule {causes[0].shown.reported.code}"] if has_request else []
+        more = (
+            [f"hadoctor rule {causes[0].shown.reported.code}"] if wanted_outputs(diagnosis) else []
+        )
         more += [] if verbose else ["-v (details)"]
         if more:
             yield [("dim", f"more: {', '.join(more)}")]
@@ -119,5 +140,5 @@ def describe_pasted_verdict(diagnosis: Diagnosis) -> Piece:
     if (pasted := diagnosis.snapshots.pasted) and not pasted.shows_state:
         return "good", ONLY_CONFIGURATION
     if ONLY_AN_EXCERPT in verdict.limits:
-        return "good", LOOKS_NORMAL
+        return "good", LOOKS_NORMAL if pasted and pasted.is_status else NO_KNOWN_PROBLEM
     return describe_verdict(verdict)

@@ -7,11 +7,11 @@
 Without a nodelist, corosync 2 looks for an interface in this network. If there is none, it binds to
 127.0.0.1, logs `The network interface is down`, and is a cluster of its own. If there is a nodelist, the
 value does no harm, but misleads readers. The output of `ip -j addr` shows the networks of the host: save it
-as ip-addr.json next to the configuration.
+as ip-addr.json next to the configuration. If pasted text shows only some interfaces, the finding is a warning.
 
 ## When to ignore it
 
-Never.
+If the network is on an interface that the pasted text leaves out.
 
 ## Bad
 
@@ -58,6 +58,7 @@ totem {
 from hadoctor.edit import set_value
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.interface_health import SomeInterfaces
 from hadoctor.finding import Finding, Fix, Note, Severity, Unchecked, guided, proposed
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.address_uses import is_bindnetaddr_overridden
@@ -68,7 +69,9 @@ from hadoctor.rule import Condition, Findings, rule
 
 
 @rule("NET006", severity=Severity.ERROR, finds=Condition.BAD_BINDNETADDR, always_in_overview=True)
-def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknown) -> Findings:
+def bindnetaddr_no_interface(
+    corosync: Corosync, interfaces: Interfaces | Unknown, shown: SomeInterfaces | Unknown
+) -> Findings:
     has_interfaces = isinstance(interfaces, Interfaces)
     # The links whose bindnetaddr corosync really uses on this host, or None if that is unknown.
     used_entries = (
@@ -93,6 +96,7 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
                 why="corosync binds to loopback, and this node forms a cluster of its own",
                 fix=_network_fix(corosync, interfaces, number)
                 or guided("use a network of this host"),
+                causes=Condition.CUT_OFF if number == 0 else Condition.LINK_DOWN,
             )
         elif (
             isinstance(interfaces, Interfaces)
@@ -142,8 +146,34 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
                     notes=(Note(node_entries[0].span, "the address of a node"),),
                 ),
             )
+        elif (
+            not corosync.nodes
+            and (corosync.target.assumed or corosync.target.before("3.0"))
+            and (others := _other_networks(shown, bind))
+        ):
+            yield Finding(
+                f"bindnetaddr '{bind}' is not in any network that is shown ({others})",
+                at=entry.span,
+                why="without an interface in that network, corosync 2 binds to loopback",
+                fix=guided("compare it with all addresses of the host: ip addr"),
+                severity=Severity.WARNING,
+                causes=Condition.CUT_OFF if number == 0 else Condition.LINK_DOWN,
+            )
         elif not has_interfaces and corosync.target.before("3.0"):
             yield Unchecked(f"needs the node: whether {bind} is in one of its networks", entry.span)
+
+
+def _other_networks(shown: SomeInterfaces | Unknown, bind: IpLiteral) -> str:
+    """Returns the networks of some of the host's interfaces; empty if `bind` is in one of them."""
+    if isinstance(shown, Unknown):
+        return ""
+    networks = dict.fromkeys(
+        local.network
+        for interface in shown.interfaces
+        for local in interface.addresses
+        if local.literal.family == bind.family and local.literal.loopback == bind.loopback
+    )
+    return "" if any(subnet.holds(bind) for subnet in networks) else listed(map(str, networks))
 
 
 def _mark_ignored(corosync: Corosync, finding: Finding) -> Finding:

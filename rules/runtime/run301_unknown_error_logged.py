@@ -5,9 +5,8 @@ Pasted text has lines that look like trouble and that hadoctor does not know, an
 ## Why
 
 Such a text cannot be called normal. A line looks like trouble if its level is warning or above, or if it has a word of
-failure, whichever program wrote it. The best lead is the earliest of the most severe lines, as later ones tend to follow
-from it. Lines that only say that something has failed come last. For a resource's agent, the best lead is its first
-specific error. There is a fix only if the line itself says what is wrong, such as a full disk.
+failure, whichever program wrote it. The finding quotes the earliest of the most severe lines, or the first specific
+error of a resource's agent. That line need not be the cause, so the report also shows the others.
 
 ## When to ignore it
 
@@ -34,25 +33,20 @@ If the cluster works. Many warnings, and some errors, are harmless.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.logs.agent_output import EXIT_REASON
-from hadoctor.facts.logs.catalogue import match_line
 from hadoctor.facts.logs.complaints import (
-    MAX_UNRECOGNISED_LINES,
     UNKNOWN_AGENT_ERROR,
     is_unrecognised,
 )
-from hadoctor.facts.logs.explanations import NODE_PLACEHOLDER
 from hadoctor.facts.logs.headline import is_general
-from hadoctor.facts.logs.remedies import advice_for_service_error
 from hadoctor.facts.logs.trouble import Trouble, is_from_cluster, trouble_in
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
-from ._complaints import known_complaints, origin_of, precedes, quote_complaint
+from ._complaints import known_complaints, origin_of, precedes
 
 DAEMON_DOWN = Condition.COROSYNC_DOWN | Condition.PACEMAKER_DOWN | Condition.SBD_DOWN
 EXIT_WINDOW_SECONDS = 10.0
@@ -91,9 +85,7 @@ def unknown_error_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
     if not unrecognised:
         return
     # An error that explains a general message is a better lead than any other.
-    unrecognised.sort(key=lambda lead: not any(precedes(lead, later) for later, _ in known))
-    lead, *others = unrecognised[:MAX_UNRECOGNISED_LINES]
-    others = [other for other in others if not is_general(other.values.get("text", ""))]
+    lead = min(unrecognised, key=lambda line: not any(precedes(line, later) for later, _ in known))
     text, resource = lead.values.get("text", ""), lead.values.get("resource", "")
     effects = Condition.NONE
     for complaint, later in known:
@@ -104,29 +96,11 @@ def unknown_error_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
             effects |= later.shows
         elif is_before and not lead.line.startswith("systemd"):
             effects |= later.shows & DAEMON_DOWN
-    trouble = trouble_in(lead.line)
-    what = "this error" if trouble >= Trouble.ERROR else "this line"
-    if resource:
-        what = f"an error of the agent of '{resource}'"
-    is_error = any(
-        trouble_in(quoted.line) >= Trouble.FAILURE or EXIT_REASON in quoted.line
-        for quoted in (lead, *others)
-    )
-    why = ""
-    # `hadoctor history` may know one of the lines, as an event without a reason.
-    if not (resource or effects) and any(
-        any(match_line(quoted.line, "history")) for quoted in (lead, *others)
-    ):
-        why = "the text does not show whether this was intended, or what led to it"
-    elif not is_error and trouble:
-        why = "hadoctor does not know this warning, so it may be harmless"
-    advice = advice_for_service_error(text, "", lead.values.get(NODE_PLACEHOLDER, ""))
+    author = f"the agent of '{resource}' logged" if resource else "this looks like trouble"
     yield Finding(
-        f"the best lead is {what}: {text}",
+        f"{author}: {text}",
         at=evidence(origin_of(lead)),
-        notes=tuple(Note(quote_complaint(other), "also not understood") for other in others),
-        why=why,
-        fix=guided(advice) if advice else None,
+        data=lead,
         about=resources(resource) if resource else (),
         layer="resources" if resource else "",
         causes=effects,

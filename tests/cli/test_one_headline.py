@@ -238,7 +238,7 @@ def test_a_tool_may_say_why_a_monitor_found_nothing(cli, output, is_headline):
 @pytest.mark.parametrize(
     ("text", "code", "expected"),
     [
-        ("tool: the licence server is unreachable", 1, "lead is this line: tool: the licence"),
+        ("tool: the licence server is unreachable", 1, "looks like trouble: tool: the licence"),
         ("modprobe: ERROR: could not insert 'drbd': Key was rejected by service", 1, "Secure Boot"),
         ("r0.res:4: Parse error: 'an option keyword' expected,\n but got 'quorum'", 1, "DRBD 9"),
         ("# drbdadm up r0\nNo valid meta data found", 1, "DRBD finds no metadata"),
@@ -256,7 +256,7 @@ def test_an_error_message_alone_is_not_refused(cli, text, code, expected):
 def test_a_command_that_failed_follows_the_error_that_it_printed(cli):
     lines = "volume 'pool/disk' already exists", "ERROR: command 'zfs send' failed: got signal 13"
     Path("post.txt").write_text("".join(f"2026-04-29 22:30:21 {line}\n" for line in lines))
-    assert f"lead is this line: {lines[0]}" in first_cause(cli, "post.txt")
+    assert f"looks like trouble: {lines[0]}" in first_cause(cli, "post.txt")
 
 
 @pytest.mark.parametrize(("parameter", "code"), [("addr", "RES002"), ("ip", "RUN301")])
@@ -289,7 +289,7 @@ def test_a_status_that_names_the_cause_asks_for_no_log(cli, reason, asks):
         f"* db_stop_0 on elm1 'not configured' (6): call=41, status=complete, exitreason='{reason}',\n"
         "    last-rc-change='Mon Apr  1 00:53:06 2019', queued=0ms, exec=32ms\n"
     )
-    assert ("to find the cause" in cli("diagnose post.txt").out) == asks
+    assert ("ask for the output" in cli("diagnose post.txt").out) == asks
 
 
 @pytest.mark.parametrize(("status", "asks"), [(18, False), (8, True)])
@@ -300,7 +300,7 @@ def test_an_exit_code_that_names_the_cause_asks_for_no_log(cli, status, asks):
         "   Active: failed (Result: exit-code) since Sat 2018-08-11 18:03:18 CST; 26s ago\n"
         f" Main PID: 3006 (code=exited, status={status})\n"
     )
-    assert ("to find the cause" in cli("diagnose post.txt").out) == asks
+    assert ("ask for the output" in cli("diagnose post.txt").out) == asks
 
 
 @pytest.mark.parametrize(

@@ -142,7 +142,7 @@ def test_the_first_unknown_error_is_the_lead(diagnosed):
         "00:02 a pacemakerd[5]: warning: Shutting cluster down because crmd[7] had fatal failure",
     )
     (lead,) = roots(found)
-    assert lead.startswith("the best lead is this error: Could not frob")
+    assert lead.startswith("this looks like trouble: Could not frob")
     assert "hunter2" not in json.dumps(found)
 
 

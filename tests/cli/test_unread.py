@@ -50,8 +50,8 @@ def test_the_earliest_of_the_most_severe_lines_comes_first(cli):
     warning = "Feb 11 08:00:00 a shop[3]: WARNING: the queue is long\n"
     later = "Feb 11 08:00:09 a sshd[3]: error: kex_exchange_identification\n"
     ran = run(cli, "diagnose -v", START + warning + UNKNOWN + later)
-    assert "the best lead is this error: The frobnicator has melted" in ran.out
-    assert ran.out.index("kex_exchange") < ran.out.index("the queue is long")
+    assert "this looks like trouble: The frobnicator has melted" in ran.out
+    assert ran.out.index("kex_exchange") > ran.out.index("the queue is long")
 
 
 def test_a_text_of_which_nothing_is_understood_is_not_normal(cli):
@@ -158,3 +158,48 @@ def test_what_a_daemon_logs_while_it_stops_is_no_lead(cli, stop, program, messag
         lines.insert(0, stop)
     ran = run(cli, "diagnose", "".join(f"Dec 29 15:44:30 n1 {line}\n" for line in lines))
     assert (message in ran.out) is not is_stopping
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "kernel: INFO: task nfsd:9669 blocked for more than 122 seconds.",
+        "watchdog-mux[3]: client (PID 1833) watchdog is about to expire",
+    ],
+)
+def test_a_fault_that_only_history_explains_is_quoted(cli, line):
+    ran = run(cli, "diagnose", f"Feb 11 08:00:01 a {line}\n")
+    assert (ran.code, line[-20:] in ran.out) == (1, True)
+
+
+def test_only_a_status_is_called_normal(cli):
+    ran = run(cli, "diagnose", START)
+    assert (ran.code, "normal" in ran.out, "no known problem" in ran.out) == (0, False, True)
+
+
+def test_routine_lines_leave_room_for_the_others(cli):
+    routine = "Feb 11 08:00:02 a pgsql(db)[4]: WARNING: Can't get n{} xlog location.\n"
+    text = UNKNOWN + "".join(map(routine.format, range(9))) + UNKNOWN.replace("melted", "burst")
+    short = run(cli, "diagnose", text).out
+    assert (short.count("melted"), short.count("burst"), "n8" in short) == (1, 1, False)
+    assert "n8 xlog" in run(cli, "diagnose -v", text).out
+
+
+def test_the_explanations_of_journalctl_are_not_the_finding(cli):
+    text = f"{START}-- Subject: Unit x is missing\n{UNKNOWN.replace('error', 'warning')}"
+    assert "trouble: The frobnicator" in run(cli, "diagnose", text).out
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        "Tr0mbone",
+        "we log in as root with Tr0mbone",
+        '["pcs", "host", "auth", "-p",\n"Tr0mbone", "n1"]',
+        "root@a:~# crm configure show\nprimitive f stonith:fence_x params passwd=Tr0mbone\n"
+        "root@a:~# cat notes\nbmc root Tr0mbone",
+    ],
+)
+def test_an_unread_line_shows_no_secret(cli, lines):
+    ran = run(cli, "diagnose -v", f"{UNKNOWN}\n{lines}\n")
+    assert (ran.code, "Tr0mbone" in ran.out) == (1, False)

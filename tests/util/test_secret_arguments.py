@@ -59,6 +59,7 @@ UNANNOUNCED = {
     "words that are not plain": "tool -p «a» «1000» «aB» «b1»",
     "a short word is not an option": "tool -p «a» to be",
     "the sentence goes on after a comma": "tool -v, then",
+    "a firewall rule": "-A INPUT -p tcp -j DROP\ntool -A «ABCD»",
     "an error code": "write -EIO x1",
     "a score": "score -inf x1, score -infinity x1, score -INFINITY x1",
     "an option in upper case": "tool -E «x1»",

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from itertools import pairwise
 from typing import NamedTuple
 
 from hadoctor.collect.bundle.fence_history import FENCE_EVENT_PATTERN
@@ -22,6 +23,7 @@ from hadoctor.facts.node.cluster import (
     Failure,
     NodeState,
     ResourceState,
+    is_real_name,
     relevant_attributes,
     without_instance_number,
 )
@@ -551,3 +553,30 @@ def status_entries(text: str) -> Iterator[StatusEntry]:
         last = StatusEntry(words, indent) if words else None
     if last:
         yield last
+
+
+_TOP = r"Cluster (?:name|Summary):|Stack:|Current DC:|Last updated:|Node List:"
+
+
+def separate_statuses(text: str) -> list[list[StatusEntry]]:
+    """Returns the entries of each status in a text. A node that is listed again begins a new one, unless its
+    ID differs."""
+    pieces: list[tuple[list[StatusEntry], dict[tuple[str, str], bool]]] = [([], {})]
+    section = ""
+    for entry in status_entries(text):
+        section = entry.text if re.match(HEADING, entry.text) else section
+        nodes = [] if section.startswith("Corosync") else parse_nodes(entry.text, remote=False)
+        online = {(node.name, node.id): node.online for node in nodes if is_real_name(node.name)}
+        listed = pieces[-1][1]
+        if listed and (re.match(_TOP, entry.text) or any(node in listed for node in online)):
+            pieces.append(([], {}))
+        pieces[-1][0].append(entry)
+        pieces[-1][1].update(online)
+    statuses = [pieces[0][0]]
+    for (_, before), (entries, listed) in pairwise(pieces):
+        # Without IDs, the second entry of one node also looks like the beginning of another list.
+        is_whole = re.match(_TOP, entries[0].text) or listed.keys() == before.keys()
+        if is_whole and any(listed.values()) and any(before.values()):
+            statuses.append([])
+        statuses[-1] += entries
+    return statuses

@@ -50,7 +50,7 @@ def pasted_log(text: str, now: float, node: str = "") -> Log:
     zone.
 
     `node` is the name that findings use for the host."""
-    all_records = pasted_records(text, {**dict.fromkeys(TROUBLE_CLUES, 0), **clues()}, now)
+    all_records = notable_records(text, now)
     records = [record for record in all_records if _is_relevant(record)]
     other_programs = [record for record in all_records if not _is_relevant(record)]
     log_events = tuple(read_events(ORIGIN, records, 0))
@@ -68,6 +68,12 @@ def pasted_log(text: str, now: float, node: str = "") -> Log:
         for complaint in complaints
     )
     return log.summarized()._replace(complaints=tuple(node_complaints))
+
+
+@lru_cache(maxsize=2)
+def notable_records(text: str, now: float) -> list[Record]:
+    """Returns the lines that may look like trouble, or be in the catalogue."""
+    return pasted_records(text, {**dict.fromkeys(TROUBLE_CLUES, 0), **clues()}, now)
 
 
 def _affected_node(line: str) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 from hadoctor.collect.pasted.config import PastedConfig
@@ -37,6 +37,10 @@ class PastedNodeData(NamedTuple):
     """Ready-made facts, for output that no probe reads in this form."""
     log: str = ""
     """The log lines in the part."""
+    member_ids: frozenset[int] = frozenset()
+    """The nodes that a tool of corosync shows as members or as connected, with the local one."""
+    printed_at: str | None = None
+    """The local time at which a list of members was printed; see `printed_time`."""
 
 
 class FollowingLine(NamedTuple):
@@ -93,3 +97,20 @@ class LocatedPart(NamedTuple):
 def has_omissions(part: PastedPart) -> bool:
     """Returns whether a part has a marker for omitted lines."""
     return re.search(r"(?m)^ {0,40}[\[(<]?(?:\.\.\.|…|snip)", part.text) is not None
+
+
+def printed_time(output: str) -> str | None:
+    match = re.search(r"(?:Last updated|Date): (\w{3} \w{3} \d+ [\d:]{8} \d{4})", output)
+    return match[1] if match else None
+
+
+def separate_outputs(text: str, unique: str) -> Iterator[str]:
+    """Yields the outputs that follow each other without a prompt. `unique` matches the beginnings of lines
+    that one output never repeats."""
+    start, seen = 0, set[str]()
+    for line in re.finditer(f"(?m)^ *({unique})", text):
+        if line[1] in seen:
+            yield text[start : line.start()]
+            start, seen = line.start(), set()
+        seen.add(line[1])
+    yield text[start:]

@@ -92,7 +92,7 @@ def split(lines: Sequence[str]) -> Iterator[tuple[Reader, PastedPart]]:
         index += 1
 
 
-def is_command_of(reader: Reader, command: str) -> bool:
+def _is_command_of(reader: Reader, command: str) -> bool:
     """Returns whether a command prints the kind of part that the reader reads."""
     return bool(
         reader.command_pattern and re.match(reader.command_pattern, command[:PREFIX_LENGTH])
@@ -101,7 +101,7 @@ def is_command_of(reader: Reader, command: str) -> bool:
 
 def _kind_printed_by(command: str) -> _PartKind | None:
     return next(
-        (kind for kind in _kinds() if command and is_command_of(kind.reader, command)), None
+        (kind for kind in _kinds() if command and _is_command_of(kind.reader, command)), None
     )
 
 

@@ -53,6 +53,11 @@ UNKNOWN_ERROR, UNKNOWN_AGENT_ERROR = "unknown-error", "unknown-agent-error"
 MAX_UNRECOGNISED_LINES = 5
 MAX_UNRECOGNISED_PER_PROGRAM = 3
 """How many such lines are quoted, in all and of one program. The same limit applies to each agent."""
+_FAULTS = frozenset(
+    "nic-down task-hung watchdog-reset watchdog-warning qdevice-lost ha-node-unknown ha-fencing ha-fenced"
+    " ha-lockless".split()
+)
+"""The kinds that only `history` explains, and that report a fault even without a word of failure."""
 _NO_ERROR = r"\)(?:\[\d+\])?:\s.{0,30}?\b(?:DEBUG|INFO|NOTICE|WARNING): "
 """Matches an agent's message below the level ERROR. Agents use the same words when a missing device is
 expected, as in a probe."""
@@ -135,7 +140,7 @@ def find_complaints(
             subject = event.values.get("resource") or event.values.get("target", "")
             groups.setdefault((event.kind, subject), []).append(event)
     unrecognised = [record for position, record in enumerate(records) if position not in accounted]
-    unrecognised += (record for record in foreign_records if not _is_harmless(record.line))
+    unrecognised += (record for record in foreign_records if not is_harmless(record.line))
     # Several lines repeat what an agent said, but only some of them name its resource. If a kind has a
     # group with a resource, its group without one is a duplicate, and is dropped.
     named = {name for name, subject in groups if subject}
@@ -193,7 +198,21 @@ def explain_complaint_line(line: str, node: str) -> MessageExplanation | None:
     return None
 
 
-def _is_harmless(line: str) -> bool:
+def trouble_of(line: str) -> Trouble:
+    """Returns how much a line looks like trouble, by its words or by its kind."""
+    if EXIT_REASON in line:
+        return Trouble.ERROR
+    # `journalctl -x` adds such lines to repeat a message in other words.
+    if line.startswith(("-- ", "░░")):
+        return min(trouble_in(line), Trouble.NOTICE)
+    if trouble := trouble_in(line):
+        return trouble
+    is_fault = any(event.kind in _FAULTS for event in _line_events(line))
+    return Trouble.FAILURE if is_fault else Trouble.NONE
+
+
+def is_harmless(line: str) -> bool:
+    """Returns whether healthy clusters log such a line too."""
     return any(message_kinds()[event.kind].harmless for event in _line_events(line))
 
 
@@ -216,9 +235,7 @@ def _unrecognised_complaints(records: Sequence[Record]) -> list[Complaint]:
     runs: dict[tuple[str, str], dict[AgentLine, Record]] = {}
     suspects: list[tuple[Trouble, Record, list[Complaint]]] = []
     for record in distinct.values():
-        trouble = trouble_in(record.line)
-        if EXIT_REASON in record.line:
-            trouble = Trouble.ERROR
+        trouble = trouble_of(record.line)
         if output := parse_agent_line(record):
             # Agents print much that is harmless to standard error, so such a line counts only if its own text
             # looks like trouble.

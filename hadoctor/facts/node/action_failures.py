@@ -33,7 +33,7 @@ EXIT_CODE_MEANINGS = {
     3: "the agent does not support this action",
     4: "the agent lacks a permission, or a file has the wrong owner or mode",
     5: "a program or file that the agent needs is missing on {node}, or cannot be used",
-    6: "a parameter of the resource is wrong, on every node",
+    6: "the agent reports that the resource cannot run on any node as it is set up",
     7: "the service had stopped unexpectedly",
     8: "it is promoted, but should not be",
     9: "it failed while it was promoted",

@@ -202,10 +202,12 @@ NoCluster.ABSENT = "only for pasted output of a status command"  # type: ignore[
 
 
 class OtherPartitions(NamedTuple):
-    """The nodes that the status shows as offline, although their own status shows them as online, and this
-    node as offline."""
+    """The nodes that this node does not list as members, although their own output shows that they run.
+    Those whose name is unknown are called `node ID`."""
 
     nodes: tuple[str, ...]
+    own: tuple[str, ...] = ()
+    """The members of this node's partition."""
 
 
 OtherPartitions.ABSENT = "only for the pasted status of several nodes"  # type: ignore[attr-defined]
@@ -298,6 +300,18 @@ class ClusterState(NamedTuple):
         return bool(self.missing_parts)
 
     @property
+    def leftover_nodes(self) -> tuple[NodeState, ...]:
+        """Returns the offline entries of nodes that are online under another ID."""
+        # The author of a pasted status may have given different nodes the same placeholder.
+        online = {
+            node.name
+            for node in self.nodes
+            if node.online and (is_real_name(node.name) or not self.is_pasted)
+        }
+        offline = (node for node in self.nodes if node.type == "member" and not node.online)
+        return tuple(node for node in offline if node.name in online)
+
+    @property
     def online_names(self) -> frozenset[str]:
         """Returns the names of the nodes that are online and not unclean."""
         return frozenset(node.name for node in self.nodes if node.online and not node.unclean)
@@ -319,9 +333,12 @@ class ClusterState(NamedTuple):
 
     def merged(self, later: ClusterState) -> ClusterState:
         """Returns this pasted status combined with a later piece. If both show the same node, resource or
-        summary, only the later piece counts."""
+        summary, only the later piece counts, unless it merely repeats a part of this one."""
         if self._shown_items() & later._shown_items():
-            return later
+            is_whole = {"dc", "resources"}.isdisjoint(later.missing_parts)
+            if is_whole or not later._states() <= self._states():
+                return later
+            later = later._replace(nodes=(), resources=())
         summary = self if "dc" in later.missing_parts else later
         return summary._replace(
             nodes=_union(self.nodes, later.nodes),
@@ -340,6 +357,17 @@ class ClusterState(NamedTuple):
             lacks_fence_device=self.lacks_fence_device or later.lacks_fence_device,
             missing_parts=tuple(part for part in self.missing_parts if part in later.missing_parts),
         ).with_failed_resources()
+
+    def _states(self) -> set[tuple[object, ...]]:
+        """Returns the state of each node and resource, without the details that only some commands show."""
+        return {
+            *((node.name, node.online, node.standby, node.maintenance) for node in self.nodes),
+            *(
+                (item.id, item.role, item.nodes, item.failed)
+                for item in self.resources
+                if item.role
+            ),
+        }
 
     def _shown_items(self) -> set[tuple[str, str]]:
         """Returns what this status shows: the summary with the DC, each node and each resource."""

@@ -40,6 +40,7 @@ from hadoctor.report.html.markup import (
 from hadoctor.report.html.table import picture
 from hadoctor.report.next_step import next_line
 from hadoctor.report.pasted import (
+    describe_lines,
     describe_pasted_verdict,
     describe_recognised,
     requests_for_output,
@@ -81,7 +82,8 @@ def document(
             tone, headline = as_sentence(describe_pasted_verdict(diagnosis))
         others = [
             ("plain", describe_recognised(pasted)),
-            *(("warning", text) for text in requests_for_output(pasted)),
+            *(("plain", f"In the text: {line}") for line in describe_lines(pasted, verbose=False)),
+            *(as_sentence(("warning", text)) for text in requests_for_output(diagnosis)),
         ]
     if report.account.headline:
         # What the cluster is doing comes first, but a healthy cluster may be moving resources too.

@@ -46,6 +46,7 @@ While a node is down on purpose.
 from hadoctor.facts import Unknown
 from hadoctor.facts.hosts_file import Hosts
 from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.cluster import OtherPartitions
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.log import Log
@@ -78,6 +79,7 @@ def node_missing(
     paths: PacketPaths | Unknown,
     pings: Pings | Unknown,
     interfaces: Interfaces | Unknown,
+    partitions: OtherPartitions | Unknown,
 ) -> Findings:
     absent = membership.absent
     running = RunningMap({}) if isinstance(cmap, Unknown) else cmap
@@ -99,6 +101,9 @@ def node_missing(
         )
         reason = forming_reason or fenced_reason or facts.reason(absent)
         detailed = [peer for peer in absent if peer.name not in reason.repeated]
+        # Pasted output may give only the ID or address of a peer, whose own output has its name.
+        apart = () if isinstance(partitions, Unknown) else partitions.nodes
+        peers = dict.fromkeys((*apart, *(peer.name for peer in absent)))
         yield Finding(
             f"{len(absent)} of {membership.configured} nodes {are} missing from the cluster: {names}"
             + (" (not certain yet)" if forming_reason else ""),
@@ -120,7 +125,7 @@ def node_missing(
             by_exclusion=reason.by_exclusion,
             fix=guided(reason.step, with_all_nodes=reason.step if reason.is_local else ""),
             data=reason.alive,
-            about=(*(node(peer.name) for peer in absent), *links(*running.links)),
+            about=(*map(node, peers), *links(*running.links)),
         )
     elif membership.unattributed_votes:
         votes = membership.configured

@@ -7,7 +7,8 @@ Pacemaker shows a node as offline, and corosync's view of it is not known.
 The node runs no resources. It may be switched off, its cluster services may be stopped, or it may be cut off from the
 others. Only the node itself can tell which. Where corosync's members are known, RUN029 and RUN032 say more.
 
-If the pasted status of that node shows it as online and the others as offline, both sides run, but cannot hear each other.
+If two pasted lists of members have no node in common, both sides run, but cannot hear each other. The lists may come
+from Pacemaker's status or from corosync's tools. A node that is both online and offline in one status has a second entry.
 
 ## When to ignore it
 
@@ -32,8 +33,10 @@ If the node was stopped on purpose.
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, OtherPartitions, is_real_name
+from hadoctor.facts.node.cluster import ClusterState, OtherPartitions
 from hadoctor.facts.node.membership import Membership
+from hadoctor.facts.node.running_corosync import RunningMap
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.host_name import short_name
 from hadoctor.phrase import quoted
@@ -50,40 +53,47 @@ from .._status_evidence import crm_mon_evidence
     finds=Condition.NODE_LOST,
     when=When.NOW,
     shows=Condition.NODE_ABSENT,
+    explains=Condition.NODE_LOST,
 )
 def node_offline(
-    cluster: ClusterState, membership: Membership | Unknown, partitions: OtherPartitions | Unknown
+    cluster: ClusterState | Unknown,
+    membership: Membership | Unknown,
+    running: RunningMap | Unknown,
+    partitions: OtherPartitions | Unknown,
 ) -> Findings:
-    # If corosync's membership is known, RUN029 reports missing nodes. Before there is a DC, all nodes count
-    # as offline.
-    if isinstance(membership, Membership) or not (cluster.dc or "dc" in cluster.missing_parts):
+    apart = partitions.nodes if isinstance(partitions, OtherPartitions) else ()
+    if isinstance(partitions, OtherPartitions):
+        yield _separate_partitions(partitions)
+    # Before there is a DC, all nodes count as offline.
+    if isinstance(cluster, Unknown) or not (cluster.dc or "dc" in cluster.missing_parts):
         return
-    offline = [member for member in cluster.nodes if member.type == "member" and not member.online]
-    # In a pasted status, the author may have replaced the names of different nodes with the same placeholder.
-    # Such a name does not show that one node has two entries.
-    online = {
+    if isinstance(membership, Membership) and not cluster.is_pasted:
+        return
+    leftovers = cluster.leftover_nodes
+    for member in leftovers:
+        yield Finding(
+            f"Pacemaker has two entries for '{member.name}', and one of them is offline",
+            at=crm_mon_evidence(f'name="{member.name}" online="false"'),
+            why="that entry is left from another node ID",
+            fix=guided(
+                sh("remove it by its ID: crm_node --force --remove {}", member.id)
+                if member.id.isdecimal()
+                else "compare the IDs of both entries with the nodelist: crm_mon -1 --show-detail"
+            ),
+            about=(node(member.name),),
+            causes=Condition.NODE_UNCLEAN,
+        )
+    # RUN029 reports the nodes that corosync misses, and RUN032 those that are only in its ring.
+    if isinstance(membership, Membership) and (membership.absent or membership.unattributed_votes):
+        return
+    in_ring = () if isinstance(running, Unknown) else set(map(str, running.member_ids))
+    reported = {*apart, *(short_name(member.name) for member in leftovers)}
+    absent = [
         member.name
         for member in cluster.nodes
-        if member.online and (is_real_name(member.name) or not cluster.is_pasted)
-    }
-    for member in offline:
-        if member.name in online:
-            yield Finding(
-                f"Pacemaker has two entries for '{member.name}', and one of them is offline",
-                at=crm_mon_evidence(f'name="{member.name}" online="false"'),
-                why="that entry is left from another node ID",
-                fix=guided(
-                    sh("remove it by its ID: crm_node --force --remove {}", member.id or "ID")
-                ),
-                about=(node(member.name),),
-                causes=Condition.NODE_UNCLEAN,
-            )
-    absent = [member.name for member in offline if member.name not in online]
-    if isinstance(partitions, OtherPartitions):
-        apart = [name for name in absent if short_name(name) in partitions.nodes]
-        absent = [name for name in absent if name not in apart]
-        if apart and online:
-            yield _separate_partitions(sorted(online), sorted(apart))
+        if member.type == "member" and not member.online
+        if member.id not in in_ring and short_name(member.name) not in reported
+    ]
     # A cluster is meant to survive the loss of a node. If it cannot fence the node, that is the error.
     unclean = {member.name for member in cluster.nodes if member.unclean}
     harmless = cluster.quorate and unclean.issubset(unfenceable_nodes(cluster))
@@ -102,14 +112,15 @@ def node_offline(
         )
 
 
-def _separate_partitions(own: list[str], others: list[str]) -> Finding:
+def _separate_partitions(partitions: OtherPartitions) -> Finding:
     # Both sides get the same finding, so that the report has it once.
-    first, second = sorted((own, others))
+    first, second = sorted((partitions.own, partitions.nodes))
     return Finding(
         f"{quoted(first)} and {quoted(second)} cannot hear each other: both run, and each shows the other as offline",
-        at=crm_mon_evidence(f'name="{second[0]}" online="false"'),
+        at=evidence("the lists of members"),
         why="the usual reasons are a firewall that blocks UDP port 5405, a name that resolves to a loopback"
         " address in /etc/hosts, and different files /etc/corosync/authkey",
         fix=guided(f"on {first[0]} and {second[0]}: journalctl -u corosync -n 50"),
+        layer="corosync",
         about=tuple(map(node, (*first, *second))),
     )

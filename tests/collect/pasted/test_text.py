@@ -77,10 +77,11 @@ def test_compressed_files_and_folders_are_read(run, tmp_path):
 def test_json_and_html_say_what_was_recognised_and_what_is_wanted(run):
     report = json.loads(run("diagnose", MAIL, format="json")[1])
     assert {"what": "log lines", "node": "oak2"} in report["recognised"]
-    assert report["wanted"][0] == {"command": "corosync-cfgtool -s", "node": "oak2"}
+    assert report["wanted"][2] == {"command": "corosync-cfgtool -s", "node": None}
     page = run("diagnose", MAIL, format="html")[1]
     assert "Recognised: log lines from oak2" in page
-    assert "from oak2: corosync-cfgtool -s" in page
+    assert "corosync-quorumtool -s; corosync-cfgtool -s" in page
+    assert "on oak2" in page
 
 
 @pytest.mark.real

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader
+from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader, separate_outputs
 from hadoctor.collect.pasted.readers.corosync_errors import read_tool_errors
 from hadoctor.collect.probe.corosync import read_addresses
 from hadoctor.facts.node.links import KnetLinks, LinkState, RingAddress, RingAddresses
@@ -22,7 +22,12 @@ _LINK_OF_NODE = re.compile(r"LINK: (\d{1,3}) (?:\w+ )?\((\S{1,64}?)->\S*\)(.*)")
 
 def _read_cfgtool(part: PastedPart) -> Iterator[PastedNodeData]:
     yield from read_tool_errors(part)
-    lines = [" ".join(line.split()) for line in part.text.splitlines()]
+    for output in separate_outputs(part.text, "Local node ID"):
+        yield from _read_output(output)
+
+
+def _read_output(output: str) -> Iterator[PastedNodeData]:
+    lines = [" ".join(line.split()) for line in output.splitlines()]
     rings = read_addresses("\n".join(lines))
     links = list(_states_by_link(lines))
     if not rings.links:
@@ -33,7 +38,9 @@ def _read_cfgtool(part: PastedPart) -> Iterator[PastedNodeData]:
     if rings.links:
         yield PastedNodeData(facts={RingAddresses: rings})
     if links:
-        yield PastedNodeData(facts={KnetLinks: KnetLinks(tuple(sorted(links)))})
+        knet, local = KnetLinks(tuple(sorted(links))), _LOCAL_NODE_ID.search(output)
+        ids = frozenset((int(local[1]), *knet.connected_nodeids) if local else ())
+        yield PastedNodeData(facts={KnetLinks: knet}, member_ids=ids)
 
 
 def _states_by_link(lines: list[str]) -> Iterator[LinkState]:

@@ -5,7 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader
+from hadoctor.collect.pasted.part import (
+    PastedNodeData,
+    PastedPart,
+    Reader,
+    printed_time,
+    separate_outputs,
+)
 from hadoctor.collect.pasted.readers.corosync_errors import read_tool_errors
 from hadoctor.collect.probe.corosync import read_quorum, read_voters
 from hadoctor.facts.node.votequorum import QuorumState, Voters
@@ -21,6 +27,9 @@ _QUORUM_FURTHER_LINE = (
     r"\s{0,40}(?:-{5,40}\s*$|(?:Date|Nodes|Node ID|Ring ID|Quorum|Flags|Name|Config Version|Transport"
     rf"|Secure auth):|{_MEMBER_ROW}\S)"
 )
+_ONCE_IN_AN_OUTPUT = (
+    r"Quorum information|Date:|Quorate:|Expected votes:|Membership information\nNodeid"
+)
 _LOCAL_MEMBER = re.compile(rf"(?m)^ ?{_MEMBER_ROW}(\S+) \(local\)")
 
 
@@ -28,14 +37,16 @@ def _read_quorumtool(part: PastedPart) -> Iterator[PastedNodeData]:
     """Reads the state of quorum, as corosync-quorumtool, pcs and pvecm print it."""
     yield from read_tool_errors(part)
     text = _normalize(part.text)
-    # The outputs of several nodes may follow each other.
-    for output in re.split(r"(?m)^(?=Quorum information)", text):
+    for output in separate_outputs(text, _ONCE_IN_AN_OUTPUT):
         local = _LOCAL_MEMBER.search(output)
         name = local[1] if local and not part.node and isinstance(parse(local[1]), HostName) else ""
+        voters = read_voters(output)
+        ids = frozenset(voter.nodeid for voter in voters if voter.nodeid)
+        view = PastedNodeData(name, member_ids=ids, printed_at=printed_time(output))
         if state := read_quorum(_implied_lines(output) + output):
-            yield PastedNodeData(name, facts={QuorumState: state})
-        elif voters := read_voters(output):
-            yield PastedNodeData(name, facts={Voters: Voters(voters)})
+            yield view._replace(facts={QuorumState: state})
+        elif voters:
+            yield view._replace(facts={Voters: Voters(voters)})
 
 
 def _normalize(text: str) -> str:

@@ -74,7 +74,7 @@ _FORMS = (
     SERVICE_STAMP,
 )
 _FIRST_LINE = re.sub(r"\?P<\w+>", "?:", rf" {{0,12}}(?:{'|'.join(_FORMS)})")
-_PERSONAL = re.compile(
+PERSONAL = re.compile(
     r"\b(?:I|[Ww]e|[Mm]y|[Oo]ur|me|us|[Tt]hanks|anyone)\b(?![/=-])|[?:]$|^(?:#|Subject: )"
 )
 """Matches what the author of a post has written: a sentence about themselves, a question, an introduction
@@ -119,7 +119,7 @@ def read_stray_lines(part: PastedPart) -> Iterator[PastedNodeData]:
     stray = (
         line
         for line in lines
-        if _is_complaint(line) and not _PERSONAL.search(line) and not _VIEWER_ERROR.match(line)
+        if _is_complaint(line) and not PERSONAL.search(line) and not _VIEWER_ERROR.match(line)
     )
     if log := "".join(f"{_NO_TIME} - {line}\n" for line in stray):
         yield PastedNodeData(log=log)

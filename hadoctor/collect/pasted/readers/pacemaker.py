@@ -7,8 +7,13 @@ from collections.abc import Iterator
 from typing import Any
 
 from hadoctor.collect.bundle.fence_history import read_plain_fence_history
-from hadoctor.collect.pasted.crm_mon import FIRST_LINE, FURTHER_LINE, parse_status, status_entries
-from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader
+from hadoctor.collect.pasted.crm_mon import (
+    FIRST_LINE,
+    FURTHER_LINE,
+    parse_status,
+    separate_statuses,
+)
+from hadoctor.collect.pasted.part import PastedNodeData, PastedPart, Reader, printed_time
 from hadoctor.collect.pasted.readers.log import read_log_lines
 from hadoctor.collect.probe.crm_mon_xml import read_cluster
 from hadoctor.collect.probe.fencing.fencer import read_history
@@ -41,17 +46,20 @@ def _read_status(part: PastedPart) -> Iterator[PastedNodeData]:
         yield from _read_xml_status(part.text[start.start() :])
     elif refusal := re.search(f"(?m)^{_NOT_RUNNING}.*", part.text):
         # The status from another node may follow without a prompt.
-        rest = _read_text_status(re.sub(f"(?m)^{_NOT_RUNNING}.*", "", part.text))
-        yield PastedNodeData(facts={NoCluster: NoCluster(refusal[0].strip()), **rest.facts})
+        first, *others = _read_text_status(re.sub(f"(?m)^{_NOT_RUNNING}.*", "", part.text))
+        yield first._replace(facts={NoCluster: NoCluster(refusal[0].strip()), **first.facts})
+        yield from others
     elif complaint := re.search(f"(?m)^{_BAD_CONF}(.*)", part.text):
         yield from read_log_lines(part._replace(text=complaint[1]))
     else:
-        yield _read_text_status(part.text)
+        yield from _read_text_status(part.text)
 
 
-def _read_text_status(text: str) -> PastedNodeData:
-    lines = list(status_entries(text))
-    return _status_data(parse_status(lines), read_plain_fence_history(line.text for line in lines))
+def _read_text_status(text: str) -> Iterator[PastedNodeData]:
+    for entries in separate_statuses(text):
+        lines = [entry.text for entry in entries]
+        data = _status_data(parse_status(entries), read_plain_fence_history(lines))
+        yield data._replace(printed_at=printed_time("\n".join(lines)))
 
 
 def _read_xml_status(text: str) -> Iterator[PastedNodeData]:
