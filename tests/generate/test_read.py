@@ -200,7 +200,7 @@ def test_toml_comes_back(seed: int) -> None:
 
 
 def test_the_example_of_the_page() -> None:
-    page = (Path(__file__).parents[2] / "docs" / "description.md").read_text(encoding="utf-8")
+    page = (Path(__file__).parents[2] / "docs" / "generate.md").read_text(encoding="utf-8")
     text = page.partition("```toml\n")[2].partition("```")[0]
     made = generate(read_description(text))
     assert made.blocking_findings == ()
