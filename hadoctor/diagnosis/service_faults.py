@@ -57,9 +57,11 @@ def _failed_requests(
         yield Unmet("requests", result.description, resource=result.resource)
     for result in requests.untried_site_requests:
         yield Unmet("requests", result.description, was_checked=False, resource=result.resource)
+    if isinstance(pacemaker, Unknown):
+        return
     asked = {result.resource for result in requests.results}
     why = next((fact.why for fact in sent if isinstance(fact, Unknown)), "no node has made it")
-    for resource in () if isinstance(pacemaker, Unknown) else pacemaker.services:
+    for resource in pacemaker.services:
         if resource.id not in asked and site_request(resource):
             text = f"the request for '{resource.id}' was not tried: {why}"
             yield Unmet("requests", text, was_checked=False, resource=resource.id)

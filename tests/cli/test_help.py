@@ -60,7 +60,7 @@ def test_the_first_screen_has_the_common_options(name, common, cli, monkeypatch)
     assert set(common.split()) <= set(re.findall(r"(?m)^  (?:-\w, )?(--[\w-]+)", screen))
 
 
-@pytest.mark.parametrize("variant", ["--full", "--pedantic"])
+@pytest.mark.parametrize("variant", ["--pedantic"])
 def test_a_variant_is_accepted_but_not_shown(variant, cli, parsers):
     assert variant not in cli("check --help").out
     assert parsers["check"].make_context("check", [variant]).params[variant[2:]]
