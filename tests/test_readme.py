@@ -68,8 +68,8 @@ def test_the_answers_are_whole_and_need_no_pacemaker(monkeypatch: pytest.MonkeyP
     assert "…" not in diagnosis.shown + SIMPLE_OUTPUT
     monkeypatch.setattr(simulate, "PROGRAM_FOLDERS", ())
     printed = hadoctor(*diagnosis.text.split()[1:], cwd=ROOT).stdout
-    # Without the scheduler, one more check is skipped.
-    expected = re.sub(r"\d+(?= skipped)", lambda count: str(int(count[0]) + 1), diagnosis.shown)
+    # Without the scheduler, one more item is not checked.
+    expected = re.sub(r"\d+(?= unchecked)", lambda count: str(int(count[0]) + 1), diagnosis.shown)
     assert shows(expected, printed), printed
 
 
