@@ -19,7 +19,7 @@ from hadoctor.collect.probe.logins import (
     postgresql_login,
     redis_paths,
 )
-from hadoctor.collect.probe.tasks.mysql import REPLICA_QUERY, mysql_replica_status
+from hadoctor.collect.probe.tasks.mysql import REPLICA_QUERY, SYNTAX_ERROR, mysql_replica_status
 from hadoctor.collect.probe.tasks.recent_logs import read_log_file
 from hadoctor.collect.probe.tasks.redis import (
     RedisReplication,
@@ -76,7 +76,6 @@ _Verdict = tuple[CopyState, str]
 _FOLLOWS: _Verdict = CopyState.FOLLOWS, ""
 _BEFORE_LOGIN = ("error 2002", "error 1040")
 """The failures that come before a login: the server is down, or has no free connection."""
-_SYNTAX_ERROR = "error 1064"
 _failed_logins: dict[tuple[str, str], str] = {}
 """Why a login to MySQL has failed, by resource and node. Waits and repairs ask again and again, and must not
 repeat such a login."""
@@ -200,7 +199,7 @@ def _ask_mysql(resource: Resource, cluster: ClusterState, node: str, world: Worl
     answer = world.on_node(mysql_replica_status, *login)
     if isinstance(answer, Unknown):
         return _not_asked(resource, node, answer.why)
-    if answer.failure == _SYNTAX_ERROR:
+    if answer.failure == SYNTAX_ERROR:
         return report._replace(
             text=f"the server no longer has {REPLICA_QUERY}, which its agent uses"
         )
@@ -209,8 +208,8 @@ def _ask_mysql(resource: Resource, cluster: ClusterState, node: str, world: Worl
         if answer.failure not in _BEFORE_LOGIN:
             _failed_logins[resource.id, node] = failure
         return report._replace(text=failure)
-    fields = answer.fields
-    stopped = [name for name in ("IO", "SQL") if fields.get(f"Slave_{name}_Running") != "Yes"]
+    fields, report = answer.fields, report._replace(source=answer.query)
+    stopped = [name for name in ("IO", "SQL") if fields.get(f"{name}_Running") != "Yes"]
     if not stopped:
         return report._replace(state=CopyState.FOLLOWS)
     error, number = (fields.get(f"Last_{name}", "") for name in ("IO_Error", "SQL_Errno"))

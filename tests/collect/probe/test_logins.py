@@ -192,6 +192,19 @@ def test_a_rejected_login_is_not_repeated(node, number, logins):
     assert PASSWORD not in repr(report)
 
 
+@pytest.mark.parametrize(("runs", "state"), [("Yes", CopyState.FOLLOWS), ("No", CopyState.BROKEN)])
+def test_a_new_mysql_is_asked_in_its_own_words(node, monkeypatch, runs, state):
+    def server(command, limit, stdin):
+        if command[-1] != "--execute=SHOW REPLICA STATUS":
+            return CommandResult(1, "", "ERROR 1064 (42000): You have an error\n")
+        return CommandResult(0, f" Replica_IO_Running: {runs}\nReplica_SQL_Running: Yes\n", "")
+
+    n2 = node()
+    monkeypatch.setattr(mysql, "run_program", server)
+    report = n2.ask()
+    assert (report.state, report.source) == (state, "SHOW REPLICA STATUS")
+
+
 def test_a_query_that_the_server_lacks_is_not_a_failed_login(node):
     n2 = node()
     n2.answer = CommandResult(1, "", "ERROR 1064 (42000): You have an error in your SQL syntax\n")

@@ -11,10 +11,15 @@ from hadoctor.collect.probe.world import COMMAND_TIMEOUT, World
 from hadoctor.facts import Missing, Unknown
 
 REPLICA_QUERY = "SHOW SLAVE STATUS"
+_NEW_QUERY = "SHOW REPLICA STATUS"
+"""MySQL 8.4 has only this name, and older servers may have only the other."""
+SYNTAX_ERROR = "error 1064"
 _CLIENTS = ("mariadb", "mysql")
 _OPTIONS = ("--defaults-file=/dev/stdin", "--protocol=socket", "--connect-timeout=2", "--vertical")
 """The credentials arrive on standard input, as every user can see a command line."""
-_FIELDS = re.compile(r"(?m)^ *(Slave_(?:IO|SQL)_Running|Last_IO_Error|Last_SQL_Errno):(.*)$")
+_FIELDS = re.compile(
+    r"(?m)^ *(?:Slave_|Replica_)?((?:IO|SQL)_Running|Last_IO_Error|Last_SQL_Errno):(.*)$"
+)
 """The text of an SQL error is left out, as it quotes the data."""
 _PLAIN_WORD = re.compile(r"[^\s\x00-\x1f]*")
 _CIB_SECRET = "lrm://"
@@ -27,6 +32,7 @@ class MysqlAnswer(NamedTuple):
     """Some fields of the replica's status; none if the server follows no primary."""
     failure: str = ""
     """Why there is no status. The client's own message is not passed on, as it may quote a password."""
+    query: str = REPLICA_QUERY
 
 
 def mysql_replica_status(
@@ -53,7 +59,16 @@ def mysql_replica_status(
     if not _PLAIN_WORD.fullmatch(user + password):
         return Unknown("its credentials contain white space", Missing.NOT_SUPPORTED)
     credentials = f"[client]\nuser={_quoted(user)}\npassword={_quoted(password)}\n"
-    command = (client, *_OPTIONS, f"--socket={socket}", f"--execute={REPLICA_QUERY}")
+    login = (client, *_OPTIONS, f"--socket={socket}")
+    answer = _ask(login, credentials, REPLICA_QUERY)
+    # A syntax error proves that the login works, so a second one cannot lock the account.
+    if answer.failure == SYNTAX_ERROR:
+        return _ask(login, credentials, _NEW_QUERY)._replace(query=_NEW_QUERY)
+    return answer
+
+
+def _ask(login: tuple[str, ...], credentials: str, query: str) -> MysqlAnswer:
+    command = (*login, f"--execute={query}")
     result = run_program(command, COMMAND_TIMEOUT, stdin=credentials.encode())
     if isinstance(result, Unknown):
         return MysqlAnswer({}, result.why)
