@@ -158,6 +158,10 @@ def test_proxmox_gets_no_advice_for_pacemaker(state) -> None:
             {"files": dict.fromkeys((LOCAL_CONF, SHARED), CONF.replace("shop", "new"))},
             "Before corosync stops, stop pve-ha-lrm",
         ),
+        *(
+            ({"files": dict.fromkeys((LOCAL_CONF, SHARED), CONF.replace("shop", "new"))}, command)
+            for command in ("crm-command disarm-ha freeze", "crm-command arm-ha")
+        ),
         ({"files": {"/proc/sys/kernel/hostname": "localhost"}}, "set-hostname NAME && reboot"),
     ],
 )

@@ -17,7 +17,10 @@ PROXMOX_CONF = "/etc/pve/corosync.conf"
 LOCAL_CONF = "/etc/corosync/corosync.conf"
 """The copy that corosync reads."""
 QDEVICE_SETUP = "pvecm qdevice setup ADDRESS"
-PAUSE_HA = "stop pve-ha-lrm on all nodes, then pve-ha-crm: otherwise the HA watchdog resets nodes"
+PAUSE_HA = (
+    "stop pve-ha-lrm on all nodes, then pve-ha-crm (since Proxmox VE 9.2, run 'ha-manager crm-command"
+    " disarm-ha freeze' instead, and wait until it is disarmed): otherwise the HA watchdog resets nodes"
+)
 WHY_QDEVICE = (
     "the HA manager of Proxmox VE has no fencing device: with two_node: 1 both nodes keep running after a"
     " split, and start each other's guests"

@@ -161,6 +161,7 @@ def with_ha_paused(procedure: Procedure) -> Procedure:
         f"Before corosync stops, {PAUSE_HA}.",
         *(re.sub(r"^\$ ", "  ", line) for line in procedure.lines),
         "When all nodes have quorum again, start pve-ha-crm and pve-ha-lrm on them.",
+        "If you have disarmed the HA manager instead: ha-manager crm-command arm-ha",
     )
     return procedure._replace(lines=lines)
 
