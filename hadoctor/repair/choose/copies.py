@@ -125,8 +125,10 @@ def _proposal(file: _SharedFile, hosts: Sequence[LiveHost], lowest: Certainty) -
     missing = tuple(host.name for host in hosts if host.lacks(file.fact))
     if len(versions) + bool(missing) < 2:
         return None
-    if any(host.facts.get(Proxmox) == Proxmox(present=True) for host in hosts):
-        why = f"Proxmox VE manages the files of corosync; its original is {PROXMOX_CONF}"
+    is_proxmox = any(host.facts.get(Proxmox) == Proxmox(present=True) for host in hosts)
+    # The key is an ordinary file there, which a node gets only once, when it joins.
+    if is_proxmox and file is _CONF_FILE:
+        why = f"Proxmox VE manages this file; its original is {PROXMOX_CONF}"
         return Proposal(file.name, file.code, versions, missing, NoChoice(why))
     compared = {*missing, *(name for version in versions for name in version.nodes)}
     listed = (len(host.conf.nodes) for host in hosts if isinstance(host.conf, Corosync))
@@ -156,7 +158,7 @@ def _proposal(file: _SharedFile, hosts: Sequence[LiveHost], lowest: Certainty) -
     return proposal._replace(
         transfers=tuple(copy for copy in copies if isinstance(copy, Transfer)),
         excluded=tuple(copy for copy in copies if isinstance(copy, Excluded)),
-    ).by_hand(_why_secret)
+    ).by_hand(_why_ask_on_proxmox if is_proxmox and not may_propose else _why_secret)
 
 
 def _transfers(
@@ -175,3 +177,7 @@ def _source_rank(host: LiveHost) -> tuple[bool, bool, bool]:
 def _why_secret(transfer: Transfer) -> str:
     is_masked = any(may_be_masked(text) for text in (transfer.old, transfer.new) if text)
     return "the file may contain a secret, which hadoctor does not read" if is_masked else ""
+
+
+def _why_ask_on_proxmox(_: Transfer) -> str:
+    return "on Proxmox VE, hadoctor copies a key only if it can ask you"

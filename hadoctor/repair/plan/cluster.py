@@ -9,6 +9,7 @@ from hadoctor.command import joined
 from hadoctor.diagnosis.graph import causal_role
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.outdated_key import nodes_with_old_key, reload_reads_key
+from hadoctor.facts.node.proxmox_ve import PAUSE_HA
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
@@ -312,6 +313,8 @@ def manual_steps(transfers: Sequence[Transfer], hosts: Sequence[LiveHost]) -> It
     receivers = dict.fromkeys(copy.node for copy in transfers)
     for host in (host for name in receivers for host in hosts if host.name == name):
         text, action = _step_by_hand(*settled, host)
+        if settled[0].cluster.proxmox and isinstance(action, (Reload, WhileStopped)):
+            text = f"before you begin, {PAUSE_HA}. Then {text}"
         writer = ShellWriter(
             settled[0].cluster._replace(local=host.name, peers=(), all_are_members=False)
         )

@@ -140,10 +140,25 @@ def test_an_edit_that_never_ran_needs_consent():
     assert {one.disruption for one in proposal.transfers} == {Disruption.RESTART}
 
 
-def test_nothing_on_proxmox():
-    files = ClusterFiles((FileState("/etc/pve/corosync.conf", "file", 0o640, "root", "root"),))
-    found = proposals([host(1, also=[files]), host(2), host(3, SLOW, key=None)])
-    assert [(one.transfers, one.manual, one.alternatives) for one in found] == [((), (), ())] * 2
+PROXMOX = [ClusterFiles((FileState("/etc/pve/corosync.conf", "file", 0o640, "root", "root"),))]
+
+
+@pytest.mark.parametrize("can_ask", [False, True])
+@pytest.mark.parametrize("scope", [Scope.FILES, Scope.CLUSTER])
+def test_on_proxmox_only_the_key_is_copied_and_only_after_a_question(scope, can_ask):
+    hosts = [host(1, also=PROXMOX), host(2), host(3, SLOW, key=None)]
+    key, file = proposals(hosts, permission_for(scope, can_ask=can_ask).lowest)
+    assert (file.transfers, file.manual, file.alternatives) == ((), (), ())
+    assert (len(key.transfers), len(key.manual)) == ((1, 0) if can_ask else (0, 1))
+
+
+@pytest.mark.parametrize("also", [[], PROXMOX])
+def test_the_ha_manager_is_paused_before_a_node_uses_its_new_key(also):
+    hosts = [host(number, runs=GOOD, also=also) for number in (1, 2)]
+    hosts.append(host(3, key=OTHER_KEY, runs=conf(cluster_name="x"), also=also))
+    (step,) = manual_steps(proposals(hosts, Certainty.PROPOSED)[0].transfers, hosts)
+    assert "must be restarted" in step.text
+    assert ("pve-ha-lrm" in step.text) is bool(also)
 
 
 @pytest.mark.parametrize(
