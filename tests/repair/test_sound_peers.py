@@ -115,6 +115,7 @@ def test_a_dead_source_is_replaced_without_a_jump():
 
 
 AHEAD = SYNCHRONISED._replace(offset=30.0)
+REFERENCE_CLOCK = SYNCHRONISED._replace(servers=("PHC0",))
 OWN_CLOCK = SYNCHRONISED._replace(sources=0, reachable=0)
 
 
@@ -124,6 +125,8 @@ OWN_CLOCK = SYNCHRONISED._replace(sources=0, reachable=0)
     "the daemon has not read them":
         ({"own": GOOD, "state": SILENT._replace(servers=("10.9.0.7",))}, "10.9.0.1"),
     "the peer has none either": ({"own": "", "their_state": SILENT}, None),
+    "the peer has only a reference clock":
+        ({"own": "", "theirs": "refclock PHC /dev/ptp0\n", "their_state": REFERENCE_CLOCK}, None),
     "the peer needs a key": ({"own": "", "theirs": "server 10.9.0.1 key 7\n"}, None),
     "the peer asks this node": ({"own": "", "theirs": "server 10.0.0.1\n"}, None),
     "the peer is the server": ({"own": "", "theirs": "local\nallow\n", "their_state": OWN_CLOCK}, "beta"),
