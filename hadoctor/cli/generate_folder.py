@@ -13,6 +13,7 @@ from hadoctor.generate.installed import raise_config_version
 from hadoctor.generate.manifest import MANIFEST_NAME, manifest, plan_changes
 from hadoctor.repair.on_node.disk import FileAttributes, TempFile
 from hadoctor.util.formats import GENERATED_FOLDER
+from hadoctor.util.signals import deferred_signals
 
 CONF = "corosync.conf"
 AUTHKEY = "authkey"
@@ -48,7 +49,8 @@ def write_folder(
     wanted[GITIGNORE] = "".join(f"{name}\n" for name in sorted({AUTHKEY, *secret})).encode()
     try:
         os.makedirs(folder, exist_ok=True)
-        with _open_folder(folder) as folder_fd:
+        # The next run would refuse a folder with a temporary file, or with an outdated manifest.
+        with deferred_signals(), _open_folder(folder) as folder_fd:
             existing = {
                 name: data for name, data in _read_folder(folder_fd).items() if name != input_name
             }

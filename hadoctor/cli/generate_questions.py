@@ -20,6 +20,7 @@ from hadoctor.generate.toml_text import to_toml
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 from hadoctor.util.formats import ANSWERS
+from hadoctor.util.signals import deferred_signals
 from hadoctor.util.toml import parse_toml
 
 MAX_ANSWERS_BYTES = 1 << 16
@@ -146,6 +147,7 @@ def _read_answers(path: str) -> dict[str, str]:
     return {key: answer for key, answer in answers.items() if isinstance(answer, str)}
 
 
+@deferred_signals()
 def _write_answers(path: str, data: bytes) -> str:
     """Replaces the file atomically. Returns why that failed, or an empty string."""
     folder = os.path.dirname(path)
