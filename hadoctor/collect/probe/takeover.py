@@ -43,6 +43,7 @@ from hadoctor.collect.probe.tasks.setting_digests import (
     short_digest,
 )
 from hadoctor.collect.probe.tasks.units import REQUIRED_BY_UNIT, read_units
+from hadoctor.collect.probe.tasks.web_ports import PLACEHOLDER_CERTIFICATE
 from hadoctor.collect.probe.world import PROCESS_NAME_MAX, PROGRAM_FOLDERS, Mounts, World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.instances import by_resource
@@ -81,6 +82,8 @@ _CHECKED_PROGRAM = rb"""^(?:\t| {0,4})check_binary "?[a-z][\w.-]{1,40}"?[ \t]*$"
 _STATE_FILE = re.compile(
     r"/var/(?:lib|spool|cache)/.*\.(?!(?:pem|crt|key|c\w*f\w*|sh|py|xml|[jw]ar|d)$)[a-z]+"
 )
+_HTTPD_INIT = "/usr/libexec/httpd-ssl-gencerts"
+_HTTPD_INIT_FILES = (PLACEHOLDER_CERTIFICATE, "/etc/pki/tls/private/localhost.key")
 _LISTENER = re.compile(r'\[?(\S*?)\]?(?:%\S+)?:(\d+) +\S+ *(?:users:\(\("([^"]*)".*)?$')
 
 
@@ -323,11 +326,23 @@ class _NodeInspector:
             # A unit or an agent may create a folder in /run right before the start.
             if is_folder and not is_below(value, ("/run", "/var/run")):
                 yield _Path(NeedKind.FILE, (value,), place, user, "rw")
+            elif value in self._created_at_start(resource):
+                continue
             elif value.startswith("/") and not value.startswith("/dev/"):
                 yield from _named_path(keyword, value, place, reader)
                 if has_documents and not is_below(value, _VOLATILE):
                     pages = tuple(f"{value}/{name}" for name in _START_PAGES)
                     yield _Path(NeedKind.FILE, pages, place, reader)
+
+    def _created_at_start(self, resource: Resource) -> tuple[str, ...]:
+        """Returns the files that RHEL's httpd-init.service will create. Apache's unit starts it; its agent
+        does not."""
+        if _unit(resource) != "httpd.service":
+            return ()
+        paths = (*_HTTPD_INIT_FILES, _HTTPD_INIT)
+        self._inspect((path, "") for path in paths)
+        has_only_program = self._first_existing(paths) == _HTTPD_INIT
+        return _HTTPD_INIT_FILES if has_only_program else ()
 
     @cached_property
     def _agent_scripts(self) -> dict[str, bytes]:
@@ -505,6 +520,9 @@ class _NodeInspector:
         if why := self._why_not_tested(resource, tester, config, user):
             return test.need._replace(why_unchecked=why)
         need = test.run(self.world, user, self.hidden_folders, needs)
+        if any(path in line for path in self._created_at_start(resource) for line in need.lines):
+            why = "it needs the certificate that httpd-init.service creates at the first start"
+            return test.need._replace(why_unchecked=why)
         if any(map(CONFIG_ERROR.search, need.lines)) and self._has_accepted(
             resource, tester, settings
         ):

@@ -16,7 +16,7 @@ ANY_IPV4, ANY_IPV6, ANY_ADDRESS = "0.0.0.0", "::", ""
 WEB_PORTS_MAX = 200
 _ENDPOINT = re.compile(r"(?:ipv[46]@)?(?:\[?([\w.:*-]*?)\]?:)?(\d{1,5})(?:-\d+)?")
 _SERVER_NAME = re.compile(r"(?:https?://)?((?:[A-Za-z0-9-]{1,63}\.){1,9}[A-Za-z]{2,63})(?::\d+)?")
-_PLACEHOLDER_CERTIFICATE = "/etc/pki/tls/certs/localhost.crt"
+PLACEHOLDER_CERTIFICATE = "/etc/pki/tls/certs/localhost.crt"
 """RHEL's mod_ssl opens port 443 with this certificate, which expires after a year even if unused."""
 
 
@@ -135,7 +135,7 @@ def _apache_ports(lines: Iterable[str]) -> Iterator[WebPort]:
         own = [(host, {**main, **settings}) for host, settings in hosts if host.port == port.port]
         # Debian has `Listen 443` on the condition that mod_ssl is loaded.
         for host, settings in own or ([] if is_conditional else [(port, main)]):
-            if settings.get("sslcertificatefile") != _PLACEHOLDER_CERTIFICATE:
+            if settings.get("sslcertificatefile") != PLACEHOLDER_CERTIFICATE:
                 yield port._replace(
                     address=port.address or host.address,
                     is_tls=settings.get("sslengine") == "on",
