@@ -97,3 +97,8 @@ def test_entries_of_a_site_need_the_trust_of_site_rules(tmp_path: Path) -> None:
     assert not service("ocf:acme:shop").test
     assert load_site_rules(config) == []
     assert service("ocf:acme:shop").tester == ("/opt/shopd",)
+
+
+@pytest.mark.parametrize("unit", ["valkey", "valkey-server"])
+def test_valkey_does_not_get_the_paths_of_redis(unit: str) -> None:
+    assert service(f"systemd:{unit}").config == ("/etc/valkey/valkey.conf",)

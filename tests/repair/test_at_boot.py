@@ -7,7 +7,7 @@ from hadoctor.facts.node.firewall import BootFirewall, Firewall, FirewallUnit, F
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.next_boot import BootMounts
-from hadoctor.facts.node.resource_units import Restarting, Restarts
+from hadoctor.facts.node.resource_units import Restarting, Restarts, UnitFiles
 from hadoctor.facts.node.routing import Routes
 from hadoctor.model.boot_mounts import FSTAB, mount_of_unit, read_fstab
 from hadoctor.repair.plan.node_plan import Plan
@@ -17,6 +17,7 @@ from tests.collect.probe.test_clock import SYSTEMD
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 
 from .planned import only, planned
+from .tables import table
 
 CIB = b"""<cib validate-with="pacemaker-3.9"><configuration><crm_config/><nodes/><resources>
 <primitive id="fs" class="ocf" provider="heartbeat" type="Filesystem"><instance_attributes id="p">
@@ -97,3 +98,19 @@ def test_what_is_shut_now_is_no_matter_of_the_file() -> None:
     for now, then in ((OPEN, OPEN), (CLOSED, CLOSED), (CLOSED, OPEN)):
         found = after_boot(now, then)
         assert all(cure.code != "FW012" for repair in found.repairs for cure in repair.cures)
+
+
+REDIS = 'class="ocf" provider="heartbeat" type="redis"'
+
+
+@table("agent, unit, proposed", {
+    "Redis": (REDIS, "redis.service", [False, False]),
+    "Valkey": (REDIS, "valkey.service", [True, True]),
+    "Valkey on Debian": (REDIS, "valkey-server.service", [True, True]),
+    "its own unit": ('class="systemd" type="valkey"', "valkey.service", [False]),
+})  # fmt: skip
+def test_a_person_decides_whether_the_agent_runs_valkey(agent, unit, proposed) -> None:
+    cib = CIB.replace(b'class="lsb" type="web"', agent.encode())
+    facts = UnitFiles({unit: "enabled"}), Restarts((Restarting(unit, "always"),))
+    plan = planned(world({}), *facts, cib=cib)
+    assert [repair.is_proposed for repair in plan.repairs] == proposed

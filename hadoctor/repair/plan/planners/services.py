@@ -16,7 +16,7 @@ from hadoctor.finding import Reported
 from hadoctor.model.distributions import EDITOR
 from hadoctor.model.pacemaker.agent_info import is_passive
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.services import competing_units, service_units
+from hadoctor.model.pacemaker.services import competing_units, service_units, unit_name
 from hadoctor.phrase import EVERY_NODE, IF_WANTED, INTENTIONAL, listed, masked_reason
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.activation import unmask_action
@@ -210,7 +210,14 @@ def disable_managed_units(context: Context, pacemaker: Pacemaker, unit_files: Un
                 ),
                 cures=cures,
                 risk=(f"systemd also disables {others}; " if others else "") + EVERY_NODE,
+                is_proposed=any(_may_be_other_server(name, pacemaker) for name in starters),
             )
+
+
+def _may_be_other_server(unit: str, pacemaker: Pacemaker) -> bool:
+    """Returns whether a unit is Valkey's, and no resource names it. It may run next to Redis."""
+    named = (service.agent.type for service in pacemaker.services if service.agent)
+    return unit.startswith("valkey") and unit not in map(unit_name, named)
 
 
 @repairs("RES016")
@@ -230,6 +237,7 @@ def disable_systemd_restarts(context: Context, pacemaker: Pacemaker, restarts: R
                 cures=cures,
                 disruption=Disruption.RELOAD,
                 risk=f"{INTENTIONAL}; if not, {EVERY_NODE}",
+                is_proposed=_may_be_other_server(unit, pacemaker),
             )
 
 
