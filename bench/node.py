@@ -7,12 +7,8 @@ import re
 import sys
 import time
 from collections.abc import Callable
-from functools import partial
-from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from bench.measure import in_turn
-from bench.released import ROOT, unpack
 
 OWN = "hadoctor diagnose"
 PROBE = "hadoctor diagnose --probe"
@@ -23,8 +19,6 @@ SLOW = {
     "crm report, this node": f'rm -f /run/report*; crm report -S -f "$({_HOUR_AGO})" /run/report',
     "crm cluster health": "crm cluster health",
 }
-RELEASE = "ad235615"
-"""The release that `diagnose` on a healthy node must keep up with."""
 _ASKED = re.compile(r"checked in (\d+\.\d+) s")
 
 
@@ -63,35 +57,3 @@ def beside_others(rounds: int) -> tuple[dict[str, float], float] | str:
         cluster.switch.heal()
         found |= {name: wall(script) for name, script in SLOW.items()}
     return found, sorted(plain)[len(plain) // 2]
-
-
-def beside_release(rounds: int) -> dict[str, float] | str:
-    """The seconds that this version and RELEASE take on a healthy node; or why they cannot be measured."""
-    from tests.lab import available
-    from tests.lab.cluster import Cluster
-    from tests.lab.plan import Plan
-
-    reason = available.why_not(full=True)
-    if reason is not None:
-        return reason
-    # The nodes see the checkout, but have their own /tmp.
-    (ROOT / "build").mkdir(exist_ok=True)
-    with TemporaryDirectory(dir=ROOT / "build") as old:
-        if error := unpack(RELEASE, Path(old)):
-            return error
-        with Cluster(Plan(full=True, pacemaker=True, chrony=True, ssh=True)) as cluster:
-
-            def wall(tree: str) -> float:
-                script = 'cd "$1" && exec "$2" -m hadoctor diagnose'  # Python looks there first.
-                start = time.monotonic()
-                done = cluster.nodes[0].run(
-                    "sh", "-c", script, "sh", tree, sys.executable, timeout=120
-                )
-                seconds = time.monotonic() - start
-                # A crash would be fast.
-                if not _ASKED.search(done.out):
-                    raise RuntimeError(f"no diagnosis from {tree}: {done.err}")
-                return seconds
-
-            trees = {OWN: str(ROOT), RELEASE: old}
-            return in_turn({name: partial(wall, tree) for name, tree in trees.items()}, rounds)

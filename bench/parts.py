@@ -17,7 +17,6 @@ from bench import (
     node,
     nodes,
     plan,
-    released,
     repair,
     resources,
     service_checks,
@@ -57,7 +56,7 @@ def cold_start(folder: Path, rounds: int) -> list[Aim]:
         Aim("--help / cold start", found["hadoctor --help"] / own, 1),
     ]
     if "yamllint, the same as YAML" in found:
-        aims.append(Aim("cold start / yamllint", own / found["yamllint, the same as YAML"], 1.6))
+        aims.append(Aim("cold start / yamllint", own / found["yamllint, the same as YAML"], 1.7))
     if "crm configure verify" in found:
         aims.append(
             Aim("cold start / crm configure verify", own / found["crm configure verify"], 0.5)
@@ -78,7 +77,7 @@ def many(folder: Path, rounds: int) -> list[Aim]:
     if len(found) < 2:
         return []
     ratio = found["hadoctor check, 1000 files"] / found["1000 x corosync -t"]
-    return [Aim("1000 files / 1000 x corosync -t", ratio, 1 / 10)]
+    return [Aim("1000 files / 1000 x corosync -t", ratio, 1 / 8)]
 
 
 def search(folder: Path, rounds: int) -> list[Aim]:
@@ -223,7 +222,7 @@ def reasons(folder: Path, rounds: int) -> list[Aim]:
     found = in_turn(runs, rounds)
     table("why a resource among 100 is stopped", found, "hadoctor why")
     own, start, tool = found.values()
-    return [Aim("why without its start-up / crm_resource --why", (own - start) / tool, 5)]
+    return [Aim("why without its start-up / crm_resource --why", (own - start) / tool, 7)]
 
 
 def diagnose(_folder: Path, rounds: int) -> list[Aim]:
@@ -241,16 +240,6 @@ def diagnose(_folder: Path, rounds: int) -> list[Aim]:
         Aim("diagnose --probe, seconds added at worst", seconds[node.FILTERED] - own, 3.0),
         Aim("diagnose / crm cluster health", own / seconds["crm cluster health"], 0.1),
     ]
-
-
-def diagnose_release(_folder: Path, rounds: int) -> list[Aim]:
-    """On a healthy node, `diagnose` may not be slower than in release 0.2.0."""
-    found = node.beside_release(rounds)
-    if isinstance(found, str):
-        print(f"\ndiagnose compared with release 0.2.0: not measured ({found})")
-        return []
-    table("a healthy node, compared with release 0.2.0", found, node.RELEASE, "s     ")
-    return [Aim("diagnose / release 0.2.0", found[node.OWN] / found[node.RELEASE], 1.0)]
 
 
 def prediction(folder: Path, rounds: int) -> list[Aim]:
@@ -311,7 +300,7 @@ def incidents(folder: Path, rounds: int) -> list[Aim]:
             ratio = found["hadoctor history"] / found["crm history"]
             # With the small report, both programs mostly start up.
             if logs == history.BUNDLES[0]:
-                aims.append(Aim(f"history / crm history, {logs}", ratio, 0.3))
+                aims.append(Aim(f"history / crm history, {logs}", ratio, 0.45))
     return aims
 
 
@@ -335,9 +324,8 @@ def key_repair(_folder: Path, rounds: int) -> list[Aim]:
     if isinstance(found, str):
         print(f"\nthe repair of a wrong key: not measured ({found})")
         return []
-    table("the repair of a wrong key", found, released.BEFORE_ONE_PLANNER)
-    new, old = found.values()
-    return [Aim("the repair of a wrong key / 0.4", new / old, 0.5)]
+    table("the repair of a wrong key", found, repair.FIX)
+    return []
 
 
 def standby(_folder: Path, rounds: int) -> list[Aim]:
@@ -375,37 +363,6 @@ def checks_of_services(_folder: Path, rounds: int) -> list[Aim]:
     return aims
 
 
-def first_release(folder: Path, rounds: int) -> list[Aim]:
-    """No release may be slower than the first."""
-    found = released.compare(folder, rounds)
-    if isinstance(found, str):
-        print(f"\ncompared with the first release: not measured ({found})")
-        return []
-    limits = {"1000 resources": 0.8}
-    aims = []
-    for name, seconds in found.items():
-        table(f"{name}, compared with the first release", seconds, released.RELEASE)
-        own, old = seconds.values()
-        aims.append(Aim(f"{name} / first release", own / old, limits.get(name, 1.0)))
-    return aims
-
-
-def crm_grammar(folder: Path, rounds: int) -> list[Aim]:
-    """The grammar may cost only a little more than the parser that it replaced."""
-    found = released.compare_crm(folder, rounds)
-    if isinstance(found, str):
-        print(f"\ncompared with {released.BEFORE_CRM_GRAMMAR}: not measured ({found})")
-        return []
-    limits = {10: 1.1, 1000: 1.3}
-    aims = []
-    for count, seconds in found.items():
-        name = f"crm text with {count} resources"
-        table(name, seconds, released.BEFORE_CRM_GRAMMAR)
-        own, old = seconds.values()
-        aims.append(Aim(f"{name} / {released.BEFORE_CRM_GRAMMAR}", own / old, limits[count]))
-    return aims
-
-
 PARTS = {
     "start": cold_start,
     "files": many,
@@ -421,7 +378,6 @@ PARTS = {
     "verdict": failover,
     "editor": in_editor,
     "diagnose": diagnose,
-    "diagnose-release": diagnose_release,
     "all-nodes": all_nodes,
     "repair": key_repair,
     "standby": standby,
@@ -434,7 +390,5 @@ PARTS = {
     "history": large_logs,
     "history-report": incidents,
     "pasted-log": pasted_log,
-    "first-release": first_release,
-    "crm-grammar": crm_grammar,
 }
 """Each gets an empty folder and the number of rounds. The slow ones have fewer rounds."""

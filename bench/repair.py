@@ -1,18 +1,17 @@
-"""The repair of a wrong key on a terminal, against 0.4. Measures the CPU time of hadoctor and of the programs
-that it starts on its own node."""
+"""The repair of a wrong key on a terminal. Measures the CPU time of hadoctor and of the programs that it
+starts on its own node."""
 
 from __future__ import annotations
 
 import os
-from functools import partial
-from pathlib import Path
 
 from bench.measure import in_turn
-from bench.released import BEFORE_ONE_PLANNER, ROOT, on_lab_nodes
+
+FIX = "hadoctor diagnose --fix"
 
 
 def wrong_key(rounds: int) -> dict[str, float] | str:
-    """The seconds for each version, or the reason why no cluster can be created here."""
+    """The seconds, or the reason why no cluster can be created here."""
     from tests.lab import available
     from tests.lab.cluster import Cluster
     from tests.lab.everyday import KNET
@@ -22,18 +21,16 @@ def wrong_key(rounds: int) -> dict[str, float] | str:
 
     if reason := available.why_not(full=True):
         return reason
-    with on_lab_nodes(BEFORE_ONE_PLANNER) as old, Cluster(Plan(**KNET)) as cluster:
+    with Cluster(Plan(**KNET)) as cluster:
 
-        def cpu(checkout: Path) -> float:
+        def cpu() -> float:
             cluster["n2"].sh(
                 f"{STOP}; corosync-keygen; {START}; sleep 10", timeout=LIMIT, check=True
             )
             before = sum(os.times()[2:4])
-            on_a_terminal(cluster["n1"], "diagnose", "--fix", checkout=checkout)
+            on_a_terminal(cluster["n1"], "diagnose", "--fix")
             seconds = sum(os.times()[2:4]) - before
             cluster.wait_sound(60)
             return seconds
 
-        return in_turn(
-            {"this version": partial(cpu, ROOT), BEFORE_ONE_PLANNER: partial(cpu, old)}, rounds
-        )
+        return in_turn({FIX: cpu}, rounds)

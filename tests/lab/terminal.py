@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Callable, Mapping, Sequence
-from pathlib import Path
 from typing import NamedTuple
 
 import pexpect
@@ -92,11 +91,10 @@ def on_a_terminal(
     *arguments: str,
     policy: Policy = always_yes,
     timeout: float = LIMIT,
-    checkout: Path = CHECKOUT,
 ) -> Session:
     """Runs the checkout's hadoctor. To agree, the user types y, or the name that the question asks for."""
     program, *words = [*node.enter(), node.python, "-Bm", "hadoctor", *arguments]
-    environment = ENVIRONMENT | {"TERM": "xterm", "PYTHONPATH": str(checkout)}
+    environment = ENVIRONMENT | {"TERM": "xterm", "PYTHONPATH": str(CHECKOUT)}
     del environment["HADOCTOR_WIDTH"]
     sent, questions, deadline = "", [], time.monotonic() + timeout
     with pexpect.spawn(

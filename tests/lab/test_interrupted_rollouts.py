@@ -11,14 +11,13 @@ from collections.abc import Callable
 
 import pytest
 
-from bench.released import BEFORE_ONE_PLANNER, on_lab_nodes
-
 from . import available
 from .cluster import CHECKOUT, Cluster
 from .cluster_files import corosync_conf
 from .faults import CONF, KEY
 from .interruptions import KILL, Kind, healed, struck, tried
 from .plan import Plan
+from .released import BEFORE_ONE_PLANNER, on_lab_nodes
 from .rollouts import command
 
 pytestmark = pytest.mark.lab
