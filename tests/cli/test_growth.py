@@ -82,6 +82,15 @@ def test_resources_of_saved_nodes(command, tmp_path):
     assert_linear(prepare, 25, 125)
 
 
+def test_named_folders(command, write):
+    def prepare(count):
+        folders = [f"cluster{number}" for number in range(count)]
+        write({f"{folder}/corosync.conf": nodes.corosync_conf(2) for folder in folders})
+        return command(f"check --select COR005 {' '.join(folders)}", f"{count} files")
+
+    assert_linear(prepare, 10, 80)
+
+
 def test_nodes_in_a_corosync_conf(command, write):
     def prepare(count):
         write({"corosync.conf": nodes.corosync_conf(count)})

@@ -6,7 +6,8 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator
-from typing import NamedTuple
+from dataclasses import dataclass
+from functools import cached_property
 
 from hadoctor.collect.inputs.classify import ChosenFile, Unread, classify_file, skip_reason
 from hadoctor.collect.inputs.counting import (
@@ -25,7 +26,8 @@ from hadoctor.facts.subject import Certainty, Input, Subject
 from hadoctor.facts.subject_streams import mark_uncounted
 
 
-class SearchOptions(NamedTuple):
+@dataclass(frozen=True)
+class SearchOptions:
     """How the files of a folder are chosen."""
 
     is_pre_commit_hook: bool = False
@@ -35,6 +37,11 @@ class SearchOptions(NamedTuple):
     """The further kinds of files whose findings affect the exit code, as chosen with `--count`."""
     named_paths: Collection[str] = ()
     """The paths that the user has named. A file among them counts, even if it is also found in a folder."""
+
+    @cached_property
+    def named_files(self) -> set[str]:
+        """Returns the real paths of the named files. Each of a thousand named folders asks for them."""
+        return {os.path.realpath(path) for path in self.named_paths if os.path.isfile(path)}
 
 
 _PRIVATE_FOLDERS = ("lost+found", "nssdb", "qdevice", "qnetd")
@@ -146,7 +153,7 @@ def _read_selected(
             else:
                 yield _mark_uncounted_parts(_mark_alternative(subject, chosen), chosen, search)
 
-    named = {os.path.realpath(path) for path in search.named_paths if os.path.isfile(path)}
+    named = search.named_files
     optional, unlikely = [], {}
     nothing_read = True
     # A folder that passed with hadoctor 0.1 must still pass. So further kinds of files affect the exit code
