@@ -24,8 +24,8 @@ class ValidatedConfigurations:
 
     def run(self, cib: bytes, simulate: Callable[[bytes], SandboxResult]) -> SandboxResult:
         """Returns the result of `simulate` for the CIB, without a needless validation."""
-        schema, digest = _schema_of(cib), _configuration_digest(cib)
-        if schema in (b"", _NO_SCHEMA) or not digest:
+        schema = _schema_of(cib)
+        if schema in (b"", _NO_SCHEMA) or not (digest := _configuration_digest(cib)):
             return simulate(cib)
         if schema in self._current_schemas and (schema, digest) in self._accepted:
             result = simulate(_with_schema(cib, _NO_SCHEMA))

@@ -48,6 +48,9 @@ class CibSimulator:
             self._root = fromstring(situation.cib)
         except (ParseError, ValueError) as error:
             raise SchedulerError(f"the CIB is not valid XML: {error}") from None
+        # Each simulation would copy, write and parse the indentation again.
+        for element in self._root.iter():
+            element.text = element.tail = None
         if situation.collected_at:
             self._root.attrib.setdefault("execution-date", str(int(situation.collected_at)))
         self._adapt_to_release()
