@@ -7,6 +7,7 @@ Pasted text has lines that look like trouble and that hadoctor does not know, an
 Such a text cannot be called normal. A line looks like trouble if its level is warning or above, or if it has a word of
 failure, whichever program wrote it. The finding quotes the earliest of the most severe lines, or the first specific
 error of a resource's agent. That line need not be the cause, so the report also shows the others.
+There is a fix only if the line itself says what is wrong, such as a full disk.
 
 ## When to ignore it
 
@@ -37,12 +38,14 @@ from hadoctor.facts.logs.complaints import (
     UNKNOWN_AGENT_ERROR,
     is_unrecognised,
 )
+from hadoctor.facts.logs.explanations import NODE_PLACEHOLDER
 from hadoctor.facts.logs.headline import is_general
+from hadoctor.facts.logs.remedies import advice_for_service_error
 from hadoctor.facts.logs.trouble import Trouble, is_from_cluster, trouble_in
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
@@ -97,9 +100,11 @@ def unknown_error_logged(log: Log, cluster: ClusterState | Unknown) -> Findings:
         elif is_before and not lead.line.startswith("systemd"):
             effects |= later.shows & DAEMON_DOWN
     author = f"the agent of '{resource}' logged" if resource else "this looks like trouble"
+    advice = advice_for_service_error(text, "", lead.values.get(NODE_PLACEHOLDER, ""))
     yield Finding(
         f"{author}: {text}",
         at=evidence(origin_of(lead)),
+        fix=guided(advice) if advice else None,
         data=lead,
         about=resources(resource) if resource else (),
         layer="resources" if resource else "",

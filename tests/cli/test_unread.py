@@ -203,3 +203,9 @@ def test_the_explanations_of_journalctl_are_not_the_finding(cli):
 def test_an_unread_line_shows_no_secret(cli, lines):
     ran = run(cli, "diagnose -v", f"{UNKNOWN}\n{lines}\n")
     assert (ran.code, "Tr0mbone" in ran.out) == (1, False)
+
+
+@pytest.mark.parametrize(("socket", "has_port"), [("0.0.0.0:80", True), ("AF_UNIX ()", False)])
+def test_only_a_port_gets_advice_about_ports(cli, socket, has_port):
+    line = f"Feb 11 08:00:01 a shop[3]: error: Could not bind {socket}: Address already in use\n"
+    assert ("ss -tlnp" in run(cli, "diagnose", line).out) == has_port

@@ -41,7 +41,8 @@ _SETTINGS = (
     rf"line (?P<line>\d{{1,6}}) of (?P<path>{_PATH})",
 )
 _NETWORK_REMEDIES = {
-    r"(?i)address (?:already|is) in use": (
+    # A Unix socket has no port.
+    r"(?i)^(?!.*(?:unix|\.sock\b)).*address (?:already|is) in use": (
         "find the process that uses the port with ss -tlnp;"
         " a service that the cluster manages must be stopped and disabled in systemd"
     ),
