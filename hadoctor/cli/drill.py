@@ -153,7 +153,7 @@ class _DrillDialogue(Dialogue):
     def confirm_working(self, services: tuple[str, ...]) -> bool:
         from hadoctor.cli.prompts import ask_yes_or_no
 
-        self.say(f"no request has passed for {quoted(services)}; try that as a client now")
+        self.say(f"hadoctor cannot tell whether clients can use {quoted(services)}; try that now")
         return ask_yes_or_no("does it work? (a no brings the services back)")
 
     def tell_step(self, text: str) -> None:

@@ -98,6 +98,10 @@ def outcome_lines(outcome: DrillOutcome) -> Lines:
         verdict += "; no request was tried, so clients may still be refused"
     elif outcome.passed and outcome.untried:
         verdict += f"; no request has passed for {printable(quoted(outcome.untried))}"
+    if outcome.doubts:
+        verdict += "; check what is in doubt before you stop the node"
+    if names := [move.resource for move in outcome.brought_back]:
+        verdict += f"; {_all_names(names)} moved back after {outcome.seconds_until_back:.0f} s"
     if outcome.unexamined and not outcome.refused:
         verdict += f"; not examined: {printable(listed(list(outcome.unexamined)))}"
     yield [HANG, (style, verdict)]

@@ -78,9 +78,7 @@ class TestConfiguration:
         assert plan("'pcs cluster stop n1'").document["stop"] == stop
         assert plan("'crm node standby N1'").document["stop"] == stop
         assert "as far as the input shows" in plan("--stop n1", form="human").out
-        assert (
-            "1. `hadoctor drill --keep-standby --yes n1 " in plan("--stop n1", form="markdown").out
-        )
+        assert "1. `hadoctor drill --keep-standby n1 " in plan("--stop n1", form="markdown").out
 
     @pytest.mark.parametrize("banned", ["n2", "n1 n2"])
     def test_a_standby_that_leaves_a_service_down_fails_the_check(self, plan, banned):

@@ -435,9 +435,10 @@ def test_a_sign_that_a_stop_may_fail(ask, row):
 def test_a_move_begins_with_a_drill_on_the_node(ask):
     plan = ask(cluster(3), "n1", crm=WEB, handover=WEB_MOVES)
     assert plan.stop_commands == (
-        ("hadoctor drill --keep-standby --yes n1", "n1"),
+        ("hadoctor drill --keep-standby n1", "n1"),
         ("crm cluster stop", "n1"),
     )
+    assert "--yes" in document(plan)["commands"]["stop"][0]["command"]
     assert plan.return_commands[:-1] == (("crm cluster start", "n1"),)
     assert "--wait" in plan.return_commands[-1].command
 

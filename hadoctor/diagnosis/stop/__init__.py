@@ -103,6 +103,8 @@ class StopPlan(NamedTuple):
     untried: tuple[str, ...] = ()
     """The other services."""
     stop_commands: tuple[StopCommand, ...] = ()
+    unattended_stop_commands: tuple[StopCommand, ...] = ()
+    """The same commands without questions."""
     return_commands: tuple[StopCommand, ...] = ()
     next_command: StopCommand | None = None
     """The command that helps if the answer is not yes."""

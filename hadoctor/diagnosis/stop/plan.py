@@ -64,11 +64,11 @@ def _with_commands(plan: StopPlan, cluster: ExaminedCluster) -> StopPlan:
     shell, state = cluster.shell, cluster.state
     members = (node.name for node in state.nodes if node.type == "member" and node.online)
     peer = next(name for name in members if name not in plan.nodes)
-    drills = _drills(plan, cluster, "--yes")
+    drills = _drills(plan, cluster)
     if drills and cluster.live and (faults := cluster.service_faults()):
         note = f"the drill will need --allow-down: {faults[0].text}"
         plan = plan._replace(notes=(*plan.notes, note))
-    stops = (StopCommand(shell.stop_here, name) for name in plan.nodes)
+    stops = [StopCommand(shell.stop_here, name) for name in plan.nodes]
     starts = (StopCommand(shell.start_here, name) for name in plan.nodes)
     # The standby of a drill ends with the stop. A peer ends any other, as a node that has only just started
     # may not have the current CIB yet.
@@ -78,7 +78,11 @@ def _with_commands(plan: StopPlan, cluster: ExaminedCluster) -> StopPlan:
         if node.name in plan.nodes and node.standby and not cluster.has_transient_standby(node.name)
     )
     wait = _diagnose(cluster, "--wait", str(WAIT_SECONDS))
-    return plan._replace(stop_commands=(*drills, *stops), return_commands=(*starts, *ends, wait))
+    return plan._replace(
+        stop_commands=(*drills, *stops),
+        unattended_stop_commands=(*_drills(plan, cluster, "--yes"), *stops),
+        return_commands=(*starts, *ends, wait),
+    )
 
 
 def _drills(plan: StopPlan, cluster: ExaminedCluster, *options: str) -> list[StopCommand]:

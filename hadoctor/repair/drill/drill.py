@@ -299,6 +299,7 @@ class _Drill:
         phase = self._phase(home, stranded_state)
         self.outcome = self.outcome._replace(
             home=phase,
+            seconds_until_back=home.ended - self._spans[0][0],
             elsewhere=find_moves(self.before.cluster, home.cluster, plan.pacemaker),
             problems=(
                 *self.outcome.problems,
@@ -329,13 +330,17 @@ class _Drill:
         """Returns whether the services work on the other nodes, and notes why not."""
         self.notify("checking the nodes that have taken over")
         self._why_not_kept = [*self._faults_on_standby()]
-        ask, untried = self.plan.confirm_working, self.outcome.untried
-        if not self._why_not_kept and untried and ask:
-            if ask(untried):
+        doubted = (change.resource for change in self.plan.expected.answer.changes if change.doubts)
+        ask, unsure = (
+            self.plan.confirm_working,
+            tuple(dict.fromkeys((*self.outcome.untried, *doubted))),
+        )
+        if not self._why_not_kept and unsure and ask:
+            if ask(unsure):
                 self.outcome = self.outcome._replace(untried=())
             else:
-                text = f"nobody has confirmed that clients can use {quoted(untried)}"
-                self._why_not_kept = [Objection(Risk.TAKEOVER, id_, text) for id_ in untried]
+                text = f"you have not confirmed that clients can use {quoted(unsure)}"
+                self._why_not_kept = [Objection(Risk.TAKEOVER, id_, text) for id_ in unsure]
         return not self._why_not_kept
 
     def _faults_on_standby(self) -> Iterator[Objection]:
@@ -368,7 +373,7 @@ class _Drill:
             gaps=tuple(self._gaps()),
             elsewhere=tuple(away.move_times) if away else (),
             end_of_standby=sh("{}", online_command(plan.node)),
-            doubts=open_doubts(plan.examination, plan.expected.answer, self.outcome.untried),
+            doubts=open_doubts(plan.examination, plan.expected.answer),
         )
         return self.outcome
 

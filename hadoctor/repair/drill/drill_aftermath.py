@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 
 from hadoctor.collect.probe.outage.meter import DrillOutage
 from hadoctor.diagnosis.examined_nodes import ExaminedNode
@@ -48,11 +48,12 @@ def new_faults(before: Examination, after: Examination) -> list[Unmet]:
     return [fault for fault in faults if (fault.resource, is_seen(fault)) not in accepted]
 
 
-def open_doubts(before: Examination, answer: StopPlan, untried: Collection[str]) -> tuple[str, ...]:
-    """Returns the doubts about a stop that its standby has not settled."""
+def open_doubts(before: Examination, answer: StopPlan) -> tuple[str, ...]:
+    """Returns the doubts about a stop that remain after its standby. A request from a node does not show
+    that differing settings suit every client."""
     takeover = TakeoverJudge(before.cluster, answer.nodes, answer.handover or Handover({}, {}))
     return (
-        *(why for change in answer.changes if change.resource in untried for why in change.doubts),
+        *(why for change in answer.changes for why in change.doubts),
         *takeover.lost_servers(),
         *(
             f"after a reboot: {why}"

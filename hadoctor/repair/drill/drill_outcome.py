@@ -45,6 +45,8 @@ class DrillOutcome(NamedTuple):
     """The nodes that were not examined, each with the reason."""
     home: DrillPhase | None = None
     """The phase in which resources that did not work on their new node were moved back."""
+    seconds_until_back: float = 0.0
+    """From the beginning of the standby to the end of that phase."""
     answering_again: tuple[DrillOutage, ...] = ()
     """The addresses and ports that were silent until those moves."""
     untried: tuple[str, ...] = ()
@@ -60,8 +62,8 @@ class DrillOutcome(NamedTuple):
 
     @property
     def way_back(self) -> str:
-        """Returns the commands that move the services back, if no request has shown that they work."""
-        if not (self.passed and self.away and self.untried):
+        """Returns the commands that move the services back, in case clients are refused after a pass."""
+        if not (self.passed and self.away and (self.untried or self.end_of_standby)):
             return ""
         hosts = sorted({node for move in self.elsewhere for node in move.to} - {self.node})
         ending = (

@@ -113,7 +113,7 @@ class DrillPlan(NamedTuple):
     kind: StopKind = StopKind.DRILL
     """With DRAIN, the node stays on standby if the services work."""
     confirm_working: Callable[[tuple[str, ...]], bool] | None = None
-    """Asks a person about the services that no request has shown to work."""
+    """Asks a person about the services that are untried or in doubt."""
 
     @property
     def pacemaker(self) -> Pacemaker:

@@ -63,7 +63,7 @@ class DrillOperator(Protocol):
         """Asks whether to start the drill."""
 
     def confirm_working(self, services: tuple[str, ...]) -> bool:
-        """Asks whether clients can use services that no request has tried."""
+        """Asks whether clients can use services that are untried or in doubt."""
 
     def tell_step(self, text: str) -> None:
         """Reports a step of the drill."""
@@ -112,7 +112,7 @@ def start_drill(
             unexamined=plan.examination.unexamined,
             untried=answer.untried,
             end_of_standby=cluster.end_of_standby(plan.node),
-            doubts=open_doubts(plan.examination, answer, answer.untried),
+            doubts=open_doubts(plan.examination, answer),
         )
     if not request.yes and not operator.can_be_asked():
         raise UsageError(

@@ -109,7 +109,7 @@ def document(plan: StopPlan) -> dict[str, object]:
         "not_checked": plan.unchecked,
         "assumed": plan.assumed,
         "commands": {
-            "stop": _command_objects(plan.stop_commands),
+            "stop": _command_objects(plan.unattended_stop_commands),
             "return": _command_objects(plan.return_commands),
         },
         "before_return": _RETURN_CONDITION if plan.return_commands else None,

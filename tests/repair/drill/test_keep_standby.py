@@ -63,7 +63,8 @@ def trial(monkeypatch):
 def test_it_stays_on_standby_if_the_service_answers(trial):
     trial.answers = {"n1": SITE, "n2": SITE}
     outcome = trial.run(confirm_working=pytest.fail)
-    assert (trial.state, trial.calls, outcome.way_back) == (EMPTIED, ["begin", "keep"], "")
+    assert (trial.state, trial.calls) == (EMPTIED, ["begin", "keep"])
+    assert outcome.way_back.endswith("hadoctor drill n2")
     assert last_line(outcome) == "drill passed: n1 stays on standby"
 
 
@@ -77,7 +78,8 @@ def test_a_script_is_told_what_was_not_tried_and_the_way_back(trial):
 @table("works, state", {"yes": (True, EMPTIED), "no": (False, AS_BEFORE)})
 def test_a_person_tries_what_has_no_request(trial, works, state):
     outcome = trial.run(confirm_working={("app",): works}.get)
-    assert (outcome.passed, trial.state, outcome.way_back) == (works, state, "")
+    assert (outcome.passed, trial.state) == (works, state)
+    assert ("; app moved back after " in last_line(outcome)) is not works
 
 
 @table("fields, expected", {
@@ -149,3 +151,13 @@ def test_a_service_that_is_down_already_needs_allow_down(trial, allow_down, expe
     assert_objects(
         objections_to(answer, before, StopKind.DRAIN, allow_down=allow_down).outages, expected
     )
+
+
+def test_a_request_does_not_cancel_a_doubt(trial):
+    trial.answers = {"n1": SITE, "n2": SITE}
+    preview = given_preview(trial.first.cluster, "n1", trial.expected)
+    changes = (preview.answer.changes[0]._replace(doubts=("its settings differ",)),)
+    expected, asked = preview._replace(answer=preview.answer._replace(changes=changes)), []
+    outcome = trial.run(expected=expected, confirm_working=lambda ids: not asked.extend(ids))
+    assert (asked, outcome.doubts) == (["app"], ("its settings differ",))
+    assert "in doubt" in last_line(outcome)
