@@ -7,6 +7,8 @@ loses only the words that look like a secret."""
 
 from __future__ import annotations
 
+import errno
+import os
 import re
 from collections.abc import Iterator
 
@@ -52,7 +54,8 @@ _LIKE_A_SECRET = (
     rb"[^\s=:\"']{6,}(?![^\s\"'])"
 )
 """Matches a word of letters and digits that is not a path, a variable, a quantity or a setting."""
-_FINAL_REASON = rb": (?:Permission denied|No such file or directory|Operation not permitted)\.?$"
+_SYSTEM_ERRORS = "|".join(map(os.strerror, errno.errorcode)).encode()
+_FINAL_REASON = rb"(?:(?: failed)?: (?:%s)| failed)\.?$" % _SYSTEM_ERRORS
 _CLUSTER_COMMAND = (
     rb"(?:\b(?:pcs|crm) (?:-\S+ )*(?:resource|stonith|configure|node) |\bcibsecret"
     rb"|\b(?:crm_[a-z]+|stonith_admin|attrd_updater) +-)(?:(?!: )[^;|&#\n])*\Z"

@@ -131,3 +131,9 @@ def test_a_hostile_file_ends(start, piece):
     data = f'{start}{piece * 10_000}"'.encode()
     with ends():
         assert len(Masks(()).text(data)) == len(data)
+
+
+@pytest.mark.parametrize("end", [" failed", " failed: No route to host", ": Connection refused"])
+def test_the_error_after_an_assigned_password_stays(end):
+    line = Masks(()).line(f"mount -o user=svc,pass=medlar tree //fs/a /a{end}")
+    assert ("medlar" in line, "tree" in line, line.endswith(end)) == (False, False, True)
