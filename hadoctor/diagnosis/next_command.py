@@ -96,9 +96,13 @@ def _diagnosis_on_node(diagnosis: Diagnosis) -> NextCommand:
     about = [thing.name for thing in root.finding.about if thing.kind is ThingKind.NODE]
     failed = root.finding.data.nodes if isinstance(root.finding.data, FailedOn) else ()
     names = [*about, *failed, *root.on, *(member.name for member in diagnosis.snapshots.members)]
-    if causal_role(root).shows & Condition.FENCING_BROKEN:
+    role = causal_role(root)
+    if (role.shows | role.causes) & Condition.FENCING_BROKEN:
         # The fencer runs on the surviving nodes, not on its target.
         names = [view.state.dc] if view else [name for name in names if name not in about]
+    elif view and role.shows & Condition.RESOURCE_DOWN and not (about or failed):
+        online = sorted(view.state.online_names)
+        names = [*(name for name in names if name in online), *online]
     node = next(filter(is_real_name, names), "")
     return NextCommand(sh("hadoctor diagnose"), node, "" if node else "on a node")
 
