@@ -16,6 +16,7 @@ from hadoctor.collect.logs.dating import (
     utc_time,
     without_clock_changes,
 )
+from hadoctor.facts.logs.complaints import has_unrecognised_error
 from hadoctor.facts.logs.events import CoveredPeriod, Event, NodeLog, read_events, shorten_and_mask
 from hadoctor.facts.logs.records import LINE_MAX, Record, known_host
 from hadoctor.facts.logs.scan import (
@@ -73,6 +74,20 @@ class Logs(NamedTuple):
     output."""
     has_lost_text: bool = False
     """Whether a log has lost text, so that a missing message proves nothing."""
+
+
+class _MaskedRecords:
+    """Masks records when they are read. That is slow, and only a period without incidents needs them."""
+
+    def __init__(self, records: Sequence[Record]) -> None:
+        self._unmasked = records
+
+    def __iter__(self) -> Iterator[Record]:
+        for record in self._unmasked:
+            yield record._replace(line=shorten_and_mask(record.line, LINE_MAX))
+
+    def __repr__(self) -> str:
+        return repr(tuple(self))
 
 
 def node_names(conf: bytes) -> dict[str, str]:
@@ -214,7 +229,7 @@ def _build_node_log(
             # The journal is not a text file in which the user could look up a line number.
             records = [record._replace(number=0) for record in records]
         of_cluster += (
-            record._replace(line=shorten_and_mask(record.line, LINE_MAX))
+            record
             for record in records
             if not record.is_from_shared_log or is_from_cluster(record.line)
         )
@@ -223,8 +238,9 @@ def _build_node_log(
         covered += _covered_ranges(origin, marks)
         skipped += _skipped_ranges(origin, marks)
     node_events.sort(key=lambda event: event.time)
+    masked, has_error = _MaskedRecords(of_cluster), has_unrecognised_error(of_cluster)
     return NodeLog(
-        node, tuple(node_events), tuple(covered), zone, names, tuple(of_cluster)
+        node, tuple(node_events), tuple(covered), zone, names, masked, has_error
     ), skipped
 
 

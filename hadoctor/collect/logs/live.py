@@ -17,7 +17,6 @@ from hadoctor.collect.probe.world import DirectWorld, World
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.actions_in_text import failed_executions, with_action_logs
 from hadoctor.facts.logs.catalogue import search_keys
-from hadoctor.facts.logs.complaints import has_unrecognised_error
 from hadoctor.facts.logs.executions import FAILED_RESULT
 from hadoctor.facts.logs.failed_actions import ActionLog, FailedAction
 from hadoctor.facts.logs.records import Record
@@ -120,5 +119,5 @@ def read_recent_log(since: float, world: World) -> RecentLog | Unknown:
     events = log.events[-MAX_RECENT_EVENTS:]
     has_gaps = logs.incomplete or logs.skipped_periods or events != log.events
     # The events may also be incomplete if the log has an error message that the catalogue does not know.
-    complete = not has_gaps and not has_unrecognised_error(log.records)
+    complete = not has_gaps and not log.has_unrecognised_error
     return RecentLog(events, log.covered_periods, log.zone, log.names, complete)

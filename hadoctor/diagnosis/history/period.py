@@ -11,7 +11,6 @@ from hadoctor.facts.logs.complaints import (
     MAX_UNRECOGNISED_LINES,
     explain_complaint_line,
     find_complaints,
-    has_unrecognised_error,
 )
 from hadoctor.facts.logs.events import NodeLog
 from hadoctor.facts.logs.incidents import History, Incident, SuspiciousLine
@@ -36,9 +35,7 @@ def history_of_period(logs: Logs, period: Period, current_time: float) -> Histor
     not overlap the period."""
     # An error that hadoctor does not understand may stand for any event, so the logs then do not count as
     # complete.
-    is_incomplete = logs.has_lost_text or any(
-        has_unrecognised_error(log.records) for log in logs.nodes
-    )
+    is_incomplete = logs.has_lost_text or any(log.has_unrecognised_error for log in logs.nodes)
     full_history = build_history(logs.nodes, not is_incomplete)
     # A period that is given as a length counts back from now. Any other one is taken relative to the end of
     # the logs.

@@ -138,5 +138,7 @@ class NodeLog(NamedTuple):
     """The time zone in seconds east of UTC. If it is unknown, times without a zone were read as UTC."""
     names: Mapping[str, str] = {}
     """The names of the nodes by ID, if a corosync.conf is at hand."""
-    records: tuple[Record, ...] = ()
+    records: Iterable[Record] = ()
     """The lines of the cluster that were kept, from which `find_complaints` tells what else went wrong."""
+    has_unrecognised_error: bool = False
+    """Whether one of them is an error that the catalogue does not know."""

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from hadoctor.collect.logs.files import read_log_folder
 from hadoctor.collect.probe.programs import stream_output
 from hadoctor.collect.probe.system import System
 from hadoctor.collect.probe.tasks.old_logs import read_old_logs
@@ -95,3 +96,16 @@ def test_an_output_of_any_size():
         list(stream_output(("/bin/sh", "-c", "echo no >&2; exit 1"), 60))
     with pytest.raises(OSError, match="did not finish"):
         list(stream_output(("/bin/sleep", "600"), 0))
+
+
+def test_an_unknown_error_is_masked_only_when_it_is_read(tmp_path, monkeypatch):
+    line = "pacemaker-controld[7]:  error: Odd trouble with password=hunter2"
+    (tmp_path / "journal.log").write_text(
+        "2020-01-01T10:00:00+0000 n1 corosync[8]:   [TOTEM ] Retransmit List: 1\n"
+        f"2020-01-01T10:00:01+0000 n1 {line}\n"
+    )
+    with monkeypatch.context() as patch:
+        patch.delattr("hadoctor.collect.logs.by_node.shorten_and_mask")
+        (log,) = read_log_folder(tmp_path)
+    assert log.has_unrecognised_error
+    assert [*log.records][-1].line.endswith("password=*******")
