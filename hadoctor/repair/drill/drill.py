@@ -358,9 +358,7 @@ class _Drill:
             for state in (self._away.cluster, after.cluster.state)
         ]
         if places[0] != places[1] or after.cluster.state.in_transition:
-            yield Objection(
-                Risk.NOT_READY, "", "the cluster has not stayed at rest during the test"
-            )
+            yield Objection(Risk.NOT_READY, "", "the cluster has not stayed idle during the test")
         yield from takeover_faults(plan.examination, after, plan.node, self._away.cluster)
         down = {*plan.handover.stopped, *(item.resource for item in phase.down)}
         for fault in new_faults(plan.examination, after):

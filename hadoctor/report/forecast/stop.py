@@ -251,7 +251,7 @@ def _reboot_rows(reboot: Reboot) -> Iterator[Row]:
 
 def _procedures(plan: StopPlan) -> Iterator[tuple[str, Sequence[StopCommand]]]:
     if plan.stop_commands:
-        condition = " (go on only after success)" if plan.stop_commands[1:] else ""
+        condition = " (stop if a command fails)" if plan.stop_commands[1:] else ""
         yield f"before the work{condition}:", plan.stop_commands
         yield _RETURN_TITLE, plan.return_commands
     elif plan.next_command:

@@ -114,7 +114,7 @@ def test_what_cannot_be_examined_does_not_work(trial):
 
 def test_a_service_that_moves_on_is_not_the_one_that_was_asked(trial):
     outcome = trial.run(examine=lambda: examine(trial.cluster.running(APP._replace(on="3"))))
-    assert_fails(outcome, "problems", "has not stayed at rest")
+    assert_fails(outcome, "problems", "has not stayed idle")
     assert not trial.state[0]
 
 
