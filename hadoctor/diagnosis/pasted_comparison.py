@@ -79,7 +79,7 @@ def _marked(view: _View, others: Sequence[_View], *, is_reported: bool) -> Parse
         states = (other.part.extracted.facts.get(QuorumState) for other in others)
         rivals = {id_ for state in states if state for id_ in state.quorate_ids}
         facts[QuorumState] = quorum._replace(rival_ids=(*sorted(rivals),))
-        # RUN102 reports a split brain, which says more.
+        # A split brain has a finding of its own, which says more.
         is_reported = is_reported and not rivals
     if is_reported:
         absent = {name for other in others for name in other.names}
