@@ -16,6 +16,7 @@ from hadoctor.collect.inputs.snapshot import (
     NodeText,
 )
 from hadoctor.collect.probe.world import World
+from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.plan.node_plan import Plan, plan_node
 from hadoctor.repair.plan.sound_peers import SoundPeers
 from hadoctor.repair.work.step import Argv, Repair, Run
@@ -44,6 +45,7 @@ def planned(
     addresses: str = "",
     sbd: bytes = b"",
     peers: SoundPeers | None = None,
+    lowest: Certainty = Certainty.PROVEN,
 ) -> Plan:
     """Uses all rules that need one of the facts; one fact of each kind."""
     texts = {
@@ -59,7 +61,7 @@ def planned(
     looked = alone(node)
     assert looked.report.broken == ()
     known = looked.facts.with_({SoundPeers: peers}) if peers else looked.facts
-    plans = plan_node(looked.report, known, world, Targets(), lambda _: True)
+    plans = plan_node(looked.report, known, world, Targets(), lambda _: True, lowest)
     assert plans.broken == ()
     assert json.loads(json.dumps(plan_object(plans))) == plan_object(plans)
     if peers is None:  # Peers add repairs, but no procedures.

@@ -3,6 +3,9 @@ persistent journal."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
+from hadoctor.collect.probe.configuration import CIB_PATH
 from hadoctor.collect.probe.files.permissions import AGENT_STATE_FOLDER, SHARED_MEMORY
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
@@ -10,6 +13,7 @@ from hadoctor.facts.node.capacity import Storage
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.log_storage import LogStorage
+from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.observe.cluster_context import distribution_lines
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.plan.planners.cluster_files import access_steps
@@ -20,6 +24,7 @@ from hadoctor.repair.work.step import (
     Disruption,
     MakeFolder,
     Run,
+    SetAccess,
 )
 from hadoctor.thing import file
 
@@ -61,7 +66,18 @@ def restore_folders(context: Context, files: ClusterFiles, identity: Identity | 
         after = _packaged_access(state)
         if cures and after is not None:
             title = f"allow Pacemaker to write to {state.path}"
-            yield context.repair(title, *access_steps(state, after), cures=cures)
+            changes = (*access_steps(state, after), *_counter_steps(context, state))
+            yield context.repair(title, *changes, cures=cures)
+
+
+def _counter_steps(context: Context, cib: FileState) -> Iterator[SetAccess]:
+    """Yields the step for cib.last, if it has the same wrong owner as the CIB. Pacemaker runs without it,
+    but each backup of the CIB then replaces the one before."""
+    if cib.path == CIB_PATH and context.lowest is Certainty.PROPOSED:
+        path = f"{STATE_DIR}cib/cib.last"
+        state = context.world.stat(path)
+        if not isinstance(state, Unknown) and state.kind == "file" and state.owner == cib.owner:
+            yield SetAccess(path, Access(state.mode, state.owner, state.group), CIB_ACCESS)
 
 
 def _packaged_access(state: FileState) -> Access | None:
