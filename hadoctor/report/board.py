@@ -375,7 +375,7 @@ def _closing_lines(
     if board_info.is_local_only and not (
         report.only_some_rules or report.unseen or verdict.errors or names_all
     ):
-        more.append("--all (the nodes were not compared)")
+        more.append("--all (no other node was examined)")
     if more:
         yield [HANG, ("dim", f"more: {', '.join(more)}")]
     # Without a corosync.conf, `unchecked_sentences` says "not a cluster node". That is wrong if RUN027 has

@@ -254,4 +254,4 @@ def test_a_harmless_mistake_is_named_on_the_board() -> None:
     assert any(
         line.startswith("  ✓ corosync   info COR024 ") for line in lines(report, verbose=True)
     )
-    assert said[-2].endswith("--all (the nodes were not compared)")
+    assert said[-2].endswith("--all (no other node was examined)")

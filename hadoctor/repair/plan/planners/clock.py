@@ -39,6 +39,7 @@ from hadoctor.repair.work.step import (
 )
 
 _PREFERENCE = ("chrony", "ntp", "openntpd", "timesyncd")
+_ONLY_STARTED = "diagnose again in a minute, to see whether it has found a source"
 _JUMP_RISK = "if the clock is wrong, it may jump when the service starts"
 SLEW_RISK = "if the clock is wrong, it is corrected slowly because the cluster is running"
 NO_STEP = Run(
@@ -142,7 +143,7 @@ def _start_repair(
         start(unit, FINDS_TIME),
         *([NO_STEP] if slowly else []),
         disruption=Disruption.RESTART if cluster_runs and not slowly else Disruption.NONE,
-        risk=SLEW_RISK if slowly else _JUMP_RISK,
+        risk=f"{SLEW_RISK if slowly else _JUMP_RISK}; {_ONLY_STARTED}",
         settle_seconds=15.0,
     )
 
