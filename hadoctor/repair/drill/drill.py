@@ -103,6 +103,8 @@ def run_drill(world: World, session: NodeSession, plan: DrillPlan, notify: Notif
             return run.check_new_nodes(signals)
         except StoppedError as error:
             # This interrupts only the measurement; the standby is over, was kept, or never began.
+            if run.outcome.end_of_standby:
+                return run.outcome
             return run.outcome._replace(aborted=str(error))
 
 
@@ -216,13 +218,11 @@ class _Drill:
             *(fault.subject for fault in faults),
             *(item.resource for item in outcome.back.down),
         }
-        faults += (
-            Objection(Risk.TAKEOVER, fault.resource, f"at the end, {fault.text}")
-            for fault in new_faults(plan.examination, after)
-            if is_seen(fault) and fault.resource not in named
-        )
+        seen = [fault for fault in new_faults(plan.examination, after) if is_seen(fault)]
+        texts = [fault.text for fault in faults]
+        texts += (f"at the end, {fault.text}" for fault in seen if fault.resource not in named)
         self.outcome = outcome._replace(
-            problems=tuple(dict.fromkeys((*outcome.problems, *(fault.text for fault in faults)))),
+            problems=tuple(dict.fromkeys((*outcome.problems, *texts))),
             unexamined={**after.unexamined, **outcome.unexamined},
         )
         silent = [gap for gap in outcome.gaps if gap.back and not gap.back.ended]
@@ -230,6 +230,8 @@ class _Drill:
             *refusing,
             *(gap.resource for gap in silent),
             *(fault.subject for fault in (*faults, *self._why_not_kept)),
+            # A script that runs a mere test has not agreed to a move for the other faults.
+            *(fault.resource for fault in seen if fault.condition == "requests"),
         }
         places = active_nodes(after.cluster.state, plan.pacemaker)
         moved = stranded(plan.handover, places, with_addresses(after.cluster, broken))
@@ -273,8 +275,8 @@ class _Drill:
         may_catch_up = any(
             {*plan.handover.before[id_].promoted} & {*places[id_].nodes} for id_ in broken
         )
-        announced = ""
-        while isinstance(pins := plan_return(after.cluster, plan.handover, broken), str):
+        announced, nodes = "", self.before.cluster.nodes
+        while isinstance(pins := plan_return(after.cluster, plan.handover, broken, nodes), str):
             if not may_catch_up or time.monotonic() >= deadline:
                 break
             if pins != announced:
@@ -331,11 +333,8 @@ class _Drill:
         self.notify("checking the nodes that have taken over")
         self._why_not_kept = [*self._faults_on_standby()]
         doubted = (change.resource for change in self.plan.expected.answer.changes if change.doubts)
-        ask, unsure = (
-            self.plan.confirm_working,
-            tuple(dict.fromkeys((*self.outcome.untried, *doubted))),
-        )
-        if not self._why_not_kept and unsure and ask:
+        unsure = tuple(dict.fromkeys((*self.outcome.untried, *doubted)))
+        if not self._why_not_kept and unsure and (ask := self.plan.confirm_working):
             if ask(unsure):
                 self.outcome = self.outcome._replace(untried=())
             else:

@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterator, Mapping
 
 from hadoctor.diagnosis.stop import ExaminedCluster
 from hadoctor.diagnosis.stop.takeover import TakeoverJudge, added_nodes
-from hadoctor.facts.node.cluster import without_instance_number
+from hadoctor.facts.node.cluster import NodeState, without_instance_number
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses_by_service
 from hadoctor.phrase import quoted
 from hadoctor.repair.drill.drill_permission import PREVIEW_TIMEOUT
@@ -53,13 +53,16 @@ def with_addresses(cluster: ExaminedCluster, resources: Collection[str]) -> list
     return sorted({*resources, *(ip.resource.id for top in tops for ip in addresses.get(top, ()))})
 
 
-def plan_return(cluster: ExaminedCluster, drilled: Handover, broken: Collection[str]) -> Pins | str:
+def plan_return(
+    cluster: ExaminedCluster,
+    drilled: Handover,
+    broken: Collection[str],
+    before: Collection[NodeState] = (),
+) -> Pins | str:
     """Returns the pins that bring the `broken` resources back, or why there are none. `drilled` is the
-    prediction of the drill."""
+    prediction of the drill. A node that is as it was `before` the drill need not be online."""
     pacemaker = cluster.situation.pacemaker
-    homes = {name for id_ in broken for name in drilled.before[id_].nodes}
-    needed = (n for n in cluster.state.nodes if n.name in homes or n.unclean or n.pending)
-    if faulty := [node.name for node in needed if node.fault]:
+    if faulty := [node.name for node in cluster.state.nodes if node.fault and node not in before]:
         return f"{quoted(faulty)} is not fully online"
     pins = {pacemaker.resources[id_].outermost.id: drilled.before[id_] for id_ in broken}
     try:
