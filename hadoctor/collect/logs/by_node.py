@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from collections.abc import Collection, Container, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from itertools import groupby
 from typing import NamedTuple
 
@@ -76,11 +77,11 @@ class Logs(NamedTuple):
     """Whether a log has lost text, so that a missing message proves nothing."""
 
 
+@dataclass(frozen=True, repr=False)
 class _MaskedRecords:
     """Masks records when they are read. That is slow, and only a period without incidents needs them."""
 
-    def __init__(self, records: Sequence[Record]) -> None:
-        self._unmasked = records
+    _unmasked: tuple[Record, ...]
 
     def __iter__(self) -> Iterator[Record]:
         for record in self._unmasked:
@@ -238,7 +239,7 @@ def _build_node_log(
         covered += _covered_ranges(origin, marks)
         skipped += _skipped_ranges(origin, marks)
     node_events.sort(key=lambda event: event.time)
-    masked, has_error = _MaskedRecords(of_cluster), has_unrecognised_error(of_cluster)
+    masked, has_error = _MaskedRecords(tuple(of_cluster)), has_unrecognised_error(of_cluster)
     return NodeLog(
         node, tuple(node_events), tuple(covered), zone, names, masked, has_error
     ), skipped
