@@ -79,8 +79,12 @@ def test_diagnose_reports_the_errors_of_check(errors, path):
         assert hadoctor.check(text=data).unreadable
         return
     diagnosed = errors("diagnose", data) or set()
-    assert diagnosed <= checked
-    assert of_a_paste(checked) <= diagnosed
+    if path.parent.name == "status-with-a-wrong-bindnetaddr":
+        # Only `diagnose` reads the host's addresses, and the status that shows corosync 2.
+        assert (dict(checked).keys(), dict(diagnosed).keys()) == ({"COR008"}, {"NET006"})
+    else:
+        assert diagnosed <= checked
+        assert of_a_paste(checked) <= diagnosed
     if path.suffix in (".conf", ".crm", ".xml", ".txt"):
         name = "corosync.conf" if path.suffix == ".conf" else path.name
         assert errors("check", data, name) == checked
