@@ -57,7 +57,7 @@ _FAULTS = frozenset(
     "nic-down task-hung watchdog-reset watchdog-warning qdevice-lost ha-node-unknown ha-fencing ha-fenced"
     " ha-lockless".split()
 )
-"""The kinds that only `history` explains, and that report a fault even without a word of failure."""
+"""The kinds that only `history` explains. They report a fault, even if their text does not say so."""
 _NO_ERROR = r"\)(?:\[\d+\])?:\s.{0,30}?\b(?:DEBUG|INFO|NOTICE|WARNING): "
 """Matches an agent's message below the level ERROR. Agents use the same words when a missing device is
 expected, as in a probe."""
