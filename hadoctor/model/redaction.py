@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from functools import lru_cache
+from functools import cached_property, lru_cache
 from typing import TYPE_CHECKING
 
 from hadoctor.finding import Finding, Fix
@@ -25,6 +25,7 @@ _TEXT_READER = re.compile(rb"\b(?:crm|cibadmin|tee)\b")
 """The programs that may read a configuration from a pipe."""
 _BETWEEN_QUOTATIONS = re.compile(r"(?<=\w)'[,:;]? [^']* '(?=\w)")
 """Matches the words of a message from the end of one quotation to the start of the next."""
+_WORDING = re.compile(r"[a-z]+|\d+")
 _TIMING_OR_WORD = re.compile(r"(?P<timing>\b(?:interval|timeout)=\"?\d+s?\b)|\w+")
 """Matches a word, or a time that a fix gives to an operation."""
 
@@ -129,22 +130,43 @@ def _argument_places(
                 yield from unknown_argument_places(data, words)
 
 
+def _is_only_wording(message: str) -> bool:
+    """Returns whether a message has nothing that could be masked, which saves the search for secrets."""
+    return message.count("'") < 2 and all(map(_WORDING.fullmatch, re.findall(r"\w+", message)))
+
+
 class NearbySecrets:
     """Hides the secrets near some places, unless the same word also occurs there outside a secret."""
 
     def __init__(self, places: Iterable[Span]) -> None:
-        hidden, public = [], []
-        for source, start, end in places:
-            start, end = max(0, start - QUOTE_DISTANCE), end + QUOTE_DISTANCE
-            if ranges := source.secrets_within(start, end):
-                hidden += [source.data[first:last] for first, last in ranges]
-                public.append(source.masked(start, end))
-        self.secrets = decode_for_display(b"\n".join(dict.fromkeys(hidden))).lower()
+        self._surroundings = [
+            (source, max(0, start - QUOTE_DISTANCE), end + QUOTE_DISTANCE)
+            for source, start, end in places
+        ]
+
+    @cached_property
+    def secrets(self) -> str:
         """The secrets near the places, in lower case, one on each line."""
-        self._parts = set(re.findall(r"\w+", self.secrets))
-        """The words within these secrets."""
-        self._public = set(re.findall(r"\w+", decode_for_display(b"\n".join(public)).lower()))
-        """The words that occur near the places outside any secret."""
+        hidden = (
+            source.data[first:last]
+            for source, start, end in self._surroundings
+            for first, last in source.secrets_within(start, end)
+        )
+        return decode_for_display(b"\n".join(dict.fromkeys(hidden))).lower()
+
+    @cached_property
+    def _secret_words(self) -> set[str]:
+        return set(re.findall(r"\w+", self.secrets))
+
+    @cached_property
+    def _public_words(self) -> set[str]:
+        """The words that occur near a secret, but outside any."""
+        public = (
+            source.masked(start, end)
+            for source, start, end in self._surroundings
+            if source.secrets_within(start, end)
+        )
+        return set(re.findall(r"\w+", decode_for_display(b"\n".join(public)).lower()))
 
     def sentence(self, text: str) -> str:
         """Returns a message with stars instead of the secrets in it.
@@ -152,7 +174,7 @@ class NearbySecrets:
         Lower-case words and numbers outside quotes are hadoctor's own wording, and stay. If a password
         happens to be such a word, a reader could guess the hidden word from the rest of the sentence, and
         so learn the password."""
-        if not self.secrets:
+        if _is_only_wording(text) or not self.secrets:
             return text
         first_quote, last_quote = text.find("'"), text.rfind("'")
         # A quote within a secret would pass for the end of a quotation.
@@ -162,7 +184,7 @@ class NearbySecrets:
             is_quoted = first_quote < match.start() < last_quote and not any(
                 gap.start() < match.start() < gap.end() for gap in gaps
             )
-            is_wording = not is_quoted and re.fullmatch(r"[a-z]+|\d+", match[0])
+            is_wording = not is_quoted and _WORDING.fullmatch(match[0])
             return match[0] if is_wording else self._word(match)
 
         return re.sub(r"\w+", word, text)
@@ -180,14 +202,14 @@ class NearbySecrets:
     def _word(self, match: re.Match[str]) -> str:
         """Returns stars if the matched word is part of a secret; otherwise the word."""
         word = match[0].lower()
-        if word in self._public:
+        if word in self._public_words:
             return match[0]
         # A rule may have shortened the secret, so any piece of it with four or more characters counts. The
         # secret may also follow its option without a separator, as in `-pSECRET`, so the endings of the
         # word with five or more characters are tried too.
         is_secret = (
-            word in self._parts
+            word in self._secret_words
             or (len(word) > 3 and word in self.secrets)
-            or any(word[at:] in self._parts for at in range(1, min(40, len(word) - 4)))
+            or any(word[at:] in self._secret_words for at in range(1, min(40, len(word) - 4)))
         )
         return "*" * len(word) if is_secret else match[0]

@@ -44,6 +44,12 @@ def test_a_sentence(text):
     assert sentence.encode() == masked(text)
 
 
+def test_a_message_that_quotes_nothing_needs_no_search(monkeypatch):
+    monkeypatch.delattr(Source, "secrets_within")
+    message = "needs the node's folder /var/log/corosync"
+    assert NearbySecrets([whole(TEXT)]).sentence(message) == message
+
+
 def test_a_comment_like_a_key_does_not_garble_a_message():
     nearby = NearbySecrets([whole(b"# key: value in a comment")])
     assert nearby.sentence("unknown key 'x' in section 'in'") == "unknown key 'x' in section '**'"
