@@ -239,7 +239,8 @@ def _build_node_log(
         covered += _covered_ranges(origin, marks)
         skipped += _skipped_ranges(origin, marks)
     node_events.sort(key=lambda event: event.time)
-    masked, has_error = _MaskedRecords(tuple(of_cluster)), has_unrecognised_error(of_cluster)
+    masked = _MaskedRecords(tuple(of_cluster))
+    has_error = has_unrecognised_error(of_cluster, node_events)
     return NodeLog(
         node, tuple(node_events), tuple(covered), zone, names, masked, has_error
     ), skipped

@@ -160,12 +160,15 @@ def is_unrecognised(complaint: Complaint) -> bool:
     return complaint.kind in (UNKNOWN_ERROR, UNKNOWN_AGENT_ERROR)
 
 
-def has_unrecognised_error(records: Sequence[Record]) -> bool:
-    """Returns whether one of the complaints of a log quotes an error that the catalogue does not know."""
+def has_unrecognised_error(records: Sequence[Record], events: Sequence[Event]) -> bool:
+    """Returns whether one of the complaints of a log quotes an error that the catalogue does not know.
+    `events` are those of the same log."""
+    known = {event.line for event in events}
     # Most logs have no line that could be such a quote, which is far quicker to see than their complaints.
     quotes = (
         _quote(UNKNOWN_ERROR, record, "")
         for record in {record.line: record for record in records}.values()
+        if record.line.strip() not in known
         if EXIT_REASON in record.line or trouble_in(record.line)
     )
     return any(map(is_unrecognised_error, quotes)) and any(
