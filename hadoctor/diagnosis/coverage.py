@@ -26,12 +26,12 @@ HELPER_AGENTS = ADDRESS_AGENTS | {"remote", "ping", "ethmonitor", "attribute", "
 
 
 def coverage_of(snapshots: Snapshots, causes: Sequence[Cause]) -> Coverage:
-    return Coverage(tuple(_unexamined_nodes(snapshots)), tuple(_caveats(snapshots, causes)))
+    return Coverage(tuple(unexamined_nodes(snapshots)), tuple(_caveats(snapshots, causes)))
 
 
-def _unexamined_nodes(snapshots: Snapshots) -> Iterator[UnexaminedNode]:
+def unexamined_nodes(snapshots: Snapshots, *, with_idle: bool = False) -> Iterator[UnexaminedNode]:
     """Yields the nodes that did not answer or are in no bundle, and all others that run a service and were
-    not asked."""
+    not asked. `with_idle` adds the members that run no service."""
     missing = [*(host.name for host in snapshots.unreachable), *snapshots.absent]
     view = best_member_view(snapshots)
     if view is None:
@@ -43,7 +43,8 @@ def _unexamined_nodes(snapshots: Snapshots) -> Iterator[UnexaminedNode]:
     lost = {node.name for node in state.nodes if node.unclean and not node.online}
     members = {node.name for node in state.nodes if node.type == "member"} - lost
     services = _services_by_node(state)
-    for name in sorted({*missing, *(services.keys() - examined)}):
+    relevant = {*services, *(members if with_idle else ())}
+    for name in sorted({*missing, *(relevant - examined)}):
         # --all only asks the nodes that run corosync.
         needs_all = snapshots.is_local_only and name in members
         yield UnexaminedNode(name, services.get(name, ()), needs_all)

@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from hadoctor.diagnosis.coverage import unexamined_nodes
 from hadoctor.diagnosis.health import Operation, judge_health, judge_operation
 from hadoctor.diagnosis.services import Service, ServiceOverview, ServiceState, service_overview
 from hadoctor.phrase import listed
+from hadoctor.report.health import verdict_line
 from hadoctor.report.text import HANG, Piece, plural, printable
 
 if TYPE_CHECKING:
@@ -88,14 +90,15 @@ def operation_line(diagnosis: Diagnosis) -> list[Piece]:
     """Returns one sentence that says whether the cluster works. It ends a report that has shown the
     services."""
     report, overview = diagnosis.report, service_overview(diagnosis.snapshots)
-    operation = judge_operation(report, overview)
+    operation, verdict = judge_operation(report, overview), judge_health(report)
     if operation is Operation.OUTAGE:
         return [HANG, ("error", "the cluster does not work")]
     if operation is Operation.WORKS:
-        return [HANG, ("good", WORKS)]
+        # Whoever asks for a repair takes this line to mean that the standby needs none either.
+        unexamined = tuple(unexamined_nodes(diagnosis.snapshots, with_idle=True))
+        return verdict_line(verdict._replace(unexamined=unexamined), ("good", WORKS))
     if operation is Operation.IMPAIRED:
         return [HANG, ("warning", "the cluster still has a problem")]
-    verdict = judge_health(report)
     why = next(filter(None, (overview.why_unknown, *verdict.unobserved, *verdict.limits)), "")
     reason = printable(f" ({why})") if why else ""
     return [HANG, ("warning", f"it is not known whether the cluster works{reason}")]

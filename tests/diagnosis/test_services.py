@@ -136,6 +136,8 @@ def test_each_partition_speaks_for_its_own_nodes():
     ("case", "said"),
     [
         (Case(), "the cluster works"),
+        (Case(view="on n1"), "the cluster works; not examined: n2 (use --all)"),
+        (Case(view="on n2"), "the cluster works; not examined: nginx on n1 (use --all)"),
         (Case("stopped"), "the cluster does not work"),
         (Case(n2="offline"), "the cluster still has a problem"),
         (
