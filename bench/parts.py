@@ -324,7 +324,7 @@ def key_repair(_folder: Path, rounds: int) -> list[Aim]:
     if isinstance(found, str):
         print(f"\nthe repair of a wrong key: not measured ({found})")
         return []
-    table("the repair of a wrong key", found, repair.FIX)
+    table("the repair of a wrong key", found, repair.FIX, "s     ")
     return []
 
 

@@ -1,9 +1,9 @@
-"""The repair of a wrong key on a terminal. Measures the CPU time of hadoctor and of the programs that it
-starts on its own node."""
+"""The repair of a wrong key on a terminal. Measures how long the user waits, with each question answered
+at once."""
 
 from __future__ import annotations
 
-import os
+import time
 
 from bench.measure import in_turn
 
@@ -23,14 +23,14 @@ def wrong_key(rounds: int) -> dict[str, float] | str:
         return reason
     with Cluster(Plan(**KNET)) as cluster:
 
-        def cpu() -> float:
+        def wall_time() -> float:
             cluster["n2"].sh(
                 f"{STOP}; corosync-keygen; {START}; sleep 10", timeout=LIMIT, check=True
             )
-            before = sum(os.times()[2:4])
+            before = time.monotonic()
             on_a_terminal(cluster["n1"], "diagnose", "--fix")
-            seconds = sum(os.times()[2:4]) - before
+            seconds = time.monotonic() - before
             cluster.wait_sound(60)
             return seconds
 
-        return in_turn({FIX: cpu}, rounds)
+        return in_turn({FIX: wall_time}, rounds)
