@@ -34,7 +34,6 @@ KILLED_DURING_REPAIR = """{} diagnose --fix --yes --select FW001 &
 """The agent is killed too, so that only the timer can roll the repair back."""
 
 
-# tests/packages installs the .deb too. The zip is the harder case, as the timer must run from it.
 @pytest.mark.parametrize("form", ["pyz", "deb"])
 @pytest.mark.exhaustive
 def test_from_installation_to_removal(form, lab, dist):
@@ -67,10 +66,12 @@ def test_from_installation_to_removal(form, lab, dist):
         assert mode() == "644"
         assert changes(before, node.fingerprint()) == []
 
-        node.sh(BLOCK, check=True)
+        # The peer blocks too, as the timer leaves the firewall of a node open once it has joined.
+        for each in cluster.nodes:
+            each.sh(BLOCK, check=True)
         blocking = rules()
         node.sh(KILLED_DURING_REPAIR.format(program), timeout=60, check=True)
-        assert rules() == blocking
+        assert rules() == blocking, hadoctor("undo --list")
         assert "hadoctor ended unexpectedly" in hadoctor("undo --list")
 
         node.sh(f"{remove} && rm /run/h.{form}", timeout=60, check=True)
