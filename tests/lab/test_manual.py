@@ -39,6 +39,13 @@ useradd -m -p '*' admin && cp -r /root/.ssh ~admin && chown -R admin ~admin/.ssh
 echo 'admin ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/admin && cp -p {KEY} /root/key
 """
 """What the examples take for granted, and a spare key."""
+BACK_TO_N1 = """
+crm_attribute --node n1 --name standby --lifetime reboot --delete &&
+crm_resource --ban -r web -N n2 &&
+until crm_resource --locate -Q -r app | grep -qx n1; do sleep 0.2; done &&
+crm_resource --clear -r web && crm_resource --wait
+"""
+"""The blocks share a cluster. A drill leaves the services on n2, and may keep the standby."""
 ANSWERS = {r"\[y/N\] ": "y\n", r"type its name \(lab\): ": "lab\n", r"Ctrl-C": "\x03"}
 
 
@@ -107,6 +114,8 @@ def type_in(cluster: Cluster, node: Node, command: Command) -> None:
         elif repairs and "select" not in given:
             assert keys_are_right(cluster) != ("dry_run" in given), screen
     finally:
+        if arguments[:1] == ["drill"]:
+            cluster["n1"].sh(BACK_TO_N1, check=True, timeout=LIMIT)
         if repairs or undoes:
             for one in cluster.nodes:
                 one.run("cp", "-p", "/root/key", KEY, check=True)
