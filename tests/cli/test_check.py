@@ -80,6 +80,14 @@ def test_exit_codes(arguments: list[str | Path], code: int) -> None:
     assert "Traceback" not in done.stderr
 
 
+def test_convert_names_a_value_that_the_cmap_lacks(cli):
+    Path("corosync.conf").write_text("totem {\nversion: 2\ntoken: 5s\n}\n")
+    done = cli("convert corosync.conf --to cmap")
+    assert (done.code, done.err) == (1, "corosync.conf:3:8: not a number\n")
+    done = cli("convert corosync.conf --to json")
+    assert (done.code, '"5s"' in done.out) == (0, True)
+
+
 @pytest.mark.real
 def test_standard_input_has_a_name() -> None:
     done = hadoctor(

@@ -98,11 +98,15 @@ COROSYNC_FORMATS: dict[str, Callable[[Document, Target], str]] = {
 def corosync_configuration(source: Source, targets: Targets) -> Convertible:
     def convert_to(format_name: str) -> Converted:
         document = parse(source, targets.corosync)
-        refusals = (
+        refusals = [
             (problem.at, problem.kind.value)
             for problem in document.problems
             if problem.rejects_file
-        )
+        ]
+        # The other forms keep every value as it is written.
+        if format_name == "cmap":
+            faults = Corosync(document, targets.corosync).cmap.faults
+            refusals += ((fault.at, fault.kind.value) for fault in faults if fault.rejects_file)
         return Converted(COROSYNC_FORMATS[format_name](document, targets.corosync), tuple(refusals))
 
     return Convertible(source.span(0, 0), COROSYNC_FORMATS, convert_to)
