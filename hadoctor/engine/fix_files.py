@@ -101,7 +101,7 @@ class Fixer:
         data = subject.original_bytes or subject.source.file.data
         if subject.allows_edit is allow_no_edit:
             self.log.append(
-                f"{path}: not fixed: compressed files and files in another"
+                f"{path}: not fixed: compressed files and valid files in another"
                 " encoding are never changed, nor is pasted output, an excerpt"
                 " or a file that a script fills in"
             )
