@@ -2,6 +2,7 @@
 
 import json
 from pathlib import Path
+from textwrap import indent
 
 import pytest
 
@@ -83,6 +84,30 @@ def test_a_file_that_corosync_rejects(plan):
     code, out = plan(conf(), conf("token: 5s"), "")
     assert code == 3
     assert "Corosync would not start with this file" in out
+
+
+NEW_TOKEN = conf("token: 5000")
+
+
+@pytest.mark.parametrize(
+    ("data", "code"),
+    [
+        pytest.param(NEW_TOKEN.encode("utf-16"), 3, id="UTF-16"),
+        pytest.param(NEW_TOKEN.encode("utf-8-sig"), 3, id="byte order mark"),
+        pytest.param(indent(NEW_TOKEN, "> ").encode(), 3, id="quoted in a mail"),
+        pytest.param(NEW_TOKEN.replace("\n", "\r\n").encode(), 0, id="CRLF"),
+    ],
+)
+def test_the_new_file_is_judged_as_it_was_saved(cli, data, code):
+    Path("old.conf").write_text(conf())
+    Path("new.conf").write_bytes(data)
+    done = cli("plan new.conf --against old.conf")
+    assert (done.code, "Copy the new file" in done.out) == (code, code == 0), done.out
+
+
+def test_the_old_file_may_be_a_quotation(plan):
+    code, part = plan(indent(conf(), "> "), NEW_TOKEN)
+    assert (code, part["needs"]) == (0, "reload")
 
 
 @pytest.mark.parametrize("form", ["human", "json", "markdown"])

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from hadoctor.facts.input_facts import AlteredConf
 from hadoctor.facts.subject import Subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import (
@@ -45,6 +46,10 @@ def predict(
     plan = plan._replace(text=source)
     if why := rejection(source.data, target):
         return plan._replace(rejected=why)
+    # `source` is the restored text, but the user would copy the file as it is.
+    altered = new.facts.get(AlteredConf)
+    if isinstance(altered, AlteredConf) and altered.finding.blocks:
+        return plan._replace(rejected=altered.finding.message)
     new_file = Corosync(parse(source, target), target)
     edit_by_key: dict[tuple[str, str], CorosyncChange] = {}
     for old in state.configurations:
