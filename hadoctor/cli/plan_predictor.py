@@ -20,7 +20,6 @@ from hadoctor.cli.progress import showing_progress
 from hadoctor.cli.settings import load_config_and_rules
 from hadoctor.cli.stop_commands import THIS_NODE, read_stop_commands
 from hadoctor.cli.targets import targets_for_files
-from hadoctor.collect.inputs.alteration_finding import damage_of_change
 from hadoctor.collect.inputs.file_content import read_bytes, read_stdin, too_large_message
 from hadoctor.collect.inputs.files import subjects_at_path, subjects_in_text
 from hadoctor.collect.inputs.notations import limit_exceeded_by, recognise
@@ -35,6 +34,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.replication import Replications
 from hadoctor.facts.node.shell import Shell
+from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import COROSYNC, NODE, Input, Subject
 from hadoctor.facts.subject_streams import with_parts
 from hadoctor.facts.templates import Template
@@ -270,8 +270,10 @@ class Predictor:
 def _damage_notes(subjects: Iterable[Subject]) -> Iterator[PredictionNote]:
     """Yields a note for each place at which a shell would read a script differently from hadoctor, which
     tolerates damage such as CRLF line ends."""
-    for subject in subjects:
-        for finding in damage_of_change(subject):
+    for file in (subject.facts.get(PacemakerFile) for subject in subjects):
+        if not isinstance(file, PacemakerFile):
+            continue
+        for finding in file.shell_syntax_findings:
             # Only the first ten places are listed, as a fault such as CRLF would be reported for every line.
             for at in (finding.at, *(note.at for note in finding.notes[:9])):
                 yield PredictionNote(finding.message, at)

@@ -117,18 +117,6 @@ def with_alteration_finding(
     )
 
 
-def damage_of_change(subject: Subject) -> tuple[Finding, ...]:
-    """Returns the damage that keeps a shell from reading a change of the CIB as hadoctor does. Damage that
-    comes from showing commands does not count, as the user may still type them."""
-    file = subject.facts.get(PacemakerFile)
-    if isinstance(file, Unknown):
-        return ()
-    altered = file.copy_or_template_finding if subject.original_bytes else None
-    if altered and altered.blocks and not isinstance(altered.data, AlteredByDisplay):
-        return altered, *file.shell_syntax_findings
-    return file.shell_syntax_findings
-
-
 def _manual_fix_advice(
     file: Source, text: Source, harmful: list[Alteration], look_alike_names: str
 ) -> str:

@@ -8,7 +8,6 @@ import time
 from functools import cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from textwrap import indent
 
 import pytest
 
@@ -195,16 +194,6 @@ def test_plan_still_predicts_the_other_commands(plan):
     available.require()
     done = plan(f"{BASH}crm resource stop \\ \n web\npcs resource disable app\n")
     assert (done.code, done.actions) == (3, ["stop app n2"])
-
-
-@pytest.mark.real
-def test_plan_rejects_a_damaged_file_but_not_a_quotation(plan):
-    available.require()
-    change = "primitive one ocf:heartbeat:Dummy\nprimitive two ocf:heartbeat:Dummy\n"
-    saved = plan(change.encode("utf-16"), name="new.crm")
-    quoted = plan(indent(change, "> "), name="new.crm")
-    assert (saved.code, quoted.code) == (3, 0)
-    assert "the file is saved as UTF-16" in str(saved.pacemaker["rejected"])
 
 
 def test_a_backslash_at_the_end_of_the_text():

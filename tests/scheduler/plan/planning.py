@@ -74,7 +74,7 @@ def plan(tmp_path, capsys, monkeypatch):
         monkeypatch.setattr(
             predict, "simulate_losses", simulate_losses if losses else lambda *_, **__: Verdict("")
         )
-        Path(name).write_bytes(change if isinstance(change, bytes) else change.encode())
+        Path(name).write_text(change)
         Path("old").write_text(old)
         with pytest.raises(SystemExit) as end:
             main(["plan", name, "--against", "old", "--format", form, *options])
