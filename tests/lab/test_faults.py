@@ -80,6 +80,9 @@ def test_the_address_of_the_cluster_is_gone(cluster: Cluster) -> None:
         f"cibadmin -C -o resources -X '{resource}' && crm_resource --wait", timeout=60, check=True
     )
     try:
+        # Pacemaker 2.1.5 ends the wait, and names the node, while the start is still pending.
+        started = "//lrm_resource[@id='unwatched']/lrm_rsc_op[@operation='start'][@rc-code='0']"
+        assert until(lambda: first.run("cibadmin", "-Q", "--xpath", started).code == 0, bool, 60)
         node = cluster[first.sh("crm_resource -Q -W -r unwatched", check=True).out.strip()]
         node.sh(f"ip addr del {address}/24 dev eth0", check=True)
         said = Said(node)
