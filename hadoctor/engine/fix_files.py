@@ -101,9 +101,8 @@ class Fixer:
         data = subject.original_bytes or subject.source.file.data
         if subject.allows_edit is allow_no_edit:
             self.log.append(
-                f"{path}: not fixed: compressed files and valid files in another"
-                " encoding are never changed, nor is pasted output, an excerpt"
-                " or a file that a script fills in"
+                f"{path}: not fixed: hadoctor does not edit pasted output, excerpts, files that"
+                " a script fills in, or text that it had to unpack or convert"
             )
             return subject
         fixed = self._fix_text(subject, path, data)
