@@ -47,7 +47,10 @@ def patch_steps(before: bytes, after: bytes, section: str = CONFIGURATION) -> tu
 
 
 def wait_step() -> Run:
-    """Returns a step that waits until the cluster is idle, after a change and before its undo."""
+    """Returns a step that waits for the cluster's actions, after a change and before its undo.
+
+    Pacemaker 2.1.5 waits for a stop, but not for a start that is the last action. So this step is no
+    evidence that the cluster is idle; only the state of the controller is."""
     wait = ("crm_resource", "--wait", f"--timeout={SETTLE_TIMEOUT}s")
     return Run(wait, NO_EVENT, wait, limit=SETTLE_TIMEOUT + 10.0)
 
