@@ -85,6 +85,7 @@ SHAPES = {
     "ad235615": "released/ad235615/python.json",
     "e9fa5d6a": "released/e9fa5d6a/python.json",
     "v0.4.0": "released/v0.4.0/python.json",
+    "v0.5.0": "released/v0.5.0/python.json",
     "next": "python.json",
 }
 """What `api_shape` has printed for each release, below fixtures/."""

@@ -2,6 +2,7 @@
 
 import json
 import random
+from pathlib import Path
 
 import pytest
 
@@ -10,10 +11,12 @@ from hadoctor.repair.permit.saved_plan import SavedChange, SavedPlan, plan_field
 from tests.repair.fake_clock import fake_clock
 
 from .model import Model
+from .record import PLANS
 from .runs import connect_to, fix
 from .state import STATES
 
 __all__ = ["fake_clock"]
+RELEASED = Path(__file__).parents[3] / "fixtures/released"
 
 
 @pytest.mark.parametrize("ssh", [True, False])
@@ -43,3 +46,15 @@ def test_plan_and_approve(state, ssh, monkeypatch):
         assert dict(again.missed).keys() == dict(outcome.missed).keys()
     assert not planned.shown
     assert model.is_one_cluster or not ssh
+
+
+@pytest.mark.parametrize("name", PLANS)
+@pytest.mark.parametrize("release", ["v0.5.0"])
+def test_a_plan_of_an_earlier_release_is_applied(release, name, monkeypatch):
+    state, ssh = PLANS[name]
+    connect_to(model := Model(state), monkeypatch)
+    plan = read_plan((RELEASED / release / f"plans/{name}.json").read_bytes())
+    outcome = fix(model, "n2", ssh=ssh, consent=Consent(approved=plan))
+    assert not outcome.missed
+    assert len(outcome.results) == len(plan.changes) > 0
+    assert (outcome.failed, model.harms, model.is_one_cluster) == (False, set(), True)

@@ -1,4 +1,4 @@
-"""No command line of a script applies more than it did in 0.4."""
+"""No command line of a script applies more than it did in an earlier release."""
 
 import json
 from pathlib import Path
@@ -13,16 +13,20 @@ from .scripts import permitted_changes
 from .state import STATES
 
 __all__ = ["fake_clock"]
-RELEASED = json.loads(
-    (Path(__file__).parents[3] / "fixtures/released/permitted-changes.json").read_bytes()
-)
+RELEASED = Path(__file__).parents[3] / "fixtures/released"
+RECORDS = [
+    json.loads((RELEASED / path).read_bytes())
+    for path in ("permitted-changes.json", "v0.5.0/permitted-changes.json")
+]
 
 
 @pytest.mark.parametrize("state", STATES, ids=str)
 def test_each_change_was_permitted_before(state, monkeypatch):
     connect_to(model := Model(state), monkeypatch)
-    released, present = RELEASED[str(state)], permitted_changes(model)
-    for options, changes in present.items():
-        for change, level in changes.items():
-            assert level >= released[options][change]
-    assert present.get("--all --fix") == released.get("--all --fix")
+    present = permitted_changes(model)
+    for record in RECORDS:
+        released = record[str(state)]
+        for options, changes in present.items():
+            for change, level in changes.items():
+                assert level >= released[options][change]
+        assert present.get("--all --fix") == released.get("--all --fix")
