@@ -438,7 +438,9 @@ def test_a_move_begins_with_a_drill_on_the_node(ask):
         ("hadoctor drill --keep-standby n1", "n1"),
         ("crm cluster stop", "n1"),
     )
-    assert "--yes" in document(plan)["commands"]["stop"][0]["command"]
+    assert document(plan)["drill"] == [
+        {"command": "hadoctor drill --keep-standby --yes n1", "node": "n1"}
+    ]
     assert plan.return_commands[:-1] == (("crm cluster start", "n1"),)
     assert "--wait" in plan.return_commands[-1].command
 

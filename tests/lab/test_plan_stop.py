@@ -652,6 +652,12 @@ def test_the_printed_commands_work_and_the_question_changes_nothing(lab: Lab, re
                 typed = cluster[step["node"] or standby.name].sh(step["command"], timeout=LIMIT)
                 assert typed.code == 0, f"{step}\n{typed}\n{standby.run('crm_mon', '-1rf').out}"
 
+        assert "hadoctor" not in str(said["commands"]["stop"])
+        type_in(said["commands"]["stop"][:-1])
+        type_in(said["if_refused"])
+        wait_idle(active)
+        assert [*roles_of(cluster).values()] == [active, standby]
+        type_in(said["drill"])
         type_in(said["commands"]["stop"])
         assert active.run("pgrep", "corosync|pacemaker").out == ""
         assert list(harms(cluster, standby)) == []

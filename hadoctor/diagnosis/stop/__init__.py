@@ -6,7 +6,8 @@
 * `requests` says which services were tried where they would serve.
 * `fencing` says whether the remaining nodes can still fence.
 * `loss` asks for the verdict, which knows only a configuration.
-* `plan` adds the commands that `plan --stop` prints."""
+* `plan` adds the commands that `plan --stop` prints.
+* `standby_commands` and `request_commands` have those that programs get in place of a drill."""
 
 from __future__ import annotations
 
@@ -104,7 +105,10 @@ class StopPlan(NamedTuple):
     """The other services."""
     stop_commands: tuple[StopCommand, ...] = ()
     unattended_stop_commands: tuple[StopCommand, ...] = ()
-    """The same commands without questions."""
+    """The commands for programs. They ask nothing, and need no hadoctor on a node."""
+    unattended_drills: tuple[StopCommand, ...] = ()
+    retreat_commands: tuple[StopCommand, ...] = ()
+    """The commands that bring the services back if one of `unattended_stop_commands` fails."""
     return_commands: tuple[StopCommand, ...] = ()
     next_command: StopCommand | None = None
     """The command that helps if the answer is not yes."""

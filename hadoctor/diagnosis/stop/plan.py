@@ -10,6 +10,11 @@ from hadoctor.diagnosis.service_faults import is_seen
 from hadoctor.diagnosis.services import ServiceState, overview_of_status
 from hadoctor.diagnosis.stop import ExaminedCluster, StopAnswer, StopCommand, StopPlan
 from hadoctor.diagnosis.stop.judge import judge_stop
+from hadoctor.diagnosis.stop.standby_commands import (
+    WAIT_SECONDS,
+    emptying_commands,
+    retreat_commands,
+)
 from hadoctor.facts.node.readiness import Readiness
 from hadoctor.finding import Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -17,8 +22,6 @@ from hadoctor.scheduler.objection import StopKind
 from hadoctor.scheduler.plan.stop import on_standby, predict_handover, with_stopped_offline
 from hadoctor.scheduler.simulate import Scheduler
 
-WAIT_SECONDS = 600
-"""The limit of the printed wait."""
 _DOWN_STATES = ServiceState.DOWN, ServiceState.FAILED, ServiceState.UNPROMOTED
 
 
@@ -78,23 +81,33 @@ def _with_commands(plan: StopPlan, cluster: ExaminedCluster) -> StopPlan:
         if node.name in plan.nodes and node.standby and not cluster.has_transient_standby(node.name)
     )
     wait = _diagnose(cluster, "--wait", str(WAIT_SECONDS))
+    emptied = _nodes_to_empty(plan, cluster)
+    emptying = emptying_commands(plan, cluster, emptied) if emptied else ()
+    retreat = retreat_commands(plan, cluster, emptied) if emptied else ()
     return plan._replace(
         stop_commands=(*drills, *stops),
-        unattended_stop_commands=(*_drills(plan, cluster, "--yes"), *stops),
+        unattended_stop_commands=(*map(StopCommand, emptying), *stops),
+        unattended_drills=tuple(_drills(plan, cluster, "--yes")),
+        retreat_commands=tuple(map(StopCommand, retreat)),
         return_commands=(*starts, *ends, wait),
     )
 
 
 def _drills(plan: StopPlan, cluster: ExaminedCluster, *options: str) -> list[StopCommand]:
     """Returns the commands that empty the nodes; none if nothing has to move."""
+    drill = sh("hadoctor drill {}", ("--keep-standby", *options, *cluster.config_options))
+    names = _nodes_to_empty(plan, cluster)
+    return [StopCommand(sh("{} -- {}", drill, name), name) for name in names]
+
+
+def _nodes_to_empty(plan: StopPlan, cluster: ExaminedCluster) -> list[str]:
     if all(change.action == "continue" for change in plan.changes):
         return []
     state = cluster.state
-    drill = sh("hadoctor drill {}", ("--keep-standby", *options, *cluster.config_options))
     names = [n.name for n in state.nodes if n.name in plan.nodes and n.online and not n.standby]
     # The idlest node comes first, so that no resource moves twice.
     names.sort(key=lambda name: sum(name in resource.nodes for resource in state.resources))
-    return [StopCommand(sh("{} -- {}", drill, name), name) for name in names]
+    return names
 
 
 def _diagnose(cluster: ExaminedCluster, *options: str) -> StopCommand:

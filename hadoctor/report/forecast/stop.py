@@ -113,7 +113,8 @@ def document(plan: StopPlan) -> dict[str, object]:
             "return": _command_objects(plan.return_commands),
         },
         "before_return": _RETURN_CONDITION if plan.return_commands else None,
-        "if_refused": [],
+        "if_refused": _command_objects(plan.retreat_commands),
+        "drill": _command_objects(plan.unattended_drills),
     }
 
 

@@ -1,0 +1,75 @@
+"""Writes the requests to the services as shell commands, unless that could show a password."""
+
+from __future__ import annotations
+
+import posixpath
+import re
+from collections.abc import Sequence
+
+from hadoctor.collect.probe.world import REQUEST_TIMEOUT
+from hadoctor.command import Command, sh
+from hadoctor.diagnosis.stop import ExaminedCluster, StopPlan
+from hadoctor.facts.node.request_targets import request_targets
+from hadoctor.facts.node.requests import RequestResult
+from hadoctor.model.pacemaker.services import ADDRESS
+
+_HARMLESS_OPTIONS = {
+    "psql": r"-[AXqtw]*[hpUdcv]?",
+    "mariadb": r"-[BNs]*[hPuDe]?|--(?:defaults-[\w-]+|connect-timeout|login-path)=.*",
+    "redis-cli": r"-[ehpn]|--(?:user|tls)",
+    "curl": (
+        r"-[fsSkLnI46]*(?:m[\d.]*|o|o/dev/null)?|--(?:fail|silent|show-error|insecure|location|head"
+        r"|output|max-time|connect-timeout|netrc|netrc-file|cacert|capath|resolve|connect-to|noproxy)"
+    ),
+}
+_HARMLESS_OPTIONS |= {
+    "mysql": _HARMLESS_OPTIONS["mariadb"],
+    "valkey-cli": _HARMLESS_OPTIONS["redis-cli"],
+}
+"""The options of the usual clients that take no password."""
+_CLIENT_WITH_PASSWORD_FILE = re.compile(r"\w+=\$\(cat [\w./-]+\) (\w[\w $./-]*)")
+_MAY_BE_SECRET = re.compile(r"(?i)pass|pwd|auth|secret|token|identified|://.*[@?]")
+
+
+def request_commands(plan: StopPlan, cluster: ExaminedCluster) -> list[Command]:
+    """Returns the requests to floating addresses, which stay the same after a move."""
+    targets = list(request_targets(cluster.situation.pacemaker, cluster.state))
+    floating = {str(target.floating) for target in targets if target.floating}
+    commands = [
+        sh(
+            "timeout {} {}",
+            int(REQUEST_TIMEOUT),
+            target.site_entry.request_command(target.floating),
+        )
+        for target in targets
+        if target.site_entry and target.floating and may_be_printed(target.site_entry.request)
+    ]
+    commands += (
+        _curl(result)
+        for result in plan.requests.of_clients
+        if result.url and result.has_served and result.address in floating
+    )
+    return list(dict.fromkeys(commands))
+
+
+def may_be_printed(request: Sequence[str]) -> bool:
+    """Returns whether the site's request plainly has no password. Any argument of an unknown program may be
+    one."""
+    program, *arguments = request
+    if program == "sh" and arguments[:1] == ["-c"] and arguments[2:] == [ADDRESS]:
+        script = _CLIENT_WITH_PASSWORD_FILE.fullmatch(arguments[1])
+        return bool(script and may_be_printed(script[1].split()))
+    harmless = _HARMLESS_OPTIONS.get(posixpath.basename(program))
+    if harmless is None:
+        return arguments == [ADDRESS]
+    options = (word for word in arguments if word.startswith("-"))
+    has_unknown_option = not all(re.fullmatch(harmless, option) for option in options)
+    return not (has_unknown_option or any(map(_MAY_BE_SECRET.search, arguments)))
+
+
+def _curl(get: RequestResult) -> Command:
+    """Returns a GET as a command that fails for any status from 400 on. It does not check the certificate,
+    which hadoctor does."""
+    options = ["-fsS", *(["-k"] if get.is_tls else []), "-m10", "-o/dev/null"]
+    host = ["-H", f"Host: {get.server_name}"] if get.server_name else []
+    return sh("curl {} {}", [*options, *host], get.url)
