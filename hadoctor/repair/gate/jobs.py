@@ -54,7 +54,7 @@ class Job(NamedTuple):
     cures: tuple[CuredSymptom, ...] = ()  # the findings that it fixes
     prediction: Prediction = Prediction()
     intent: str = ""
-    """If the job ends a state that may be deliberate, such as a standby: who set that state, and when."""
+    """What the job's own question is about: a risk, or who has set a state that it ends, and when."""
     is_proposed: bool = False
     """Whether it rests on a choice to which a person must agree."""
     evidence: tuple[str, ...] = ()
@@ -265,6 +265,7 @@ def _node_job(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Proced
         members_before=gate.members_before(node, repair),
     )
     prediction = prediction._replace(affected=prediction.affected.union(repair.affected))
+    prediction = _with_later_effect(prediction, repair)
     notes = (plan.intents.get(symptom.key) for symptom in repair.cures)
     intent = _with_risk(notes, prediction)
     return Job(repair.title, repair, node, repair.cures, prediction, intent, repair.is_proposed)
@@ -288,6 +289,7 @@ def _cluster_job(
             prediction = Prediction((NOT_PREDICTED_YET,))
         if not prediction.objections:
             rollout = rollout._replace(disruption=max(rollout.disruption, prediction.disruption))
+            prediction = _with_later_effect(prediction, procedure)
             stopped = _with_risk(_orderly_stops(rollout, facts), prediction)
             title = procedure.job_title or procedure.title
             cures = procedure.cures
@@ -304,6 +306,11 @@ def _cluster_job(
         if prediction.applies or not procedure.lines:
             return _mark_unsafe(procedure, prediction)
     return procedure
+
+
+def _with_later_effect(prediction: Prediction, work: Repair | Procedure) -> Prediction:
+    risks = filter(None, (prediction.risk, work.later_effect))
+    return prediction._replace(risk="; ".join(risks))
 
 
 def _with_risk(intents: Iterable[str | None], prediction: Prediction) -> str:

@@ -9,6 +9,7 @@ from hadoctor.command import sh
 from hadoctor.engine.registry import rule_of, split_codes
 from hadoctor.facts import Facts
 from hadoctor.model.corosync import CorosyncFile
+from hadoctor.phrase import INTENTIONAL
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.permit.operator import DialogueOperator, Operator, RepairOperator, UsageError
 from hadoctor.repair.permit.saved_plan import SavedPlan
@@ -62,7 +63,8 @@ class Consent(NamedTuple):
         if job.disruption is Disruption.FENCE_RISK:
             return "not applied: a node could be fenced"
         if missing := self._missing_permissions(job):
-            intent = f"; this may be intentional: {job.intent}" if job.intent else ""
+            reason = "this needs your judgement" if job.prediction.risk else INTENTIONAL
+            intent = f"; {reason}: {job.intent}" if job.intent else ""
             return f"not applied: needs {' and '.join(missing)}{intent}"
         return "" if self.yes or operator.confirm_job(job) else "skipped"
 
@@ -70,7 +72,7 @@ class Consent(NamedTuple):
         cost, missing = job.disruption, []
         if cost > self.allowed and (self.yes or cost is Disruption.FAILOVER):
             missing.append(f"--allow {cost.word}")
-        # --yes alone does not end something that a person may have set on purpose.
+        # --yes alone accepts no risk, and ends nothing that a person may have set on purpose.
         if job.intent and self.yes and not self._selects(job):
             codes = job.selection
             missing.append(f"--select {codes}" if codes else "a confirmation without --yes")

@@ -47,6 +47,7 @@ class Context(NamedTuple):
             str
         ] = (),  # the primitives that the preview stops, moves, demotes or reloads
         is_proposed: bool = False,
+        later_effect: str = "",
     ) -> Repair:
         symptoms = symptoms_of(self.findings if cures is None else cures)
         return Repair(
@@ -60,6 +61,7 @@ class Context(NamedTuple):
             settle_seconds,
             tuple(sorted(affected)),
             is_proposed,
+            later_effect=later_effect,
         )
 
     def procedure(

@@ -65,6 +65,8 @@ class Procedure(NamedTuple):
     """The preconditions for which the gate has refused it."""
     evidence: tuple[str, ...] = ()
     """What speaks for a proposed change."""
+    later_effect: str = ""
+    """For its rollouts; see `Repair.later_effect`."""
 
 
 def without_prompt(lines: Iterable[str]) -> list[str]:

@@ -168,6 +168,8 @@ class Repair(NamedTuple):
     """Whether it rests on a choice to which a person must agree."""
     members_before: int = 0
     """Unless it is 0, the node does not roll the repair back once corosync has more members than this."""
+    later_effect: str = ""
+    """What is at stake at a later boot, monitor or failover. No gate can predict it, so a person decides."""
 
 
 def check_command(check: Argv, path: str) -> Command:
