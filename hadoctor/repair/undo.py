@@ -12,6 +12,7 @@ from hadoctor.phrase import listed
 from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.gate.jobs import stops_cluster
 from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.undo_stakes import undo_stakes, with_stakes
 from hadoctor.repair.observe.health import describe_losses
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.on_node.agent_result import Status
@@ -186,7 +187,12 @@ class UndoRun:
             raise RefusedError(f"{node}: {error}") from error
 
         def predict() -> Prediction:
-            return self._operations.gate(access, access.routes).undo(node, item.cures, commands)
+            gate = self._operations.gate(access, access.routes)
+            stakes = undo_stakes(gate.status, node, item.records, item.cures)
+            for stake in stakes:
+                if stake.may_fence and not self._ask:
+                    raise RefusedError(f"{stake.text}; only an answer on a terminal accepts that")
+            return with_stakes(gate.undo(node, item.cures, commands), stakes)
 
         prediction = predict()
         if prediction.risk and not (self._ask or is_named):
@@ -197,7 +203,10 @@ class UndoRun:
             return UndoOutcome(item, UndoState.DECLINED)
         if self._ask:
             # The cluster may have changed while the user was answering, so the prediction is repeated.
-            refuse_any(predict().refusals)
+            current = predict()
+            refuse_any(current.refusals)
+            if current.risk not in ("", prediction.risk):
+                raise RefusedError(f"the cluster has changed since the question: {current.risk}")
         baseline = self._operations.baseline(access, self._operator.tell_step)
         with self._operator.progress("undoing"):
             result = self._sessions[node].undo(item.identity)

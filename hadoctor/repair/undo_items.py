@@ -8,7 +8,7 @@ from typing import NamedTuple
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.on_node.journal import EntryState, JournalEntry, Unreadable
-from hadoctor.repair.on_node.records import FileRecord
+from hadoctor.repair.on_node.records import FileRecord, Record
 from hadoctor.repair.on_node.reversibility import planned_reversibility
 from hadoctor.repair.on_node.rollback import EntryInfo
 from hadoctor.repair.work.actions import Rollout
@@ -42,6 +42,7 @@ class UndoItem(NamedTuple):
     """Whether it is a rollout that has only started or restarted daemons, and so left nothing to undo."""
     copied_file: FileRecord | None = None
     """The corosync.conf or the key that it has installed from another node."""
+    records: tuple[Record, ...] = ()
 
     @property
     def name(self) -> str:
@@ -105,6 +106,7 @@ def _item_from_journal(record: EntryInfo | Unreadable, node: str) -> UndoItem:
         "" if reversibility.is_possible else "; ".join(reversibility.lasting_effects),
         cures=entry.cures,
         copied_file=_copied_file(entry),
+        records=entry.records,
     )
 
 

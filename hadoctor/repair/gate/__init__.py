@@ -1,6 +1,7 @@
 """Predicts each change, and refuses it unless it is known to be safe.
 
 * `gate` returns a `prediction`, and so does `share_gate` for a share. `jobs` orders the work that has passed.
+* `undo_stakes` says what an undo takes from the resources.
 * `checklist` collects the `preconditions` of each event, which use the `objections`.
 * `simulation` follows the steps, with `quorum_model`, `handover`, `connections`, `restored_attributes` and
   `named_links`."""

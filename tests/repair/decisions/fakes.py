@@ -37,7 +37,7 @@ from hadoctor.repair.loop import RepairLoop
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.observe.hosts import LiveHost
 from hadoctor.repair.observe.run_record import RolloutRun, RunOutcome, RunState
-from hadoctor.repair.observe.status import NodeAccess
+from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
 from hadoctor.repair.on_node.agent_result import Result, Status
 from hadoctor.repair.on_node.install import FileOrigin, Fingerprint, InstallOrder
 from hadoctor.repair.on_node.journal import EntryState, JournalEntry
@@ -173,6 +173,7 @@ class FakeCluster:
     why: str = ""
     losses: tuple[LiveLoss, ...] = ()
     """The losses that an undo or a resumed run causes."""
+    status: ClusterStatus = field(default_factory=lambda: ClusterStatus({}, {}))
     is_reacting: bool = False
     cautions: tuple = ()
     earlier_losses: tuple[str, ...] = ()
@@ -281,7 +282,7 @@ class FakeCluster:
             self.judged.append(arguments)
             return self.prediction
 
-        return SimpleNamespace(undo=judge, predict_remainder=judge)
+        return SimpleNamespace(undo=judge, predict_remainder=judge, status=self.status)
 
     def _baseline(self, access, notify):
         assert access is self.locked_access

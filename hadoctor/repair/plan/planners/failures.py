@@ -118,8 +118,9 @@ def _cleanup_procedure(
     )
 
 
-def _agent_path(resource: Instances) -> str:
-    kind, _, name = resource.first.agent.partition(":")
+def agent_path(resource: Instances) -> str:
+    # Pacemaker 2.0 prints ocf::heartbeat:Dummy.
+    kind, _, name = resource.first.agent.replace("::", ":").partition(":")
     return {
         "stonith": f"{FENCE_AGENT_FOLDER}/{name}",
         "ocf": f"{OCF_FOLDER}/{name.replace(':', '/')}",
@@ -133,7 +134,7 @@ def _can_run(context: Context, rsc: Instances, failure: Failure, cluster: Cluste
         is_local and effective_exit_code(failure) == OCF_ERR_PERM and NOT_EXECUTED in failure.reason
     ):
         return False
-    state = context.world.stat(context.world.real(_agent_path(rsc)))
+    state = context.world.stat(context.world.real(agent_path(rsc)))
     return not isinstance(state, Unknown) and state.kind == "file" and bool(state.mode & 0o111)
 
 
@@ -141,7 +142,7 @@ def _chmod_lines(
     context: Context, resource: Instances, failures: list[Failure], cluster: ClusterContext
 ) -> Iterator[str]:
     """Yields lines that make the agent executable: a missing execute bit shows as OCF_ERR_PERM."""
-    path = _agent_path(resource)
+    path = agent_path(resource)
     nodes = {failure.node for failure in failures if effective_exit_code(failure) == OCF_ERR_PERM}
     if not path or not nodes:
         return

@@ -1,0 +1,158 @@
+"""Says what an undo takes away from a node on which Pacemaker runs.
+
+A mode, a folder or a kernel setting causes no event that could be simulated. But the next monitor, stop or
+failover depends on it. Only what the journals of all releases have is used."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from typing import NamedTuple
+
+from hadoctor.collect.probe.files.permissions import SHARED_MEMORY
+from hadoctor.command import sh
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.instances import Instances, by_resource
+from hadoctor.model.firewall import service_traffic
+from hadoctor.phrase import quoted
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.observe.status import ClusterStatus, PacemakerStatus
+from hadoctor.repair.on_node.records import AccessRecord, FolderRecord, Record, RunRecord
+from hadoctor.repair.plan.planners.failures import agent_path
+from hadoctor.repair.plan.planners.storage import FOLDERS, STATE_DIR
+from hadoctor.repair.work.actions import PACEMAKER
+from hadoctor.repair.work.standby import standby_command
+from hadoctor.repair.work.step import CuredSymptom
+from hadoctor.thing import port
+
+_EXECUTE_BITS = 0o111
+_CANNOT_BIND = "a service that binds a floating address may no longer start"
+_WITHOUT_SYSCTL = {
+    "net.ipv4.ip_nonlocal_bind=0": _CANNOT_BIND,
+    "net.ipv6.ip_nonlocal_bind=0": _CANNOT_BIND,
+    "net.ipv4.conf.all.promote_secondaries=0": "the stop of one floating address may remove others",
+}
+_AGENT_BY_TRAFFIC = {
+    service_traffic.DLM: "controld",
+    service_traffic.DLM_SCTP: "controld",
+    service_traffic.REMOTE: "remote",
+    service_traffic.BOOTH: "booth-site",
+}
+
+
+class Stake(NamedTuple):
+    text: str
+    """What may happen, and how to avoid it."""
+    may_fence: bool = False
+    """Whether a node may be fenced even if nothing moves. Only a person can accept that."""
+
+
+class _Node(NamedTuple):
+    name: str
+    cluster: ClusterState | None
+    """None if its Pacemaker does not answer."""
+
+    @property
+    def resources(self) -> Sequence[Instances]:
+        return by_resource(self.cluster) if self.cluster else ()
+
+    @property
+    def may_be_fenced(self) -> bool:
+        return self.cluster is None or self.cluster.fencing_enabled
+
+
+def undo_stakes(
+    status: ClusterStatus, name: str, records: Sequence[Record], cures: Collection[CuredSymptom]
+) -> tuple[Stake, ...]:
+    """Returns what is at stake if the repair with these records is undone on the node `name`."""
+    if name not in status.running(PACEMAKER):
+        return ()
+    polled = status.nodes[name].pacemaker
+    cluster = polled.cluster if isinstance(polled, PacemakerStatus) else None
+    node = _Node(status.uname(name), cluster)
+    stakes = [*_port_stakes(node, cures)]
+    for record in records:
+        if isinstance(record, AccessRecord):
+            stakes += _access_stakes(node, record)
+        elif isinstance(record, FolderRecord) and _is_pacemakers(record.folder):
+            stakes.append(_folder_stake(node, record.folder))
+        elif isinstance(record, RunRecord):
+            stakes += _command_stakes(node, record, cures)
+    return tuple(dict.fromkeys(stakes))
+
+
+def with_stakes(prediction: Prediction, stakes: Sequence[Stake]) -> Prediction:
+    texts = [stake.text for stake in stakes]
+    risks = filter(None, (prediction.risk, *texts))
+    return prediction._replace(lines=(*prediction.lines, *texts), risk="; ".join(risks))
+
+
+def _access_stakes(node: _Node, record: AccessRecord) -> Iterator[Stake]:
+    old_mode, *old_owners = record.before
+    mode, *owners = record.after
+    lost_bits = mode & ~old_mode
+    if _is_pacemakers(record.path):
+        if lost_bits or owners != old_owners:
+            yield _folder_stake(node, record.path)
+    elif lost_bits & _EXECUTE_BITS and not old_mode & _EXECUTE_BITS:
+        users = [resource for resource in node.resources if agent_path(resource) == record.path]
+        yield from _user_stakes(node, f"{record.path} is no longer executable", users)
+
+
+def _is_pacemakers(path: str) -> bool:
+    return path in FOLDERS or f"{path}/".startswith(STATE_DIR)
+
+
+def _folder_stake(node: _Node, path: str) -> Stake:
+    # Without shared memory, its daemons accept no connection, and so count as hung.
+    may_fence = path == SHARED_MEMORY and node.may_be_fenced
+    effect = "the node may be fenced" if may_fence else "it or its resources may fail"
+    return Stake(
+        f"Pacemaker runs on {node.name} and can no longer write to {path}, so {effect};"
+        " to avoid that, first move the resources away and stop the cluster there",
+        may_fence,
+    )
+
+
+def _port_stakes(node: _Node, cures: Collection[CuredSymptom]) -> Iterator[Stake]:
+    opened = {thing for cure in cures if cure.code == "FW007" for thing in cure.about}
+    for traffic, agent in _AGENT_BY_TRAFFIC.items():
+        ports = {port(traffic.protocol, traffic.port, out=out) for out in (False, True)}
+        if ports & opened:
+            users = [item for item in node.resources if item.first.agent.endswith(f":{agent}")]
+            yield from _user_stakes(node, f"the firewall blocks {traffic.name} again", users)
+
+
+def _user_stakes(node: _Node, change: str, users: Sequence[Instances]) -> Iterator[Stake]:
+    """Yields what a change means for the resources that cannot work with it."""
+    standby = sh("{}", standby_command(node.name))
+    advice = f"to avoid that, first move the resources away ({standby})"
+    names = [user.id for user in users]
+    running = [user.id for user in users if node.name in user.nodes]
+    if node.cluster is None:
+        effect = f"it is not known what needs that on {node.name}, so a node may be fenced"
+        yield Stake(f"{change}: {effect}; {advice}", may_fence=True)
+    elif any(user.is_fencing for user in users):
+        yield Stake(f"{change}: {node.name} cannot fence another node with {quoted(names)}")
+    elif running:
+        end = "a node may be fenced" if node.may_be_fenced else "may stay down"
+        effect = f"{quoted(running)} will fail on {node.name}, and {end}"
+        yield Stake(f"{change}: {effect}; {advice}", node.may_be_fenced)
+    elif users:
+        end = ", and may be fenced if it tries" if node.may_be_fenced else ""
+        effect = f"{node.name} cannot take over {quoted(names)}{end}"
+        yield Stake(f"{change}: {effect}; to avoid that, keep it on standby ({standby})")
+
+
+def _command_stakes(
+    node: _Node, record: RunRecord, cures: Collection[CuredSymptom]
+) -> Iterator[Stake]:
+    command = record.undo
+    # Of all stops of a unit, only that of a second copy cures no finding.
+    if command[:2] == ("systemctl", "start") and not cures:
+        yield Stake(
+            f"{command[-1]} starts on {node.name} outside the cluster's control, so it may run twice;"
+            " to avoid that, first stop its resource"
+        )
+    elif command[:1] == ("sysctl",) and command[-1] in _WITHOUT_SYSCTL:
+        effect = _WITHOUT_SYSCTL[command[-1]]
+        yield Stake(f"{effect} on {node.name}; to avoid that, first move the resources away")
