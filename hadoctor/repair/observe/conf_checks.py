@@ -31,6 +31,7 @@ _APPEND_AND_RUN = 'text=$1; shift; { cat "$0"; printf %s "$text"; } | "$@"'  # $
 _SHELL_EXEC_ERRORS = (126, 127)
 
 
+@lru_cache(maxsize=32)
 def parse_conf(text: bytes, targets: Targets) -> Corosync | None:
     model = corosync_subject(Source(CONF, text), targets.corosync).facts.get(Corosync)
     return model if isinstance(model, Corosync) else None
