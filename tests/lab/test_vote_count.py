@@ -1,22 +1,23 @@
 """The count of votes agrees with the real corosync, for each quorum option.
 
 Before each step, quorum is predicted from the running corosync and from corosync.conf alone. Afterwards,
-corosync-quorumtool on each remaining node is the judge."""
+corosync-quorumtool on each remaining node is the judge. With HADOCTOR_RECORD=1, its answers are saved for
+`model/test_recorded_votes.py`."""
 
 from __future__ import annotations
 
+import json
+import os
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from hadoctor.collect.probe.corosync import read_map, read_quorum
-from hadoctor.facts import Facts
-from hadoctor.model.vote_counting import configured_votes, listed_member, quorum_without
-from hadoctor.scheduler.remaining_quorum import cluster_votes
+from hadoctor.collect.probe.corosync import read_quorum
+from tests.model.vote_predictions import RECORDINGS, after_loss, after_start, assert_agrees
 from tests.required import require
-from tests.scheduler.plan.votes import cluster as pacemaker_state
 from tests.scheduler.plan.votes import read
+from tests.tiers import exhaustive
 
 from . import qnetd
 from .cluster_files import corosync_conf
@@ -92,6 +93,7 @@ SCENARIOS = {
     "ffsplit served by a node": ("11", device("ffsplit", "n1"), "stop n2, start n2, kill n1"),
     "lms": ("111", device("lms"), "stop n1, kill n2, start n1 n2, lose server, stop n3"),
 }
+TYPICAL = ("two_node", "ffsplit")
 
 
 def conf_text(weights, options):
@@ -107,8 +109,16 @@ def at_once(action, nodes):
         assert all(result.code == 0 for result in pool.map(action, nodes))
 
 
+def quorumtool(node):
+    return node.run("corosync-quorumtool", "-s", "-i").out
+
+
 def quorum_state(node):
-    return read_quorum(node.run("corosync-quorumtool", "-s", "-i").out)
+    return read_quorum(quorumtool(node))
+
+
+def recording_path(name):
+    return RECORDINGS / f"{name.replace(' ', '-')}.json"
 
 
 class Scenario:
@@ -120,6 +130,7 @@ class Scenario:
         self.states = []
         """What corosync-quorumtool says on each member."""
         self.server = None
+        self.recorded = []
 
     def begin(self):
         at_once(lambda node: node.stop("corosync"), self.cluster.nodes)
@@ -129,7 +140,7 @@ class Scenario:
             machines = (*self.cluster.nodes, self.cluster.desk)
             self.server = next(node for node in machines if node.address() == host)
             self.server.sh(START_SERVER, check=True)
-        self.start(self.names)
+        self.take(f"start {' '.join(sorted(self.names))}")
 
     def lose_server(self):
         if self.server:
@@ -137,15 +148,9 @@ class Scenario:
         self.server = None
 
     def start(self, names):
-        had_quorum = any(state.quorate for state in self.states)
         self.members |= names
-        members = [
-            listed_member(node, self.server is not None)
-            for node in self.conf.nodes
-            if node.label in self.members
-        ]
-        votes = configured_votes(self.conf).with_members(members)
-        predicted = quorum_without(votes._replace(quorate=had_quorum or None))
+        has_server = self.server is not None
+        predicted = after_start(self.conf, self.members, self.states, has_server=has_server)
         nodes = [self.cluster[name] for name in names]
         at_once(lambda node: node.start("corosync"), nodes)
         if self.server:
@@ -154,31 +159,18 @@ class Scenario:
         self.compare(predicted)
 
     def remove(self, action, names):
-        offline = " ".join(self.names - self.members)
-        local = self.cluster[min(self.members)]
-        state = pacemaker_state(len(self.names), offline, quorate=self.states[0].quorate)
-        running = (self.conf, self.states[0], read_map(local.run("corosync-cmapctl").out))
-        by_corosync, by_file = (
-            quorum_without(cluster_votes(Facts({type(fact): fact for fact in known}), state), names)
-            for known in (running, [self.conf])
-        )
+        cmap = self.cluster[min(self.members)].run("corosync-cmapctl").out
+        self.recorded[-1]["cmap_before"] = cmap
+        predicted = after_loss(self.conf, self.members, names, self.states[0], cmap)
         if self.server and self.server.name in names:
             self.lose_server()
         at_once(lambda name: getattr(self.cluster[name], action)("corosync"), names)
         self.members -= names
-        self.compare(by_corosync)
-        votes = self.conf.votes
-        depends_on_the_past = votes.last_man_standing or 0 < votes.expected_votes < votes.node_votes
-        if by_file.quorate is not None or not (votes.device or depends_on_the_past):
-            assert by_file.quorate is by_corosync.quorate
+        self.compare(predicted)
 
     def compare(self, predicted):
         self.settle(predicted.votes if predicted.quorate else None)
-        for state in self.states:
-            assert state.quorate is predicted.quorate, (predicted, state)
-            assert not state.quorate or state.total == predicted.votes, (predicted, state)
-            if not self.conf.votes.last_man_standing:
-                assert state.quorum == predicted.needed, (predicted, state)
+        assert_agrees(self.conf, predicted, self.states)
 
     def settle(self, total=None):
         """Waits for the new membership, for the votes of the device, and for last_man_standing."""
@@ -197,9 +189,12 @@ class Scenario:
             )
         if self.server:
             time.sleep(1)  # The server may still change its vote.
-        self.states = [quorum_state(node) for node in nodes]
+        outputs = [quorumtool(node) for node in nodes]
+        self.recorded[-1]["quorumtool"] = outputs
+        self.states = [read_quorum(output) for output in outputs]
 
     def take(self, step):
+        self.recorded.append({"step": step, "has_server": self.server is not None})
         action, *names = step.split()
         if action == "start":
             self.start(set(names))
@@ -219,8 +214,11 @@ def cluster(lab):
         yield made
 
 
-@pytest.mark.parametrize(("weights", "options", "steps"), SCENARIOS.values(), ids=list(SCENARIOS))
-def test_the_count_agrees_with_corosync(cluster, weights, options, steps):
+@pytest.mark.parametrize(
+    "name", [name if name in TYPICAL else exhaustive(name) for name in SCENARIOS]
+)
+def test_the_count_agrees_with_corosync(cluster, name):
+    weights, options, steps = SCENARIOS[name]
     scenario = Scenario(cluster, weights, options)
     if scenario.conf.votes.device:
         require(qnetd.why_not())
@@ -231,3 +229,6 @@ def test_the_count_agrees_with_corosync(cluster, weights, options, steps):
             scenario.take(step)
     finally:
         scenario.lose_server()
+    if os.environ.get("HADOCTOR_RECORD"):
+        recording = {"conf": scenario.text, "steps": scenario.recorded}
+        recording_path(name).write_text(json.dumps(recording, indent=1) + "\n")
