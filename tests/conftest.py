@@ -112,6 +112,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         if item.get_closest_marker("exhaustive") and not item.get_closest_marker("lab"):
             raise pytest.UsageError(f"{item.nodeid}: only a test of the lab can be exhaustive")
     items[:] = filter(selection.is_meant_for_its_stack, items)
+    for item in filter(selection.is_exhaustive_on_its_stack, items):
+        item.add_marker(pytest.mark.exhaustive)
     if (seed := config.getoption("tenth")) is not None:
         cases = sorted(item.nodeid for item in items if item.get_closest_marker("exhaustive"))
         drawn = {*random.Random(seed).sample(cases, len(cases) // 10)}

@@ -91,7 +91,7 @@ CHANGES = (
     Change("parameter", "in-a-file", "size=2 level=1", old="size=1 level=1"),
     Change("parameter", "and-back", "crm configure set solo.size 2\ncrm configure set solo.size 1"),
     Change("parameter", "monitor", "pcs resource update ip op monitor interval=30s", False),
-    typical(Change("reload", "with-crm", "crm resource param ip set level 2", False)),
+    Change("reload", "with-crm", "crm resource param ip set level 2", False),
     Change(
         "reload", "after-restart", "pcs resource update ip size=2\npcs resource update ip level=2"
     ),

@@ -58,18 +58,18 @@ def _resource(name: str, text: str, code: str, *also: str) -> Fault:
 FILES = (
     typical(Fault("key-readable", f"chmod 644 {KEY}", f"chmod 400 {KEY}", "SEC003")),
     Fault("key-of-a-user", f"chown nobody {KEY}", f"chown root {KEY}", "SEC003"),
-    typical(_file("key-missing", KEY, f"rm {KEY}", "SEC005")),
+    _file("key-missing", KEY, f"rm {KEY}", "SEC005"),
     _file("key-short", KEY, f"truncate -s 32 {KEY}", "SEC006", ("SEC007",)),
     _file("key-of-zeros", KEY, f"head -c 256 /dev/zero > {KEY}", "SEC007"),
     Fault("conf-writable", f"chmod 666 {CONF}", f"chmod 644 {CONF}", "SEC014"),
     typical(_conf("token-differs", "s/token: 1000/token: 7000/", "RUN003")),
-    typical(_conf("junk-line", "1i totem settings", "COR003")),
+    _conf("junk-line", "1i totem settings", "COR003"),
     _conf("unknown-key", "s/token: 1000/token: 1000\\n    tokn: 5/", "COR005"),
     _conf("not-an-integer", "s/token: 1000/token: 1s/", "COR006"),
     _conf("text-behind-a-value", "s/token: 1000/token: 1000 # ms/", "COR004", "COR006"),
     _conf("two-node-misspelt", "s/two_node:/two_nodes:/", "COR005"),
     _conf("two-node-gone", "/two_node:/d", "RUN003"),
-    typical(_conf("udpu-with-crypto", "s/transport: knet/transport: udpu/", "TOT005", "TOT012")),
+    _conf("udpu-with-crypto", "s/transport: knet/transport: udpu/", "TOT005", "TOT012"),
     _conf("same-id-twice", "s/nodeid: 2/nodeid: 1/", "COR023", "PCM006"),
     _conf("cipher-alone", "/crypto_hash:/d", "SEC011"),
     _conf("unclosed", "$d", "COR001"),
@@ -159,20 +159,18 @@ DAEMONS = (
     ),
 )
 CLUSTER = (
-    typical(_property("maintenance", "maintenance-mode=true", "PCM004")),
+    _property("maintenance", "maintenance-mode=true", "PCM004"),
     _property("stop-all", "stop-all-resources=true", "PCM004", "RUN006"),
     _property("quorum-ignored", "no-quorum-policy=ignore", "PCM010"),
     typical(_property("unknown-property", "stonith-timeot=60s", "PCM002")),
     _property("startup-fencing-off", "startup-fencing=false", "PCM016"),
     _property("invalid-property", "cluster-delay=soon", "PCM003"),
-    typical(
-        _crm(
-            "fencing-off",
-            "property stonith-enabled=false",
-            "property stonith-enabled=true",
-            "QUO005",
-            "FEN001",
-        )
+    _crm(
+        "fencing-off",
+        "property stonith-enabled=false",
+        "property stonith-enabled=true",
+        "QUO005",
+        "FEN001",
     ),
     Fault("standby", "crm node standby n2", "crm node online n2", "PCM005"),
     Fault(
@@ -258,7 +256,7 @@ CLUSTER = (
         ("RUN006",),
     ),
     _crm("unknown-node", "location l app 100: n9", "delete l", "CON003"),
-    typical(_crm("loop", "order o Mandatory: app vip", "delete o", "CON005", "RUN006")),
+    _crm("loop", "order o Mandatory: app vip", "delete o", "CON005", "RUN006"),
     _crm("with-itself-apart", "colocation c -inf: app vip", "delete c", "CON005", "RUN006"),
     Fault(
         "banned-everywhere",

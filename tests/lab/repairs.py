@@ -32,7 +32,7 @@ class Mend(NamedTuple):
 
 
 FILES = (
-    typical(Mend("key-readable", f"chmod 644 {KEY}", f"chmod 400 {KEY}", "SEC003")),
+    Mend("key-readable", f"chmod 644 {KEY}", f"chmod 400 {KEY}", "SEC003"),
     Mend(
         "folder-of-root",
         "chown root:root /var/lib/pacemaker/pengine; chmod 755 /var/lib/pacemaker/pengine",

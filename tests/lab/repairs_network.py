@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-from tests.tiers import typical
-
 from .repairs import CONF, Mend
 
 BLOCK = "table inet lab { chain i { type filter hook input priority 0; udp dport 5405 drop; }; }"
 FIREWALL = (
-    typical(Mend("nft-drops", f"nft '{BLOCK}'", "nft delete table inet lab", "FW001")),
+    Mend("nft-drops", f"nft '{BLOCK}'", "nft delete table inet lab", "FW001"),
     Mend(
         "nft-policy",
         "nft 'table inet lab { chain i { type filter hook input priority 0; policy drop;"

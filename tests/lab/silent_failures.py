@@ -50,23 +50,19 @@ def configured(*statements: str) -> str:
 
 
 KINDS = (
-    typical(
-        Silent(
-            "nothing-promoted",
-            configured(
-                "primitive db ocf:pacemaker:Stateful",
-                "clone dbs db meta promotable=true",
-                "colocation with-db inf: web dbs:Promoted",
-                "location fenced dbs rule role=Promoted -inf: #uname ne n9",
-            ),
-            "RUN104",
-            "RUN048",
-            PACEMAKER,
-        )
+    Silent(
+        "nothing-promoted",
+        configured(
+            "primitive db ocf:pacemaker:Stateful",
+            "clone dbs db meta promotable=true",
+            "colocation with-db inf: web dbs:Promoted",
+            "location fenced dbs rule role=Promoted -inf: #uname ne n9",
+        ),
+        "RUN104",
+        "RUN048",
+        PACEMAKER,
     ),
-    typical(
-        Silent("no-carrier", "", "NET032", "eth0 has no carrier", switch="ip link set n1e0 down")
-    ),
+    Silent("no-carrier", "", "NET032", "eth0 has no carrier", switch="ip link set n1e0 down"),
     Silent(
         "stale-hosts",
         f"sed -i s/10.10.0.2/10.10.0.92/ /etc/hosts; {RESTART}",

@@ -40,6 +40,7 @@ def test_a_healthy_cluster(cluster: Cluster) -> None:
     assert until(lambda: last(node), lambda found: found == (said, 0)) == (said, 0)
 
 
+@pytest.mark.exhaustive
 def test_without_crm_mon_nobody_sees_the_resources(cluster: Cluster) -> None:
     node = quiet(cluster)
     node.sh("mv /usr/sbin/crm_mon /usr/sbin/crm_mon.kept", check=True)

@@ -14,7 +14,7 @@ from .terminal import on_a_terminal
 from .test_faults import Said, until_first
 
 __all__ = ["cluster", "lab"]
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
 AGENT = "/usr/sbin/fence_lab"
 DUMMY = "/usr/lib/ocf/resource.d/heartbeat/Dummy"
 
@@ -26,7 +26,6 @@ def command(said: Said, label: str = "fix") -> str:
     return found[1]
 
 
-@pytest.mark.exhaustive
 def test_a_fence_device_that_refuses(cluster: Cluster) -> None:
     one, two = cluster.nodes
     good = one.read(AGENT)
@@ -49,7 +48,6 @@ def test_a_fence_device_that_refuses(cluster: Cluster) -> None:
     cluster.wait_sound(60)
 
 
-@pytest.mark.exhaustive
 def test_a_node_that_is_fenced_again_and_again(cluster: Cluster) -> None:
     """Its agent cannot be executed, so each stop fails, also after a reboot."""
     one, two = cluster.nodes
@@ -69,7 +67,6 @@ def test_a_node_that_is_fenced_again_and_again(cluster: Cluster) -> None:
     cluster.wait_sound(60)
 
 
-@pytest.mark.exhaustive
 def test_no_key_is_needed_for_a_transport_without_encryption(cluster: Cluster) -> None:
     one = cluster.nodes[0]
     conf, key = "/etc/corosync/corosync.conf", "/etc/corosync/authkey"
@@ -132,7 +129,6 @@ class TestFull:
     def cluster(self, lab: Lab) -> Cluster:
         return lab.shared(full=True, pacemaker=True, chrony=True)
 
-    @pytest.mark.exhaustive
     def test_a_daemon_that_exits_at_its_start(self, cluster: Cluster) -> None:
         """Its last words are in no list of known messages."""
         two = cluster.nodes[1]
@@ -153,7 +149,6 @@ class TestFull:
         cluster.wait_sound(60)
 
 
-@pytest.mark.exhaustive
 def test_packets_that_arrive_in_one_direction_only(lab: Lab) -> None:
     cluster = lab.shared()
     one, two = cluster.nodes

@@ -43,6 +43,7 @@ def play(desk, *options):
         return int(re.search(r"changed=(\d+)", terminal.before)[1])
 
 
+@pytest.mark.exhaustive
 def test_the_playbook_repairs_the_tutorial(lab):
     with tutorial_cluster(lab) as cluster:
         install_hadoctor(cluster.desk)

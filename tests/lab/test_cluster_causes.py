@@ -73,6 +73,7 @@ def test_healthy(cluster):
     assert board.endswith("healthy: 3 of 3 nodes online, quorate\n")
 
 
+@pytest.mark.exhaustive
 def test_filtered_pings_and_a_known_path_mtu_are_no_loss(cluster):
     one, route = cluster["n1"], "10.10.1.2/32 dev eth1 mtu 1200"
     cluster.switch.drop('oifname "n3e1" ip protocol icmp')

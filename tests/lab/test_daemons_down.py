@@ -110,13 +110,11 @@ FAULTS = (
             ("waits for lab-disk.service (through lab-storage.target)", "waiting for the array"),
         )
     ),
-    typical(
-        Fault(
-            "requirement-failed",
-            restarted_with(NEEDS, BETWEEN + FAILS),
-            "RUN017",
-            ("requires lab-disk.service", "exit code 3", "cannot find the array"),
-        )
+    Fault(
+        "requirement-failed",
+        restarted_with(NEEDS, BETWEEN + FAILS),
+        "RUN017",
+        ("requires lab-disk.service", "exit code 3", "cannot find the array"),
     ),
     Fault(
         "requirement-masked",

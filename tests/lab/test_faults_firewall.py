@@ -22,7 +22,7 @@ BLOCK = "table inet lab { chain i { type filter hook input priority 0; udp dport
 @pytest.mark.parametrize(
     ("transport", "kind"),
     [
-        ("knet", "nftables"),
+        exhaustive("knet", "nftables"),
         exhaustive("knet", "iptables"),
         ("knet", "ufw"),
         exhaustive("udpu", "nftables"),
@@ -82,6 +82,7 @@ class TestPlain:
         also = ("RUN002", "RUN004", "RUN005")
         shown(one, "FW001", also, lambda: one.run("iptables", "-D", *rule))
 
+    @pytest.mark.exhaustive
     def test_one_peer_is_dropped(self, cluster: Cluster) -> None:
         one = cluster["n1"]
         rule = ("INPUT", "-s", cluster["n3"].address(0), "-j", "DROP")

@@ -55,6 +55,7 @@ class TestPlain:
         one.kill("corosync")
         shown(one, "RUN001", ("RUN002", "RUN004"), lambda: one.start("corosync"))
 
+    @pytest.mark.exhaustive
     def test_a_peer_is_dead(self, cluster: Cluster) -> None:
         three = cluster["n3"]
         three.kill("corosync")

@@ -10,7 +10,7 @@ from .fixtures import lab
 from .lab import Lab
 
 __all__ = ["lab"]
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
 
 
 @pytest.fixture

@@ -197,7 +197,7 @@ MADE = (
         "knet",
         "nftables",
         {"nodes": 2, "links": 2, "full": True, "chrony": True},
-        marks=pytest.mark.debian13,
+        marks=pytest.mark.debian13(exhaustive=True),
     ),
     exhaustive("udpu", "iptables", {"nodes": 2, "full": True, "chrony": True}),
     exhaustive("udpu", "firewalld", {"nodes": 3, "ip": 6, "full": True}),

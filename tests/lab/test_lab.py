@@ -1,6 +1,6 @@
 """The lab creates healthy clusters of every kind, notices unhealthy ones, and really runs nodes.
 
-What the tests of hadoctor would fail without, such as fencing, is marked exhaustive."""
+Run these tests when the lab changes."""
 
 from __future__ import annotations
 
@@ -8,8 +8,6 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
-
-from tests.tiers import exhaustive
 
 from .cluster import Cluster
 from .fixtures import lab
@@ -19,7 +17,7 @@ from .plan import FLOATING
 from .polling import LIMIT, until
 
 __all__ = ["lab"]
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
 
 
 def wait_for(holds: Callable[[], object], limit: float = LIMIT) -> None:
@@ -32,15 +30,15 @@ def wait_for(holds: Callable[[], object], limit: float = LIMIT) -> None:
     [
         {"links": 3, "nodes": 3},
         # Other tests wait for such clusters to become healthy, too.
-        exhaustive({}),
-        exhaustive({"links": 2}),
-        exhaustive({"nodes": 1}),
-        exhaustive({"ip": 6, "links": 2}),
-        exhaustive({"transport": "udpu"}),
-        exhaustive({"transport": "udp"}),
-        exhaustive({"firewall": "nftables"}),
-        exhaustive({"firewall": "iptables"}),
-        exhaustive({"firewall": "ufw", "ssh": True}),
+        {},
+        {"links": 2},
+        {"nodes": 1},
+        {"ip": 6, "links": 2},
+        {"transport": "udpu"},
+        {"transport": "udp"},
+        {"firewall": "nftables"},
+        {"firewall": "iptables"},
+        {"firewall": "ufw", "ssh": True},
     ],
     ids=str,
 )
@@ -117,7 +115,6 @@ class TestLight:
         cluster.wait_sound(LIMIT)
         assert one.run("crm_resource", "-W", "-r", "vip").code == 0
 
-    @pytest.mark.exhaustive
     def test_one_link_of_two(self, cluster: Cluster) -> None:
         cluster.switch.cut("n1", 1)
         wait_for(lambda: "n1: 1 connected links of 2" in cluster.sound())
@@ -128,7 +125,6 @@ class TestLight:
         cluster.switch.heal()
         cluster.wait_sound(LIMIT)
 
-    @pytest.mark.exhaustive
     def test_faults_of_the_path(self, cluster: Cluster) -> None:
         one = cluster["n1"]
         ping = ("ping", "-i", "0.02", "-W", "1", "-q", cluster["n2"].address(1))
@@ -150,7 +146,6 @@ class TestLight:
         assert one.run(*ping, "-c", "2", "-s", "1200").code == 0
         cluster.wait_sound(LIMIT)
 
-    @pytest.mark.exhaustive
     def test_fencing(self, cluster: Cluster) -> None:
         one, two = cluster.nodes
         before = two.pid
@@ -159,7 +154,6 @@ class TestLight:
         assert "n2: n2 is off" in cluster.sound()
         cluster.wait_sound(LIMIT)
 
-    @pytest.mark.exhaustive
     def test_crash_is_fenced(self, cluster: Cluster) -> None:
         two = cluster["n2"]
         before = two.pid
@@ -167,7 +161,6 @@ class TestLight:
         wait_for(lambda: two.pid not in (None, before))
         cluster.wait_sound(LIMIT)
 
-    @pytest.mark.exhaustive
     def test_power(self, cluster: Cluster) -> None:
         two = cluster["n2"]
         two.write("/etc/kept", "over a reboot")
@@ -184,7 +177,6 @@ class TestLight:
         cluster.wait_sound(LIMIT)
 
 
-@pytest.mark.exhaustive
 class TestFull:
     """Two full nodes with everything; the tests use different firewalls."""
 

@@ -12,8 +12,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.tiers import exhaustive
-
 from . import places
 from .cluster import CHECKOUT, Cluster
 from .fixtures import lab
@@ -22,7 +20,7 @@ from .lab import Lab
 from .plan import Plan
 
 __all__ = ["lab"]
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
 LIMIT = 10.0
 PROGRAM = """
 import os, sys, time
@@ -67,7 +65,7 @@ def soon_nothing_left(name: str, processes: set[tuple[int, str | None]]) -> None
         time.sleep(0.02)
 
 
-@pytest.mark.parametrize("full", [exhaustive(False), True])
+@pytest.mark.parametrize("full", [False, True])
 def test_orderly_end(lab: Lab, full: bool) -> None:
     with lab.cluster(full=full, wait=False) as cluster:
         assert cluster._process is not None
@@ -92,7 +90,7 @@ def test_failing_test(lab: Lab) -> None:
     assert left(cluster.name, processes) == []
 
 
-@pytest.mark.parametrize("full", [exhaustive(False), True])
+@pytest.mark.parametrize("full", [False, True])
 def test_killed_test(lab: Lab, full: bool) -> None:
     name = f"killed-{os.getpid()}-{full:d}"
     command = [sys.executable, "-B", "-c", PROGRAM, str(int(full)), name]
@@ -107,7 +105,7 @@ def test_killed_test(lab: Lab, full: bool) -> None:
     soon_nothing_left(name, processes)
 
 
-@pytest.mark.parametrize("full", [exhaustive(False), True])
+@pytest.mark.parametrize("full", [False, True])
 def test_killed_supervisor(lab: Lab, full: bool) -> None:
     cluster = lab.cluster(full=full, wait=False)
     cluster.start()
@@ -131,7 +129,6 @@ def test_one_name_one_cluster(lab: Lab) -> None:
         assert Cluster.running(cluster.name).plan == cluster.plan
 
 
-@pytest.mark.exhaustive
 def test_by_hand(lab: Lab) -> None:
     name = f"hand-{os.getpid()}"
 

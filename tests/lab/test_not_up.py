@@ -23,6 +23,7 @@ def findings(node: Node) -> dict[str, dict]:
     return {finding["code"]: finding for finding in reversed(report["findings"])}
 
 
+@pytest.mark.exhaustive
 def test_the_logged_reason_of_a_failed_start_is_tested_again(lab: Lab) -> None:
     with lab.cluster(full=True) as cluster:
         node = cluster["n2"]

@@ -205,6 +205,7 @@ def test_a_hosts_file_that_is_right(cluster: Cluster) -> None:
     assert hosts == [node.read("/etc/hosts") for node in cluster.nodes]
 
 
+@pytest.mark.exhaustive
 def test_a_rule_for_more_than_the_cluster(cluster: Cluster) -> None:
     rules = (
         "table inet filter { chain input { type filter hook input priority 0; policy drop;"

@@ -26,5 +26,6 @@ def test_left_to_humans(cluster: Cluster, mend: Mend) -> None:
     left_to_humans(cluster, mend)
 
 
+@pytest.mark.exhaustive
 def test_afterwards_it_is_sound(cluster: Cluster) -> None:
     cluster.wait_sound(60)

@@ -28,6 +28,7 @@ def test_mended(cluster: Cluster, mend: Mend) -> None:
     mended(cluster, mend)
 
 
+@pytest.mark.exhaustive
 def test_afterwards_it_is_sound(cluster: Cluster) -> None:
     cluster.wait_sound(60)
 

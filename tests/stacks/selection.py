@@ -27,3 +27,11 @@ def is_meant_for_its_stack(item: pytest.Item) -> bool:
     if item.callspec.params["each_stack"] == stacks()[0]:
         return True
     return item.get_closest_marker("debian13") is not None
+
+
+def is_exhaustive_on_its_stack(item: pytest.Item) -> bool:
+    """With `debian13(exhaustive=True)`, only LAB=all repeats a test on Debian 13."""
+    mark = item.get_closest_marker("debian13")
+    if mark is None or not mark.kwargs.get("exhaustive"):
+        return False
+    return item.callspec.params["each_stack"] != stacks()[0]
