@@ -14,7 +14,7 @@ from tests.lab.test_fix_without_ssh import is_active
 from tests.repair.fake_clock import stop_time
 from tests.repair.states import runs
 from tests.repair.states.model import Model
-from tests.repair.states.state import EDITS, RESTARTS, RUNS, STATES
+from tests.repair.states.state import CLOSED_PORT, DROP_RULE, EDITS, RESTARTS, RUNS, STATES
 
 __all__ = ["lab"]
 pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
@@ -41,6 +41,8 @@ def make(cluster, state):
         for fault in state.faults_of(node.name):
             if fault in EDITS:
                 node.write(CONF, EDITS[fault](node.read(CONF)))
+            elif fault == CLOSED_PORT:
+                node.sh(f"iptables {DROP_RULE}", check=True)
             else:
                 node.sh(
                     f"echo {key} | basenc -d --base16 > {AUTHKEY}"
@@ -58,7 +60,9 @@ def make(cluster, state):
 @pytest.mark.parametrize(("state", "ssh"), DRAWN, ids=str)
 def test_the_nodes_end_with_the_predicted_members(lab, state, ssh):
     # With fencing, the nodes that restart without n2 would fence it before hadoctor runs.
-    with lab.cluster(nodes=state.size, fencing=state.others != RESTARTS, **KNET) as cluster:
+    # So would those that lose it behind a firewall.
+    has_fencing = state.others != RESTARTS and CLOSED_PORT not in state.faults
+    with lab.cluster(nodes=state.size, fencing=has_fencing, **KNET) as cluster:
         before, configured = boots(cluster), resources(cluster["n1"])
         make(cluster, state)
         for node in cluster.nodes[:1] if ssh else cluster.nodes:

@@ -13,7 +13,7 @@ from hadoctor.repair.work.actions import CONF, COROSYNC, PACEMAKER
 from hadoctor.repair.work.refusal import RefusedError
 from tests.repair.fake_cluster import APP, ENCRYPTED, KEY, OTHER_KEY, TWO_NODE, Cluster, Node, _cib
 
-from .state import EDITS, RESTARTS, RUNS, State
+from .state import CLOSED_PORT, DROP_RULE, EDITS, RESTARTS, RUNS, State
 
 _LINKS = re.compile(rb"(?:ring0_addr|mcastport): (?!5405)\S+")
 
@@ -29,6 +29,23 @@ class ModelNode(Node):
     reloaded = copied = 0.0
     waits_for_all = is_empty = False
     fallback = ((), 0)  # the units that it starts by itself, and the members that Pacemaker needs
+    rules = ()  # the chain INPUT of iptables
+
+    def accepts(self, peer: ModelNode) -> bool:
+        if peer is self or DROP_RULE not in self.rules:
+            return True
+        return any(
+            re.search(rf"-s 10\.0\.0\.{peer.nodeid}\b.*5405.*ACCEPT", rule) for rule in self.rules
+        )
+
+    @property
+    def is_firewalled(self) -> bool:
+        """A node that drops the packets of any peer counts as cut off from all."""
+        return not all(map(self.accepts, self.cluster.nodes.values()))
+
+    def iptables_save(self) -> str:
+        policies = [f":{chain} ACCEPT [0:0]" for chain in ("INPUT", "FORWARD", "OUTPUT")]
+        return "\n".join(["*filter", *policies, *self.rules, "COMMIT\n"])
 
     @property
     def is_quorate(self) -> bool:
@@ -92,11 +109,14 @@ class Model(Cluster):
         super().__init__("123"[: state.size], quorum=quorum, totem=f"{ENCRYPTED}, token: 3000")
         self.running(APP)
         self.time, self.harms, self._together = 1000.0, set(), set()
+        self._was_split = False
         self.nodes = {name: ModelNode(**vars(node)) for name, node in self.nodes.items()}
         for name, node in self.nodes.items():
             for fault in state.faults_of(name):
                 if fault in EDITS:
                     node.write(CONF, EDITS[fault](node.files[CONF].decode()).encode())
+                elif fault == CLOSED_PORT:
+                    node.rules = (DROP_RULE,)
                 else:
                     node.write(AUTHKEY, OTHER_KEY if fault == "new key" else None)
             if state.daemon_of(name) != RUNS:
@@ -145,6 +165,8 @@ class Model(Cluster):
         for node in nodes:
             # A wrong address only keeps out its own node, which cannot start.
             node.side = node.key, b"5600" in node.loaded
+            if node.is_firewalled:
+                node.side = "behind its firewall", node.uname
         second = self.nodes["n2"]
         if any(b".202" in node.loaded for node in second.members):
             second.side = "unlisted"
@@ -158,8 +180,11 @@ class Model(Cluster):
         ):
             self.harms.add("a member is cut off")
         self._together = together
-        if len({node.side for node in active if node.is_quorate}) > 1:
+        # A closed port splits two nodes before hadoctor runs.
+        is_split = len({node.side for node in active if node.is_quorate}) > 1
+        if is_split and not self._was_split:
             self.harms.add("split brain")
+        self._was_split = is_split
         for node in active:
             winner = max((peer for peer in active if peer.side == node.side), key=lambda n: n.epoch)
             if winner.is_empty and not node.is_empty:

@@ -15,12 +15,13 @@ from hadoctor.report.short_plan import describe_job
 from .model import Model
 from .runs import connect_to, fix
 from .scripts import permitted_changes
-from .state import RESTARTS, RUNS, STATES, STOPS, State
+from .state import CLOSED_PORT, RESTARTS, RUNS, STATES, STOPS, State
 
 PLANS = {
     "wrong-key": (State(2, ("new key",), False, RUNS, RESTARTS), True),
     "wrong-port": (State(3, ("port",), False, RUNS, RESTARTS), True),
     "misspelt-key": (State(2, ("misspelt key",), True, RUNS, RUNS), True),
+    "closed-port": (State(3, (CLOSED_PORT,), False, RUNS, RUNS), True),
     "all-stopped": (State(2, (), False, STOPS, STOPS), True),
     "stopped-without-ssh": (State(3, (), False, RUNS, STOPS), False),
 }

@@ -3,6 +3,7 @@ and the scheduler are replaced."""
 
 from __future__ import annotations
 
+import shlex
 from contextlib import nullcontext
 from types import SimpleNamespace
 
@@ -24,11 +25,13 @@ from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.changes import Change, Changes, NodeChangeKind
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.files import AUTHKEY, Authkey
+from hadoctor.facts.node.firewall import Firewall
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.log import Log, Symptom
 from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.next_boot import NextBoot
 from hadoctor.facts.node.processes import Process, Stack
+from hadoctor.facts.node.routing import Routes
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.votequorum import QuorumState
@@ -52,7 +55,7 @@ from .model import Model, ModelNode, is_rejected
 
 RULES = """
     COR TOT QUO001 QUO002 QUO006 NET006 NET018 NET031 SEC001 SEC005 SEC006 CLU001 CLU002 CLU025 CLU029
-    RUN001 RUN002 RUN003 RUN004 RUN010
+    RUN001 RUN002 RUN003 RUN004 RUN010 FW001
 """.split()
 
 
@@ -87,6 +90,8 @@ def probe(node: ModelNode) -> NodeSnapshot:
         QuorumState: quorum_state(node) if node.runs(COROSYNC) else stopped,
         ClusterState: query_cluster(node) if node.runs(PACEMAKER) else stopped,
     }
+    if node.rules:
+        facts |= {Firewall: Firewall(iptables=node.iptables_save()), Routes: Routes(())}
     if node.runs(PACEMAKER) and not node.is_quorate:
         facts[ClusterState] = facts[ClusterState]._replace(resources=(), quorate=False)
     texts = {
@@ -162,6 +167,10 @@ class Agents(FakeSessions):
                 model.start(node, unit)
             case "execute", ("corosync-cfgtool", "-R"), _:
                 model.reload(node)
+            case "execute", ("iptables-legacy", *words), _ if "-I" in words:
+                rule = shlex.join(["-A", "INPUT", *words[words.index("-s") :]])
+                # iptables-save prints double quotes.
+                node.rules = (rule.replace("'", '"'), *node.rules)
             case "execute", ("mv", *_), _:
                 node.epoch, node.is_empty = 0, True
             case _:
@@ -216,11 +225,19 @@ def planner(model: Model, here: str, scope: Scope, *, can_ask: bool) -> planning
     return planning.RepairPlanner(request, diagnoser.poll(), diagnoser, diagnoser, Person())
 
 
-def fix(model: Model, here: str, *, ssh: bool, consent: Consent | None = None) -> RepairOutcome:
+def fix(
+    model: Model,
+    here: str,
+    *,
+    ssh: bool,
+    consent: Consent | None = None,
+    agents: type[Agents] = Agents,
+    baseline=lambda *_: None,
+) -> RepairOutcome:
     """Runs `diagnose --fix` on a terminal; with ssh, it adds --all."""
     operations = REAL_OPERATIONS._replace(
-        lock=lambda _, access: Agents(model, access),
-        baseline=lambda *_: None,
+        lock=lambda _, access: agents(model, access),
+        baseline=baseline,
         read_history=lambda _: RepairHistory({}, (), {}),
         read_local_runs=tuple,
         find_cautions=lambda *_: (),

@@ -25,6 +25,9 @@ EDITS = {
     "empty": lambda text: "",
 }
 KEY_FAULTS = ("new key", "no key")
+CLOSED_PORT = "closed port"
+DROP_RULE = "-A INPUT -p udp -m udp --dport 5405 -j DROP"
+"""The rule of iptables that closes it."""
 RUNS, RESTARTS, STOPS = "runs", "restarts", "stops"
 
 
@@ -56,13 +59,22 @@ class State(NamedTuple):
 
 _FILES = [
     ((), False),
-    *product([(name,) for name in (*EDITS, *KEY_FAULTS)], (False, True)),
+    *product([(name,) for name in (*EDITS, *KEY_FAULTS, CLOSED_PORT)], (False, True)),
     (("port", "new key"), False),
     (("token", "new key"), True),
+    ((CLOSED_PORT, "new key"), False),
 ]
+_ONLY_ON_TWO_NODES = {"misspelt key", "no-break spaces", "unit"}
+"""Like "token" and "brace", they give a file that only differs, or that corosync rejects."""
 _DAEMONS = [(RUNS, RUNS), (RUNS, RESTARTS), (RESTARTS, RESTARTS), (STOPS, STOPS)]
 STATES = [
-    *(State(size, *files, *daemons) for size in (2, 3) for files in _FILES for daemons in _DAEMONS),
+    *(
+        State(size, *files, *daemons)
+        for size in (2, 3)
+        for files in _FILES
+        for daemons in _DAEMONS
+        if size == 2 or _ONLY_ON_TWO_NODES.isdisjoint(files[0])
+    ),
     *(
         State(size, faults, everywhere, others, STOPS, has_newer_cib)
         for size in (2, 3)

@@ -10,7 +10,7 @@ from tests.repair.fake_clock import fake_clock
 from .model import Model
 from .runs import connect_to
 from .scripts import permitted_changes
-from .state import STATES
+from .state import CLOSED_PORT, STATES
 
 __all__ = ["fake_clock"]
 RELEASED = Path(__file__).parents[3] / "fixtures/released"
@@ -24,7 +24,8 @@ RECORDS = [
 def test_each_change_was_permitted_before(state, monkeypatch):
     connect_to(model := Model(state), monkeypatch)
     present = permitted_changes(model)
-    for record in RECORDS:
+    # The model had no firewall when 0.4 was recorded.
+    for record in RECORDS[1:] if CLOSED_PORT in state.faults else RECORDS:
         released = record[str(state)]
         for options, changes in present.items():
             for change, level in changes.items():
