@@ -129,7 +129,10 @@ class RepairDialogue(Dialogue):
         )
 
     def confirm_outage(self, job: Job, services: Sequence[str]) -> bool:
-        effect = f"Change {self.number(job)} interrupts {listed(services)}."
+        effects = [f"interrupts {listed(services)}"] if services else []
+        if job.prediction.unknown_effects:
+            effects.append("may stop or move any service, as its effect was not predicted")
+        effect = f"Change {self.number(job)} {', and '.join(effects)}."
         return ask_yes_or_no(printable(f"{effect} Accept this outage?"))
 
     def confirm_intent(self, job: Job) -> bool:

@@ -20,6 +20,7 @@ from hadoctor.repair.remainder import (
     next_with_saved_plan,
     planned_copies,
     remainder_of,
+    remaining_outages,
 )
 from hadoctor.repair.work.step import Disruption, Repair
 from hadoctor.report import JSON_SUMMARY, SAVED_PLAN, jobs
@@ -77,9 +78,11 @@ def _summary(
     summary = summary_object(diagnosis._replace(remedies=remedies, has_looked_for_remedies=True))
     remainder = remainder_of(outcome, diagnosis, planner.scope, has_selection=False)
     with_plan = next_with_saved_plan(outcome, dialogue.consent, dialogue, dialogue.fix_command)
+    outages = remaining_outages(outcome, diagnosis)
     return summary | {
         # A cluster that has lost its resources would pass for a working one.
-        "works": False if outcome.is_worse else summary["works"],
+        "works": False if outcome.is_worse or outages else summary["works"],
+        "outages": [outage._asdict() for outage in outages],
         "next": next_object(with_plan or next_after_run(diagnosis, remainder)),
         "changed": any(result.has_changed for result in outcome.results),
         "results": [result_object(item, dialogue.undo_identity(item)) for item in outcome.results],
@@ -142,11 +145,16 @@ def _details(
 def _node_fields(outcome: RepairOutcome, results: list[dict[str, Any]]) -> dict[str, Any]:
     (remaining_plan,) = outcome.last_plan.by_node.values()
     repairs = tuple(job.work for job in outcome.shown if isinstance(job.work, Repair))
+    plan = plan_object(remaining_plan._replace(repairs=repairs))
+    node_jobs = (job for job in outcome.shown if isinstance(job.work, Repair))
+    for fields, job in zip(plan["repairs"], node_jobs, strict=True):
+        fields |= jobs.stakes_object(job)
+        fields["automatic"] &= not job.intent
     # In the JSON document, a repair that changed nothing has no state. A lost connection is reported as
     # stuck, which is the state of a repair that could not be rolled back.
     states = {Status.UNCHANGED.value: None, Status.LOST.value: Status.STUCK.value}
     return {
-        "plan": plan_object(remaining_plan._replace(repairs=repairs)),
+        "plan": plan,
         "repaired": [
             result | {"state": states.get(result["state"], result["state"])} for result in results
         ],

@@ -28,10 +28,12 @@ from hadoctor.repair.remainder import (
     next_with_saved_plan,
     planned_copies,
     remainder_of,
+    remaining_outages,
 )
 from hadoctor.report import jobs
 from hadoctor.report.diagnosis import short_report_lines
 from hadoctor.report.distribution import remaining_steps
+from hadoctor.report.job_result import outage_lines
 from hadoctor.report.next_step import next_line
 from hadoctor.report.repairs import procedure_lines, selection_of
 from hadoctor.report.services import operation_line, services_line
@@ -119,11 +121,19 @@ def _print_activation(
 
 
 def _print_verdict(outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue) -> None:
-    """Prints the last line. A cluster that has lost its resources would pass for a working one."""
-    if outcome.is_worse:
+    """Prints the last lines. A cluster that has lost its resources would pass for a working one."""
+    if outages := remaining_outages(outcome, diagnosis):
+        for line in outage_lines(outages, _diagnose_command(dialogue, "--fix")):
+            dialogue.say(line)
+    elif outcome.is_worse:
+        dialogue.say(f"next: {_diagnose_command(dialogue)}")
         dialogue.say("the cluster is not as before: see above")
     else:
         dialogue.show(iter([operation_line(diagnosis)]))
+
+
+def _diagnose_command(dialogue: RepairDialogue, *words: str) -> str:
+    return sh("hadoctor {}", ["diagnose", *dialogue.node_options, *words])
 
 
 def _print_changes(outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue) -> None:
@@ -164,7 +174,7 @@ def _print_remainder(remainder: Remainder, dialogue: RepairDialogue) -> None:
         return f" on {work.node}" if dialogue.names_nodes else ""
 
     def command(codes: str) -> str:
-        return sh("hadoctor diagnose {}", [*dialogue.node_options, "--fix", "--select", codes])
+        return _diagnose_command(dialogue, "--fix", "--select", codes)
 
     for work in remainder.to_follow:
         if work.procedure.lines:

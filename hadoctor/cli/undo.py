@@ -34,6 +34,7 @@ from hadoctor.repair.permit.operator import UsageError
 from hadoctor.repair.undo import UndoOutcome, UndoRun, UndoState, must_ask
 from hadoctor.repair.undo_items import UndoItem, undo_items
 from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.report.job_result import outage_lines
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 from hadoctor.target import DEFAULT_TARGETS
@@ -139,6 +140,9 @@ def undo_repair(
             repair_id, unreachable
         )
         _print_outcome(outcome)
+        if outcome.outages:
+            for line in outage_lines(outcome.outages, dialogue.fix_command):
+                print_line(line)
     if not outcome.succeeded:
         sys.exit(Exit.FINDINGS if outcome.state is UndoState.DECLINED else Exit.CHANGE_FAILED)
 
@@ -155,6 +159,10 @@ class _UndoDialogue:
     @property
     def list_command(self) -> str:
         return sh("hadoctor undo {}", [*self._node_options, "--list"])
+
+    @property
+    def fix_command(self) -> str:
+        return sh("hadoctor diagnose {}", [*self._node_options, "--fix"])
 
     def can_be_asked(self) -> bool:
         return sys.stdin.isatty()
@@ -194,6 +202,8 @@ class _UndoDialogue:
             print_line(PREDICTION_HEADING)
         for line in prediction.lines:
             print_line(f"  {line}")
+        for why in prediction.unknown_effects:
+            print_line(f"not predicted: {why}")
 
 
 def _print_outcome(outcome: UndoOutcome) -> None:

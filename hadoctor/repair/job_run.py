@@ -86,9 +86,9 @@ class JobRun:
                 self._tell,
                 self._objection,
             )
-            return self._with_damage(JobResult(job, *outcome))
+            return self._with_outages(self._with_damage(JobResult(job, *outcome)))
         with self._operator.progress("  applying and verifying"):
-            return self._with_damage(self._apply_on_node(job.work, ask=ask))
+            return self._with_outages(self._with_damage(self._apply_on_node(job.work, ask=ask)))
 
     def resume(self, run: RolloutRun) -> JobResult:
         """Continues an interrupted run in its direction, which may be an undo, and returns the result."""
@@ -101,7 +101,7 @@ class JobRun:
             return result
         # The units that the run had stopped are missing from the baseline.
         lost = (*self._unaccepted_losses(), *unit_losses(self._sessions.access, run.dependents))
-        return result._replace(resumed=True, worse=tuple(describe_losses(lost)))
+        return self._with_outages(result._replace(resumed=True, worse=tuple(describe_losses(lost))))
 
     def _apply_on_node(self, work: Repair | Transfer, *, ask: bool) -> JobResult:
         """Applies a repair or a file transfer on its node, and keeps it or rolls it back."""
@@ -238,6 +238,14 @@ class JobRun:
         except (RefusedError, ConnectionLostError) as error:
             why = f"the cluster cannot be compared with before: {error}"
             return [LiveLoss(LossKind.UNCHECKED, "", why)]
+
+    def _with_outages(self, result: JobResult) -> JobResult:
+        outages = self._baseline.outages if self._baseline else ()
+        has_moved = self._job.node and self._job.prediction.interrupts
+        if result.succeeded and (outages or result.worse or has_moved):
+            # The latest diagnosis may be older than the cluster's reaction.
+            self._planner.diagnose_again()
+        return result._replace(outages=outages)
 
     def _with_damage(self, result: JobResult) -> JobResult:
         """Returns the result with the ways in which the cluster is now worse than before. After a failed job,

@@ -26,6 +26,7 @@ from hadoctor.repair.gate.gate import Gate, local_gate, opens_firewall_links
 from hadoctor.repair.gate.jobs import SELECTED_WITH, RepairPlan, repair_plan
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.gate.share_gate import gate_for
+from hadoctor.repair.observe.down_services import down_services
 from hadoctor.repair.observe.hosts import LiveHost, live_hosts
 from hadoctor.repair.observe.status import NodeAccess, poll
 from hadoctor.repair.observe.waiting import wait
@@ -258,9 +259,9 @@ class RepairPlanner:
         findings = self._steady_findings()
         shown = tuple(filter(self._is_shown, findings))
         context = Context(shown, findings, access.world(node.name), node.targets)
-        return with_own_share(
-            plan, LiveHost(node.name, node.facts, node.targets.corosync), context, self._selected
-        )
+        host = LiveHost(node.name, node.facts, node.targets.corosync)
+        down = down_services(self.full_diagnosis)
+        return with_own_share(plan, host, context, self._selected, down)
 
     def _steady_findings(self) -> tuple[Reported, ...]:
         """Returns the findings, with the earlier proposals that rest on packets. A short capture can miss

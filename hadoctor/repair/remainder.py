@@ -11,7 +11,7 @@ from hadoctor.diagnosis.advice import nodes_to_confirm
 from hadoctor.diagnosis.health import Operation, judge_operation
 from hadoctor.diagnosis.next_command import NextCommand, next_command
 from hadoctor.diagnosis.run import Diagnosis
-from hadoctor.diagnosis.services import service_overview
+from hadoctor.diagnosis.services import ServiceState, service_overview
 from hadoctor.finding import Reported
 from hadoctor.phrase import FIX_COMMAND
 from hadoctor.repair.achievements import has_quorum
@@ -22,6 +22,7 @@ from hadoctor.repair.permit.operator import RepairOperator
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.missing_nodes import MISSING_CODES
+from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.work.actions import Install, PeerCopy
 from hadoctor.repair.work.procedure import Procedure, Urgency
 
@@ -85,6 +86,9 @@ def final_report(
     outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder, *, has_choices: bool
 ) -> FinalReport:
     """`has_choices` says whether the user is asked to choose between the versions of a file."""
+    # The full report would end with a verdict of its own, which knows nothing of the state before.
+    if outcome.is_worse or remaining_outages(outcome, diagnosis):
+        return FinalReport.SHORT
     if outcome.failed:
         return FinalReport.FULL
     if outcome.results and not _has_problem(diagnosis):
@@ -96,6 +100,19 @@ def final_report(
     if outcome.results:
         return FinalReport.SHORT
     return FinalReport.NOTHING if outcome.shown else FinalReport.NEWS
+
+
+def remaining_outages(outcome: RepairOutcome, diagnosis: Diagnosis) -> list[Outage]:
+    """Returns what ran before a job of this run, unless a later job has brought it back."""
+    if not any(result.outages for result in outcome.results):
+        return []
+    services = service_overview(diagnosis.snapshots).services
+    running = {service.name for service in services if service.state is ServiceState.RUNNING}
+    *earlier, last = outcome.results
+    outages = [
+        item for result in earlier for item in result.outages if item.resource not in running
+    ]
+    return [*outages, *last.outages]
 
 
 def remainder_of(

@@ -12,7 +12,7 @@ from hadoctor.phrase import listed
 from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.gate.jobs import stops_cluster
 from hadoctor.repair.gate.prediction import Prediction
-from hadoctor.repair.gate.undo_stakes import undo_stakes, with_stakes
+from hadoctor.repair.gate.undo_stakes import undo_stakes
 from hadoctor.repair.observe.health import describe_losses
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.on_node.agent_result import Status
@@ -22,6 +22,7 @@ from hadoctor.repair.operations import Operations
 from hadoctor.repair.permit.consent import StopConsent
 from hadoctor.repair.permit.operator import Operator, UsageError
 from hadoctor.repair.undo_items import UndoItem, undo_items
+from hadoctor.repair.verify.outages import Outage
 from hadoctor.repair.verify.verification import unit_losses
 from hadoctor.repair.work.refusal import RefusedError, refuse_any
 from hadoctor.repair.work.step import ClusterEvent
@@ -74,6 +75,8 @@ class UndoOutcome(NamedTuple):
     """The unpredicted ways in which the cluster is now worse off."""
     skipped_newer: bool = False
     """Whether newer repairs were skipped, as they cannot be undone."""
+    outages: tuple[Outage, ...] = ()
+    """What ran before the undo and does not serve after it, even if that was predicted."""
 
     @property
     def succeeded(self) -> bool:
@@ -190,9 +193,9 @@ class UndoRun:
             gate = self._operations.gate(access, access.routes)
             stakes = undo_stakes(gate.status, node, item.records, item.cures)
             for stake in stakes:
-                if stake.may_fence and not self._ask:
+                if stake.needs_person and not self._ask:
                     raise RefusedError(f"{stake.text}; only an answer on a terminal accepts that")
-            return with_stakes(gate.undo(node, item.cures, commands), stakes)
+            return gate.undo(node, item.cures, commands).with_risks(stakes)
 
         prediction = predict()
         if prediction.risk and not (self._ask or is_named):
@@ -215,7 +218,8 @@ class UndoRun:
         if result.status is Status.LOST:
             return UndoOutcome(item, UndoState.LOST, f"{node}: {result.why}")
         regressions = describe_losses(baseline.losses(prediction.approval(prediction.disruption)))
-        return _outcome(item, result.why, regressions, undone=result.status is Status.UNDONE)
+        ending = _outcome(item, result.why, regressions, undone=result.status is Status.UNDONE)
+        return ending._replace(outages=baseline.outages)
 
     def _undo_rollout(self, item: UndoItem, run: RolloutRun) -> UndoOutcome:
         sessions, operator = self._sessions, self._operator
@@ -224,8 +228,11 @@ class UndoRun:
             run.rollout.disruption,
         )
         if prediction.disruption > disruption and not (self._ask or run.is_unfinished):
-            why = f"it disrupts more than the repair did, so it needs a confirmation: {prediction.lines[-1]}"
+            effect = (*prediction.lines, *prediction.unknown_effects)[-1]
+            why = f"it disrupts more than the repair did, so it needs a confirmation: {effect}"
             refuse_any((*prediction.objections, why))
+        if prediction.needs_person and not (self._ask or run.is_unfinished):
+            refuse_any((*prediction.objections, f"it needs a confirmation: {prediction.risk}"))
         disruption = max(disruption, prediction.disruption)
         if not self._confirm(f"{item.description} (disruption: {disruption.word})", prediction):
             return UndoOutcome(item, UndoState.DECLINED)
@@ -243,7 +250,8 @@ class UndoRun:
         if run.is_unfinished and outcome.state is RunState.UNDONE:
             lost += unit_losses(sessions.access, run.dependents)
         regressions = describe_losses(lost)
-        return _outcome(item, outcome.why, regressions, undone=outcome.state is RunState.UNDONE)
+        ending = _outcome(item, outcome.why, regressions, undone=outcome.state is RunState.UNDONE)
+        return ending._replace(outages=baseline.outages)
 
     def _confirm(self, description: str, prediction: Prediction) -> bool:
         """Shows the prediction, asks the user if necessary, and returns whether to go on. Raises

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from hadoctor.phrase import listed
@@ -10,6 +10,7 @@ from hadoctor.repair.observe.run_record import RunState
 from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.undo_items import is_reversible
 from hadoctor.repair.verify.job_result import JobResult
+from hadoctor.repair.verify.outages import Outage
 
 _FAILURE_TEXTS: dict[Status | RunState, str] = {
     Status.UNCHANGED: "FAILED, nothing was changed",
@@ -50,6 +51,21 @@ def result_lines(result: JobResult) -> Iterator[str]:
     if worse:
         yield f"the cluster is not as before: {worse}"
         yield "hadoctor changes nothing more; start with the diagnosis below"
+
+
+def outage_lines(outages: Sequence[Outage], diagnose_command: str) -> Iterator[str]:
+    """Yields the end of a report after which services are down. Its last lines are commands."""
+    yield from (f"OUTAGE: {outage.text}" for outage in outages)
+    commands = dict.fromkeys(command for outage in outages for command in outage.way_back)
+    later = dict.fromkeys(command for outage in outages for command in outage.later)
+    if not commands:
+        yield "no way back is known; to find and repair the cause:"
+        yield f"  {diagnose_command}"
+        return
+    if later:
+        yield f"later, when you have corrected the cause: {' && '.join(later)}"
+    yield "to bring the service back now, as root on a node:"
+    yield from (f"  {command}" for command in commands)
 
 
 def result_object(result: JobResult, identity: str) -> dict[str, Any]:

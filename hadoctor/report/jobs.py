@@ -53,8 +53,11 @@ def job_lines(job: Job, number: int) -> Lines:
     else:
         yield from transfer_details(job.work)
     yield from evidence_lines(job)
+    for item in job.prediction.not_predicted:
+        yield indented_line("warning", f"not predicted: {item.why}")
     if job.intent:
-        yield indented_line("warning", f"note: {job.intent}, so --yes needs --select")
+        limit = "does not apply it" if job.prediction.needs_person else "needs --select"
+        yield indented_line("warning", f"note: {job.intent}, so --yes {limit}")
     yield []
 
 
@@ -100,9 +103,18 @@ def job_object(job: Job) -> dict[str, Any]:
         "cures": [{"code": cure.code, "message": cure.message} for cure in job.cures],
         "disruption": job.disruption.word,
         "stops_cluster": job.stops_cluster,
-        "intent": job.intent or None,
+        **stakes_object(job),
         "preview": list(job.preview),
         "shows": _work_lines(job.work),
+    }
+
+
+def stakes_object(job: Job) -> dict[str, Any]:
+    """Returns the fields that say what a terminal would ask about a job, besides its outages."""
+    return {
+        "intent": job.intent or None,
+        "not_predicted": [item.why for item in job.prediction.not_predicted],
+        "needs_person": job.prediction.needs_person,
     }
 
 

@@ -56,6 +56,8 @@ def job_lines(job: Job, number: int, *, with_node: bool, earlier: Sequence[Job] 
         condition = "for this change alone, " if any(other.preview for other in earlier) else ""
         yield indented_line("note", condition + PREDICTION_HEADING)
         yield from (indented_line("plain", line, 5) for line in job.preview)
+    for why in job.prediction.unknown_effects:
+        yield indented_line("warning", f"not predicted, so services may stop or move: {why}")
 
 
 def describe_job(

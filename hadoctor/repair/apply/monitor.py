@@ -14,7 +14,7 @@ from hadoctor.repair.observe.status import ClusterStatus, PacemakerStatus, poll
 from hadoctor.repair.observe.waiting import Notify, wait
 from hadoctor.repair.work.actions import Action, Rollout
 from hadoctor.repair.work.refusal import refuse_any
-from hadoctor.repair.work.step import Events
+from hadoctor.repair.work.step import Disruption, Events
 
 WAIT_TIMEOUT = 90.0
 """Seconds to wait for a condition while the cluster does nothing."""
@@ -62,18 +62,20 @@ class RunMonitor:
     def pass_gate(self, predict: Callable[[Gate], Prediction], *, patient: bool) -> Prediction:
         """Passes the next step through the gate. If it would do more harm than the user has accepted, a
         `patient` step waits for agents to set attributes and for replicas to catch up."""
-        prediction = predict(gate_for(self.access, self.rollout, self.latest))
+        prediction = predict(self._gate(self.latest))
 
         def harm() -> str:
             # Lost links are allowed: a link that an undo takes down was down before the repair too.
             losses = (loss for loss in prediction.losses if loss.kind is not LossKind.LINK)
             texts = sorted(loss.text for loss in losses if not self.accepted.covers(loss))
             unplanned = [f"the next step would cause: {'; '.join(texts)}"] if texts else []
+            if self.accepted.disruption < Disruption.FAILOVER and not self.lenient:
+                unplanned += prediction.unknown_effects
             return next(iter((*prediction.refusals, *unplanned)), "")
 
         def predict_again() -> str:
             nonlocal prediction
-            prediction = predict(gate_for(self.access, self.rollout, self.poll()))
+            prediction = predict(self._gate(self.poll()))
             return harm()
 
         if harm() and patient:
@@ -85,6 +87,9 @@ class RunMonitor:
     def require(self, action: Action, only: Events | None = None) -> None:
         """Raises RefusedError unless the preconditions of an action hold, or `only` those of some events."""
         refuse_any(Gate(self.access, self.nodes, self.latest).preconditions(action, only).refusals)
+
+    def _gate(self, status: ClusterStatus) -> Gate:
+        return gate_for(self.access, self.rollout, status, already_down=self.accepted.already_down)
 
     def _is_busy(self) -> bool:
         answers = (node.pacemaker for node in self.latest.nodes.values())

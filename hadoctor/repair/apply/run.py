@@ -23,7 +23,7 @@ from hadoctor.repair.gate.objections import (
     unmet_conditions,
     why_not_joined,
 )
-from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.prediction import Prediction, Risk
 from hadoctor.repair.gate.share_gate import gate_for
 from hadoctor.repair.observe.health import Approval
 from hadoctor.repair.observe.run_record import (
@@ -125,9 +125,9 @@ def predict_undo(run: RolloutRun, sessions: Sessions) -> Prediction:
     refuse_any(filter(None, [_why_blocked(run, sessions)]))
     gate_now, tasks = gate_for(sessions.access, run.rollout), run.undo_tasks
     if run.is_unfinished:
-        return gate_now.predict_remainder(run._replace(state=RunState.UNDOING))._replace(
-            objections=()
-        )
+        # The run cannot stay half done, and each of its steps passes the gate again.
+        prediction = gate_now.predict_remainder(run._replace(state=RunState.UNDOING))
+        return prediction._replace(objections=()).with_risks(map(Risk, prediction.objections))
     refuse_any((*_unfinished_runs(sessions), *gate_now.status.lost.values()))
     if not tasks:
         raise RefusedError("it has changed nothing that can be undone")

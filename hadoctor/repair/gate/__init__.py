@@ -2,6 +2,6 @@
 
 * `gate` returns a `prediction`, and so does `share_gate` for a share. `jobs` orders the work that has passed.
 * `undo_stakes` says what an undo takes from the resources.
-* `checklist` collects the `preconditions` of each event, which use the `objections`.
+* `checklist` collects the `preconditions` of each event, which use `objections` and `second_copies`.
 * `simulation` follows the steps, with `quorum_model`, `handover`, `connections`, `restored_attributes` and
-  `named_links`."""
+  `named_links`. `unseen_join` stands in if the nodes that run the services cannot be asked."""

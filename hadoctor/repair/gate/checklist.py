@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from hadoctor.command import sh
-from hadoctor.repair.gate.preconditions import PRECONDITIONS, Occasion, Risk
-from hadoctor.repair.gate.prediction import Prediction, Unchecked
+from hadoctor.repair.gate.preconditions import PRECONDITIONS, Occasion
+from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
 from hadoctor.repair.work.actions import Action, Execute, nodes_of
@@ -64,6 +66,9 @@ class Checklist:
                     events, Occasion(self._access, self._status, model, step, (node,), commands)
                 )
 
+    def add(self, results: Iterable[Unmet | Risk]) -> None:
+        self._found += results
+
     def unknown(self, command: Argv) -> None:
         self._found.append(
             Unmet(f"it is not known what this does to the cluster: {sh('{}', command)}", _BY_HAND)
@@ -72,17 +77,13 @@ class Checklist:
     def added_to(self, prediction: Prediction) -> Prediction:
         found = dict.fromkeys(self._found)
         unmet = tuple(item for item in found if isinstance(item, Unmet))
-        risks = [item.text for item in found if isinstance(item, Risk)]
-        return prediction._replace(
-            lines=(*prediction.lines, *risks),
-            objections=tuple(
-                dict.fromkeys((*prediction.objections, *(item.why for item in unmet)))
-            ),
-            risk="; ".join(risks),
+        checked = Prediction(
+            objections=tuple(item.why for item in unmet),
             unmet=unmet,
             unchecked=tuple(item for item in found if isinstance(item, Unchecked)),
             checked_events=frozenset(self._events),
         )
+        return prediction.plus(checked).with_risks(item for item in found if isinstance(item, Risk))
 
     def _check(self, events: Events, occasion: Occasion) -> None:
         status = self._status

@@ -2,8 +2,13 @@
 
 It is closed by default. Each step declares the events that it can cause, and their preconditions must hold.
 It also objects if the predicted state is worse than the present one, or if there is no prediction. It runs
-during planning, and again right before each step. A rollout is a change of several nodes, as a list of
-actions; a task is a numbered action. A repair's `cures` are the findings that it fixes."""
+during planning, and again right before each step.
+
+In two cases the user decides instead: a join that cannot be predicted counts as a failover, and harm to a
+service that is already down is a risk. The mere copy of a file causes no event, and does not come here.
+
+A rollout is a change of several nodes, as a list of actions;
+a task is a numbered action. A repair's `cures` are the findings that it fixes."""
 
 from __future__ import annotations
 
@@ -11,18 +16,22 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from functools import cached_property
 from itertools import takewhile
 
+from hadoctor.collect.probe.corosync import running_map
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.finding import Severity
+from hadoctor.phrase import listed
 from hadoctor.repair.gate.checklist import Checklist
 from hadoctor.repair.gate.objections import (
     state_objections,
     unmet_conditions,
 )
-from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.prediction import NotPredicted, Prediction, Risk, not_predicted
 from hadoctor.repair.gate.quorum_model import QuorumModel
+from hadoctor.repair.gate.second_copies import copies_after_edit
 from hadoctor.repair.gate.simulation import Simulation, starts_pacemaker
+from hadoctor.repair.observe.down_services import down_services
 from hadoctor.repair.observe.health import LossKind, describe_losses
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess, poll
@@ -46,6 +55,8 @@ from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.step import Argv, ClusterEvent, CuredSymptom, Events, Repair, Run, Step
 from hadoctor.repair.work.step_events import step_events, undo_events, work_events
 from hadoctor.repair.work.tasks import Task, tasks_of
+from hadoctor.scheduler.objection import Objection
+from hadoctor.scheduler.objection import Risk as StopRisk
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.thing import ThingKind, port
 
@@ -54,6 +65,7 @@ NOTHING_MOVES = "no resource moves or stops"
 _BLOCKED_LINK_CODES = ("FW001", "FW003", "FW004")  # a firewall blocks corosync's links
 _QNETD = port("tcp", 5403, out=True)
 _ALL_BUT_MOVES = frozenset(LossKind) - {LossKind.MOVE}
+_HARM_TO_CLIENTS = (StopRisk.OUTAGE, StopRisk.TAKEOVER)
 _MEMBER_LOSS = frozenset({LossKind.MEMBER})
 
 
@@ -75,7 +87,8 @@ def opens_firewall_links(cures: Iterable[CuredSymptom]) -> bool:
 
 class Gate:
     """Judges changes against the cluster's state at one moment. It changes nothing, and takes no lock.
-    `diagnosis` shows whether a node has what the resources need that it would take over."""
+    `diagnosis` shows whether a node has what the resources need that it would take over. Without it,
+    `already_down` has the services that were down when the change was planned."""
 
     def __init__(
         self,
@@ -83,13 +96,19 @@ class Gate:
         names: Iterable[str],
         status: ClusterStatus | None = None,
         diagnosis: Diagnosis | None = None,
+        already_down: frozenset[str] = frozenset(),
     ) -> None:
+        self._down_when_planned = already_down
         self._access, self._names, self._status = access, tuple(names), status
         self._diagnosis = diagnosis
 
     @cached_property
     def status(self) -> ClusterStatus:
         return self._status or poll(self._access, self._names)
+
+    @cached_property
+    def _already_down(self) -> frozenset[str]:
+        return down_services(self._diagnosis) if self._diagnosis else self._down_when_planned
 
     def rollout(self, rollout: Rollout) -> Prediction:
         rollout, status = narrow_rollout(rollout, self.status.nodes), self.status
@@ -106,17 +125,14 @@ class Gate:
 
     def predict_printed(self, rollout: Rollout) -> Prediction:
         """Judges a rollout that a human will carry out. That person also checks its requirements."""
-        if not self.status.nodes.keys() >= {*rollout.nodes}:
-            return Prediction()
+        if unread := sorted(set(rollout.nodes) - self.status.nodes.keys()):
+            return not_predicted(f"{listed(unread)} cannot be asked")
         prediction = self.tasks(tasks_of(rollout))
         lasting = _loss_objections(prediction, _ALL_BUT_MOVES)
-        return prediction._replace(
-            objections=(
-                *prediction.unsafe_stops,
-                *(item.why for item in prediction.unmet),
-                *lasting,
-            )
-        )
+        certain = (*prediction.unsafe_stops, *(item.why for item in prediction.unmet), *lasting)
+        # The others may only come from the assumption that all members are like this node.
+        doubts = tuple(NotPredicted(why) for why in prediction.objections if why not in certain)
+        return prediction._replace(objections=certain).plus(Prediction(not_predicted=doubts))
 
     def procedure(self, node: str, procedure: Procedure) -> Prediction:
         """Judges the events that a person on `node` would cause with these instructions, as far as the nodes
@@ -158,11 +174,13 @@ class Gate:
         """Judges a whole rollout, or the undo of the run with this ID: nothing may be lost at its end."""
         prediction = self.tasks(tasks, undoing)
         refused = _ALL_BUT_MOVES - ({LossKind.LINK} if undoing else set())  # an undo may cut a link
+        prediction = self._without_protecting(prediction, _lasting_outages(prediction))
         dangers = (
             *state_objections(tasks, self._access, self.status),
             *_loss_objections(prediction, refused),
         )
-        default_lines = (NOTHING_MOVES,) if self.status.running(PACEMAKER) else ()
+        is_predicted = self.status.running(PACEMAKER) and not prediction.not_predicted
+        default_lines = (NOTHING_MOVES,) if is_predicted else ()
         return prediction._replace(
             lines=prediction.lines or default_lines,
             objections=tuple(dict.fromkeys((*prediction.objections, *dangers))),
@@ -176,8 +194,17 @@ class Gate:
         )
         # A node that was alone before a repair is alone again after its undo.
         alone = () if undoing else sorted(prediction.isolated_nodes)
-        objections = (f"{name} would not join the other nodes" for name in alone)
+        objections = map(self._why_isolated, alone)
         return prediction._replace(objections=(*prediction.objections, *objections))
+
+    def _why_isolated(self, name: str) -> str:
+        for other in self.status.running(COROSYNC):
+            if other == name:
+                continue
+            for answer in (self.status.nodes[other].quorum, running_map(self._access.world(other))):
+                if isinstance(answer, Unknown):
+                    return f"cannot check whether {name} would join {other}: {answer.why}"
+        return f"{name} would not join the other nodes"
 
     def stop_of_corosync(self, nodes: Collection[str]) -> Iterator[str]:
         return QuorumModel(self._access, self.status).stop(nodes, [COROSYNC])
@@ -214,6 +241,8 @@ class Gate:
                 simulation.command(node, command)
             if opens_network:
                 simulation.join_all()
+            if events == {ClusterEvent.CIB_CHANGE}:
+                checklist.add(copies_after_edit(self._access, self.status, simulation.starts))
 
         checklist, prediction = self._checklist(), Prediction()
         checklist.steps(node, repair.steps, QuorumModel(self._access, self.status))
@@ -224,9 +253,6 @@ class Gate:
                 () if sets_cib_aside(repair) else refused,
                 states_no_effect=any(map(starts_pacemaker, commands)),
             )
-        if opens_network:
-            # Only the preconditions keep a firewall closed: the node behind it may be about to be fenced.
-            prediction = prediction._replace(objections=())
         return checklist.added_to(prediction)
 
     def members_before(self, node: str, repair: Repair) -> int:
@@ -283,6 +309,37 @@ class Gate:
         answer = self.status.pacemaker()
         return answer is not None and answer[1].cluster.fencing_enabled
 
+    def _scheduler(self) -> Scheduler:
+        """Returns the scheduler of a node, as a workstation may have none."""
+        answer = self.status.pacemaker()
+        node = answer[0] if answer else min(self.status.nodes, default="")
+        return Scheduler(SCHEDULER_TIMEOUT, self._access.routes.get(node))
+
+    def _with_handovers(self, prediction: Prediction, harm: Collection[Objection]) -> Prediction:
+        to_services = [objection for objection in harm if objection.risk in _HARM_TO_CLIENTS]
+        prediction = self._without_protecting(prediction, to_services)
+        texts = tuple(
+            objection.text
+            for objection in harm
+            if not (objection in to_services and objection.subject in prediction.already_down)
+        )
+        return Prediction(objections=texts, unsafe_stops=texts).plus(prediction)
+
+    def _without_protecting(self, prediction: Prediction, harm: Iterable[Objection]) -> Prediction:
+        """Leaves it to a person to weigh the harm to services that are already down."""
+        risks = [
+            Risk(
+                f"{subject} is already down, and may stay so: {text}",
+                is_failover=True,
+                needs_person=True,
+            )
+            for _, subject, text in harm
+            if subject in self._already_down
+        ]
+        if not risks:
+            return prediction
+        return prediction.with_risks(risks)._replace(already_down=self._already_down)
+
     def _simulate(
         self,
         steps: Callable[[Simulation], None],
@@ -292,17 +349,16 @@ class Gate:
         states_no_effect: bool = False,
         checklist: Checklist | None = None,
     ) -> Prediction:
-        answer, checklist = self.status.pacemaker(), checklist or self._checklist()
+        checklist = checklist or self._checklist()
         try:
-            with Scheduler(
-                SCHEDULER_TIMEOUT, self._access.routes[answer[0]] if answer else None
-            ) as scheduler:
+            with self._scheduler() as scheduler:
                 simulation = Simulation(
                     self._access, self.status, scheduler, undoing, self._diagnosis, checklist.action
                 )
                 steps(simulation)
-                prediction = simulation.result()
-                if states_no_effect and simulation.has_asked_scheduler and not prediction.lines:
+                prediction = self._with_handovers(simulation.result(), simulation.handover_harm)
+                is_predicted = simulation.has_asked_scheduler and not prediction.not_predicted
+                if states_no_effect and is_predicted and not prediction.lines:
                     prediction = prediction._replace(lines=(NOTHING_MOVES,))
         except (SchedulerError, SyntaxError) as error:
             prediction = Prediction(objections=(f"cannot ask the scheduler: {error}",))
@@ -335,7 +391,18 @@ def local_gate(
     return Gate(local_access, members, ClusterStatus(members, {}), diagnosis)
 
 
+def _lasting_outages(prediction: Prediction) -> Iterator[Objection]:
+    for loss in prediction.lasting_losses:
+        if loss.kind is LossKind.OUTAGE:
+            yield Objection(StopRisk.OUTAGE, loss.subject, "it would run on no node afterwards")
+
+
 def _loss_objections(prediction: Prediction, refused: Collection[LossKind]) -> Iterator[str]:
     """Yields an objection if a loss of a `refused` kind remains at the end of the change."""
-    if texts := describe_losses(loss for loss in prediction.lasting_losses if loss.kind in refused):
+    lasting = (
+        loss
+        for loss in prediction.lasting_losses
+        if not (loss.kind is LossKind.OUTAGE and loss.subject in prediction.already_down)
+    )
+    if texts := describe_losses(loss for loss in lasting if loss.kind in refused):
         yield f"the cluster would be worse afterwards: {'; '.join(texts)}"

@@ -1,16 +1,27 @@
-"""Asks what the stop of nodes does, for a state that the gate has simulated."""
+"""Asks what the stop of nodes or the move of a service does, for a state that the gate has simulated."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from hadoctor.diagnosis.examined_nodes import examined_nodes
+from hadoctor.diagnosis.examined_nodes import ExaminedNode, examined_nodes
 from hadoctor.diagnosis.member_view import best_member_view
 from hadoctor.diagnosis.stop import ExaminedCluster
 from hadoctor.diagnosis.stop.judge import judge_stop
+from hadoctor.diagnosis.stop.takeover import TakeoverJudge, added_nodes
 from hadoctor.facts import Facts
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.firewall import Firewall
+from hadoctor.facts.node.listeners import Listener
+from hadoctor.facts.node.running_services import WEB_PORTS, RunningService, RunningServices
+from hadoctor.model.pacemaker.floating_addresses import floating_addresses_by_service
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.services import service_of
+from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
 from hadoctor.repair.observe.health import ResourceHealth
+from hadoctor.scheduler.moves import ActiveNodes, find_moves
 from hadoctor.scheduler.objection import Objection, StopKind
 from hadoctor.scheduler.plan.stop import handover_between
 from hadoctor.scheduler.situation import Situation
@@ -28,13 +39,84 @@ def handover_objections(
 ) -> tuple[Objection, ...]:
     """Returns the objections to a step in which these nodes hand their resources over. Without a diagnosis,
     it is unknown whether the others have what the resources need."""
-    view = best_member_view(diagnosis.snapshots) if diagnosis else None
-    cluster = ExaminedCluster(
-        Situation(before.pacemaker, before.cib),
-        before.cluster,
-        view.facts if view else Facts({}),
-        examined_nodes(diagnosis, view.state) if diagnosis and view else {},
-        unfit_replicas=before.unfit_replicas,
-    )
     handover = handover_between(before.cluster, after.cluster, before.pacemaker, nodes)
-    return judge_stop(cluster, nodes, kind, lambda quorate: handover).objections
+    return judge_stop(
+        _examined(before, diagnosis), nodes, kind, lambda quorate: handover
+    ).objections
+
+
+def predict_takeover(
+    before: ResourceHealth, after: ResourceHealth, diagnosis: Diagnosis | None
+) -> Prediction:
+    """Gives each move between two states the checks of `plan --stop`, as far as the diagnosis goes."""
+    pacemaker = before.pacemaker
+    if diagnosis is None or not find_moves(before.cluster, after.cluster, pacemaker):
+        return Prediction()
+    handover = handover_between(before.cluster, after.cluster, pacemaker, ())
+    judge = TakeoverJudge(_examined(before, diagnosis), (), handover, is_broken=True)
+    doubts: list[str] = []
+    unknown: list[str] = []
+    for service in pacemaker.services:
+        old = handover.before.get(service.id, ActiveNodes())
+        new = handover.after.get(service.id, ActiveNodes())
+        left = added_nodes(new.promoted, old.promoted) or added_nodes(new.nodes, old.nodes)
+        change = judge.change(service.id) if left and new.nodes else None
+        if change is None:
+            continue
+        doubts += (obstacle.text for obstacle in change.obstacles)
+        doubts += change.doubts
+        unknown += change.unknown
+        if not change.obstacles:
+            for name in change.nodes:
+                doubts += _blocked_clients(
+                    service, pacemaker, judge.node(left[0]), judge.node(name)
+                )
+    # The first reason is enough, as the others have the same cause.
+    unchecked = tuple(Unchecked(f"not checked: {why}") for why in unknown[:1])
+    risks = (Risk(text, is_failover=True) for text in doubts)
+    return Prediction(unchecked=unchecked).with_risks(risks)
+
+
+def _blocked_clients(
+    service: Resource, pacemaker: Pacemaker, source: ExaminedNode, target: ExaminedNode
+) -> Iterator[str]:
+    """Tries the usual ports of a service. If it was seen running, RUN433 has tried its real ones."""
+    seen = source.fact(RunningServices) or RunningServices()
+    if any(running.resource == service.id for running in seen.services):
+        return
+    firewall = target.fact(Firewall)
+    interfaces = target.fact(Interfaces)
+    if firewall is None or interfaces is None:
+        return
+    expected = RunningServices((_with_usual_ports(service, pacemaker),))
+    for _, closed in expected.closed_ports(firewall.rules(), interfaces, ()):
+        yield (
+            f"the firewall of {target.name} blocks tcp/{closed.port}, the usual port of"
+            f" '{service.id}', so its clients may get no answer there"
+        )
+
+
+def _with_usual_ports(service: Resource, pacemaker: Pacemaker) -> RunningService:
+    entry = service_of(service)
+    ports = tuple(map(int, entry.ports[:1]))
+    if entry.web_server and not ports:
+        ports = WEB_PORTS
+    addresses = pacemaker.cached(floating_addresses_by_service).get(service.outermost.id, ())
+    return RunningService(
+        service.id,
+        is_server=True,
+        usual_ports=ports,
+        listeners=tuple(Listener("tcp", "::", port) for port in ports),
+        addresses=tuple(str(address.literal) for address in addresses),
+    )
+
+
+def _examined(state: ResourceHealth, diagnosis: Diagnosis | None) -> ExaminedCluster:
+    view = best_member_view(diagnosis.snapshots) if diagnosis else None
+    return ExaminedCluster(
+        Situation(state.pacemaker, state.cib),
+        state.cluster,
+        view.facts if view else Facts({}),
+        examined_nodes(diagnosis, view.state if view else state.cluster) if diagnosis else {},
+        unfit_replicas=state.unfit_replicas,
+    )

@@ -13,7 +13,7 @@ from hadoctor.finding import Reported
 from hadoctor.repair.choose.copies import Proposal
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.gate.gate import Gate, opens_firewall_links
-from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.prediction import NotPredicted, Prediction
 from hadoctor.repair.plan.activation import with_standby
 from hadoctor.repair.plan.cib_aside import ASIDE_FOLDER, aside_repair, sets_cib_aside
 from hadoctor.repair.plan.intents import intent_of_stop
@@ -260,7 +260,7 @@ def _node_job(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Proced
     repair = repair._replace(
         disruption=max(repair.disruption, prediction.disruption),
         preview=repair.preview
-        or tuple(line for line in prediction.lines if line != prediction.risk),
+        or tuple(line for line in prediction.lines if line not in prediction.risk),
         risk="; ".join(filter(None, (repair.risk or prediction.risk, *unchecked))),
         members_before=gate.members_before(node, repair),
     )
@@ -286,7 +286,9 @@ def _cluster_job(
         if rolling and not predict(rolling).objections:
             rollout, prediction = rolling, predict(rolling)
         if after_other_jobs and prediction.objections:
-            prediction = Prediction((NOT_PREDICTED_YET,))
+            why = f"it depends on earlier changes; without them, {'; '.join(prediction.objections)}"
+            postponed = NotPredicted(why, is_postponed=True)
+            prediction = Prediction((NOT_PREDICTED_YET,), not_predicted=(postponed,))
         if not prediction.objections:
             rollout = rollout._replace(disruption=max(rollout.disruption, prediction.disruption))
             prediction = _with_later_effect(prediction, procedure)
@@ -319,7 +321,10 @@ def _with_risk(intents: Iterable[str | None], prediction: Prediction) -> str:
 
 
 def _as_planned(procedure: Procedure, job: Job) -> Procedure:
-    """Returns the procedure with the same steps as its job."""
+    """Returns the procedure with the same steps as its job, and with what is unknown about them."""
+    if procedure.lines and job.prediction.unknown_effects:
+        unknown = "; ".join(job.prediction.unknown_effects)
+        procedure = procedure._replace(why=f"{procedure.why}; not predicted: {unknown}")
     variants = [with_standby(rollout) for rollout in procedure.rollouts]
     if job.work in variants and procedure.lines_with_standby:
         return procedure._replace(lines=procedure.lines_with_standby)

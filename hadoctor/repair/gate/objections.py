@@ -7,14 +7,16 @@ from collections.abc import Collection, Iterable, Iterator
 from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.files.proxmox import ha_status
 from hadoctor.collect.probe.pacemaker import live_cib, reasons_not_ready
+from hadoctor.collect.probe.world import is_absent
 from hadoctor.command import sh
-from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, ResourceState
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.proxmox_ve import PAUSE_HA
 from hadoctor.phrase import listed
-from hadoctor.repair.observe.cluster_context import COROSYNC_AGENTS
+from hadoctor.repair.observe.cluster_context import needs_corosync
 from hadoctor.repair.observe.file_source import file_version, find_source
 from hadoctor.repair.observe.status import SBD, ClusterStatus, NodeAccess
+from hadoctor.repair.on_node.fallback import START_UNIT
 from hadoctor.repair.work.actions import (
     COROSYNC,
     DEVICE,
@@ -31,7 +33,6 @@ from hadoctor.repair.work.actions import (
 )
 from hadoctor.repair.work.tasks import Task, all_tasks
 from hadoctor.scheduler import cib_xml
-from hadoctor.scheduler.daemons import is_dlm
 
 SYSTEMD_FOLDER = "/run/systemd/system"
 PACEMAKER_SILENT = "Pacemaker does not answer on any node"
@@ -61,7 +62,10 @@ def unmet_conditions(
             yield f"no node on which corosync runs has a different {path}"
         elif isinstance(content, TextEdit):
             texts = {name: file_version(access.world(name), path) for name in step.nodes}
-            if others := [name for name, text in texts.items() if text != content.before]:
+            others = [name for name, text in texts.items() if text != content.before]
+            if unread := [name for name in others if texts[name] is None]:
+                yield f"{path} cannot be read on {listed(unread)}"
+            elif others:
                 yield f"{path} is different on {listed(others)}"
 
 
@@ -72,8 +76,11 @@ def state_objections(
     actions = (task.action for task in all_tasks(tasks))
     starts = [action for action in actions if isinstance(action, (Start, WhileStopped))]
     for name in sorted({name for action in starts for name in action.nodes}):
-        if isinstance(access.world(name).stat(SYSTEMD_FOLDER), Unknown):
+        folder = access.world(name).stat(SYSTEMD_FOLDER)
+        if isinstance(folder, Unknown) and folder.kind is Missing.NO_FILE:
             yield f"{name} does not run systemd"
+        elif isinstance(folder, Unknown):
+            yield f"cannot check whether {name} runs systemd: {folder.why}"
     for action in starts:
         if isinstance(action, WhileStopped):
             yield from _transient_attribute_objections(action, access, status)
@@ -86,7 +93,10 @@ def unmet_requirement(status: ClusterStatus, action: Require) -> Iterator[str]:
             f"corosync runs on {name}" for name in status.running(COROSYNC) if name in nodes
         )
     elif action.need is Need.MEMBERS:
-        if not all(status.partition(name) >= set(nodes) for name in nodes):
+        running = (name for name in status.running(COROSYNC) if name in nodes)
+        if silent := [name for name in running if isinstance(status.nodes[name].quorum, Unknown)]:
+            yield f"cannot check the membership of {listed(silent)}: corosync does not answer"
+        elif not all(status.partition(name) >= set(nodes) for name in nodes):
             yield f"{listed(nodes)} are not members of one cluster"
     else:
         for other in status.nodes.keys() - set(nodes):
@@ -141,7 +151,7 @@ def stop_objections(
                 yield f"resource '{resource.id}' is blocked on {name}"
             elif stays and SBD in daemons:
                 yield f"'{resource.id}' would run on without Pacemaker, so SBD might reset {name}"
-            elif stays and COROSYNC in units and _needs_corosync(resource):
+            elif stays and COROSYNC in units and needs_corosync(resource):
                 yield f"'{resource.id}' needs corosync, but Pacemaker would not stop it on {name}"
 
 
@@ -166,8 +176,15 @@ def why_offline(status: ClusterStatus, nodes: Collection[str]) -> Iterator[str]:
             yield f"node '{name}' is {(states[0].fault if states else '') or 'not yet online'}"
 
 
-def _needs_corosync(resource: ResourceState) -> bool:
-    return is_dlm(resource) or resource.agent.lower().endswith(COROSYNC_AGENTS)
+def waiting_nodes(access: NodeAccess, status: ClusterStatus) -> Iterator[str]:
+    """Yields the nodes that may start Pacemaker by themselves."""
+    for name, node in status.nodes.items():
+        world = access.world(name)
+        if PACEMAKER in node.running or is_absent(world, SYSTEMD_FOLDER):
+            continue
+        state = world.run("systemctl", "is-active", START_UNIT)
+        if isinstance(state, Unknown) or state.out.strip() not in ("inactive", "failed", "unknown"):
+            yield name
 
 
 def proxmox_objections(access: NodeAccess, status: ClusterStatus) -> Iterator[str]:

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from hadoctor.collect.probe.clock.time_services import PROCESSES
 from hadoctor.collect.probe.corosync import running_map
 from hadoctor.collect.probe.pacemaker import live_cib
-from hadoctor.collect.probe.world import is_absent, running_programs
+from hadoctor.collect.probe.world import running_programs
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import AUTHKEY
@@ -20,26 +20,33 @@ from hadoctor.model.distributions import CHRONY_UNITS
 from hadoctor.phrase import either, listed
 from hadoctor.repair.gate.objections import (
     PACEMAKER_SILENT,
-    SYSTEMD_FOLDER,
     proxmox_objections,
     stop_objections,
+    waiting_nodes,
 )
-from hadoctor.repair.gate.prediction import Unchecked
+from hadoctor.repair.gate.prediction import Risk, Unchecked
 from hadoctor.repair.gate.quorum_model import QuorumModel
+from hadoctor.repair.gate.second_copies import copies_after_join, second_primaries
 from hadoctor.repair.observe.cib_choice import (
     PartitionCib,
     WrongCib,
     listed_nodes,
     read_cibs,
     right_cib,
+    unread_nodes,
     wrong_cibs,
 )
 from hadoctor.repair.observe.conf_checks import parse_conf
 from hadoctor.repair.observe.health import ResourceHealth, resource_health, second_copies
-from hadoctor.repair.observe.status import ClusterStatus, NodeAccess, PacemakerStatus
+from hadoctor.repair.observe.status import (
+    ClusterStatus,
+    NodeAccess,
+    PacemakerStatus,
+    fences_with_quorum,
+)
 from hadoctor.repair.observe.strays import OwnPartition, find_strays, name_on_joining
-from hadoctor.repair.on_node.fallback import START_UNIT
 from hadoctor.repair.on_node.saved_cibs import PACEMAKER_FOLDER
+from hadoctor.repair.plan.cib_aside import SET_ASIDE_BY_HAND
 from hadoctor.repair.plan.planners.clock import NO_STEP
 from hadoctor.repair.plan.planners.time_sources import steps_at_start
 from hadoctor.repair.work.actions import (
@@ -63,7 +70,7 @@ _COMPARE_CIBS = (
     "Compare the CIBs. The highest admin_epoch wins, and then the highest epoch. On each node:",
     f"  grep -E '<(cib|primitive) ' {PACEMAKER_FOLDER}/cib.xml",
     "If the right one would win, the nodes may join. Otherwise first run this where the wrong one is:",
-    f"  systemctl stop pacemaker && mv {PACEMAKER_FOLDER} /root/cib-aside",
+    SET_ASIDE_BY_HAND,
 )
 _ON_A_TERMINAL = (
     "On a terminal, hadoctor offers to set that CIB aside:",
@@ -99,20 +106,18 @@ class Occasion(NamedTuple):
         return listed_nodes(self.access.world(self.nodes[0]), self.access.targets[self.nodes[0]])
 
     def unread_nodes(self) -> list[str]:
-        """Returns the nodes of the cluster that cannot be asked."""
-        asked, names = self.status.nodes, self.all_nodes()
-        if not names and len(asked) == 1:
-            return [*self.status.lost] or ["the other nodes"]
-        # The nodelist may have other names for the hosts, so the numbers decide.
-        short = {short_name(name) for name in asked}
-        others = [name for name in names if name not in asked and short_name(name) not in short]
-        return others[len(asked) - len(names) :] if len(names) > len(asked) else [*self.status.lost]
+        return unread_nodes(self.access, self.status, self.nodes[0])
 
+    @property
+    def restarting(self) -> tuple[str, ...]:
+        """Returns the nodes on which the step stops Pacemaker first."""
+        is_restart = isinstance(self.step, WhileStopped) and self.starts_pacemaker
+        return self.nodes if is_restart else ()
 
-class Risk(NamedTuple):
-    """A possible effect that no precaution can prevent. The user must accept it in so many words."""
-
-    text: str
+    def second_copies(self) -> Iterable[Unmet | Risk]:
+        if self.in_maintenance:
+            return ()  # Nothing starts until its end, which probes again.
+        return copies_after_join(self.access, self.status, self.restarting)
 
 
 def _reload(occasion: Occasion) -> Iterator[Unmet]:
@@ -143,14 +148,16 @@ def _reload(occasion: Occasion) -> Iterator[Unmet]:
         yield Unmet(why, (*_WITH_SSH, *by_hand), needs_ssh=True)
         return
     for path in paths:
-        versions = {model.file(name, path) for name in members}
-        if len(versions) > 1 or None in versions:
-            copy = ("Give all nodes the same file first:", "  hadoctor diagnose --all --fix")
+        copy = ("Give all nodes the same file first:", "  hadoctor diagnose --all --fix")
+        if unread := [name for name in members if model.file(name, path) is None]:
+            yield Unmet(f"{path} cannot be read on {listed(unread)}", copy)
+        elif len({model.file(name, path) for name in members}) > 1:
             yield Unmet(f"{path} is not the same on {listed(members)}", copy)
 
 
 def _join(occasion: Occasion) -> Iterator[Unmet | Risk | Unchecked]:
     """The right CIB must win, and the first Pacemaker must see all nodes, as it fences the others.
+    No service may get a second copy, and no two primaries may meet.
 
     A node must be able to join without ssh. So a CIB that cannot be compared is only in the way if it shows
     a sign of danger."""
@@ -160,10 +167,15 @@ def _join(occasion: Occasion) -> Iterator[Unmet | Risk | Unchecked]:
         yield Unmet(f"the nodes of the cluster are not known: {conf.why}", _FIND_CAUSE)
     if occasion.starts_pacemaker:
         yield from _startup_fencing(occasion)
-    joining = {*status.running(PACEMAKER), *_waiting_nodes(occasion)}
+    joining = {*status.running(PACEMAKER), *waiting_nodes(occasion.access, status)}
     joining.update(occasion.nodes if occasion.starts_pacemaker else ())
     if not joining or _share_one_cib(status, joining, len(status.nodes) + len(unread)):
         return
+    if primaries := list(second_primaries(status)):
+        # Only the person who chooses the primary can say which CIB to set aside.
+        yield from primaries
+        return
+    yield from occasion.second_copies()
     cibs = read_cibs(occasion.access, status, joining)
     if isinstance(cibs, Unknown):
         yield Unmet(cibs.why, _COMPARE_CIBS)
@@ -209,17 +221,6 @@ def _suspect_cib(occasion: Occasion, cib: PartitionCib, unread: list[str]) -> It
         yield WrongCib(cib.nodes, why, is_dispensable=not cib.resources)
 
 
-def _waiting_nodes(occasion: Occasion) -> Iterator[str]:
-    """Yields the nodes that may start Pacemaker by themselves."""
-    for name, node in occasion.status.nodes.items():
-        world = occasion.access.world(name)
-        if PACEMAKER in node.running or is_absent(world, SYSTEMD_FOLDER):
-            continue
-        state = world.run("systemctl", "is-active", START_UNIT)
-        if isinstance(state, Unknown) or state.out.strip() not in ("inactive", "failed", "unknown"):
-            yield name
-
-
 def _startup_fencing(occasion: Occasion) -> Iterator[Unmet]:
     status, step = occasion.status, occasion.step
     if isinstance(step, Run):
@@ -237,11 +238,12 @@ def _startup_fencing(occasion: Occasion) -> Iterator[Unmet]:
         yield Unmet(why, (f"First run this on {listed(missing)}:", _FIX))
 
 
-def _quorum_gain(occasion: Occasion) -> Iterator[Unmet | Unchecked]:
+def _quorum_gain(occasion: Occasion) -> Iterator[Unmet | Risk]:
     """A partition that gains quorum starts the services, and fences the nodes that it does not see."""
     status, model, node = occasion.status, occasion.model, occasion.nodes[0]
     if status.nodes[node].quorate:
         return
+    yield from occasion.second_copies()
     is_recounted = isinstance(occasion.step, (Reload, Execute)) and model.nodes[node].quorate
     if is_recounted:
         unread = occasion.unread_nodes()
@@ -253,19 +255,38 @@ def _quorum_gain(occasion: Occasion) -> Iterator[Unmet | Unchecked]:
             yield Unmet(why, connect, needs_ssh=bool(unread))
     elif not any(other.quorate for other in status.nodes.values()):
         yield from _fencing_of_sound_nodes(occasion)
-        yield from _fencing_of_unread_nodes(occasion)
+        yield from _possible_fencing(occasion)
 
 
-def _fencing_of_unread_nodes(occasion: Occasion) -> Iterator[Unchecked]:
-    """One node cannot tell whether the others have quorum without it, or are each cut off too."""
-    unread, running = occasion.unread_nodes(), occasion.status.running(PACEMAKER)
-    exposed = sorted({node for name in running for node in _to_be_fenced(occasion, name, unread)})
-    if exposed[1:]:
+def _possible_fencing(occasion: Occasion) -> Iterator[Risk]:
+    doubtful = _nodes_that_may_stay_out(occasion)
+    exposed: set[str] = set()
+    for name in occasion.status.running(PACEMAKER):
+        # After a restart, Pacemaker waits for all nodes.
+        if name not in occasion.restarting:
+            exposed |= _to_be_fenced(occasion, name, doubtful - {name})
+    if exposed:
         text = (
-            f"if {either(exposed)} is cut off too, the new quorum fences it; if no node has quorum,"
-            " first stop Pacemaker on all nodes"
+            f"if {either(sorted(exposed))} stays cut off, the new quorum fences it; if no node has"
+            " quorum, first stop Pacemaker on all nodes"
         )
-        yield Unchecked(text, is_grave=True)
+        yield Risk(text, is_failover=True, needs_person=True)
+
+
+def _nodes_that_may_stay_out(occasion: Occasion) -> set[str]:
+    """Returns the nodes without which a quorum may form.
+
+    A step can only connect its own nodes. If the others are apart from each other, or were not read, a
+    further fault may keep one out. A quorum device can also stand in for all of them."""
+    status = occasion.status
+    sides = {frozenset([name]) for name in occasion.unread_nodes()}
+    for name in status.running(COROSYNC):
+        side = status.partition(name) | {name}
+        if side.isdisjoint(occasion.nodes):
+            sides.add(side)
+    if len(sides) > 1 or occasion.model.has_device(occasion.nodes[0]):
+        return set().union(*sides)
+    return set()
 
 
 def _fencing_of_sound_nodes(occasion: Occasion) -> Iterator[Unmet]:
@@ -292,7 +313,7 @@ def _to_be_fenced(occasion: Occasion, node: str, candidates: Collection[str]) ->
     if not isinstance(polled, PacemakerStatus):
         return {*candidates}
     states = polled.cluster.nodes
-    if not (polled.cluster.fencing_enabled and any(state.unclean for state in states)):
+    if not fences_with_quorum(polled.cluster):
         return set()
     # An unclean node may be any candidate that Pacemaker does not know by its name.
     clean = {short_name(state.name) for state in states if not state.unclean}

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from collections.abc import Iterable
+from typing import NamedTuple, TypeVar
 
 from hadoctor.repair.observe.health import (
     Approval,
@@ -12,6 +13,7 @@ from hadoctor.repair.observe.health import (
 from hadoctor.repair.work.refusal import Unmet
 from hadoctor.repair.work.step import ClusterEvent, Disruption
 
+T = TypeVar("T")
 _RESOLVE_FIRST = (
     "Resolve that first. This shows the state of all nodes:",
     "  hadoctor diagnose --all",
@@ -30,8 +32,24 @@ class Unchecked(NamedTuple):
     """What only ssh could show about a join, which is allowed all the same."""
 
     text: str
-    is_grave: bool = False
-    """Whether a person is asked for ssh first."""
+
+
+class Risk(NamedTuple):
+    """A possible effect that no precaution can prevent. The user must accept it in so many words."""
+
+    text: str
+    is_failover: bool = False
+    """Whether services are at stake."""
+    needs_person: bool = False
+    """Whether only an answer or an approved plan accepts it, and no option."""
+
+
+class NotPredicted(NamedTuple):
+    """An effect that could not be predicted. It counts as a failover."""
+
+    why: str
+    is_postponed: bool = False
+    """Whether it is predicted after earlier jobs, and before its own. It does not count until then."""
 
 
 class Prediction(NamedTuple):
@@ -57,6 +75,51 @@ class Prediction(NamedTuple):
     """Those objections that are preconditions of an event."""
     unchecked: tuple[Unchecked, ...] = ()
     checked_events: frozenset[ClusterEvent] = frozenset()
+    not_predicted: tuple[NotPredicted, ...] = ()
+    risks_services: bool = False
+    """Whether `risk` makes the change count as a failover."""
+    needs_person: bool = False
+    """Whether no option accepts `risk`."""
+    already_down: frozenset[str] = frozenset()
+    """The services for whose sake nothing is refused, as no client can use them anyway."""
+
+    def with_risks(self, risks: Iterable[Risk]) -> Prediction:
+        risks = list(dict.fromkeys(risks))
+        texts = tuple(risk.text for risk in risks)
+        addition = Prediction(
+            texts,
+            risk="; ".join(texts),
+            risks_services=any(risk.is_failover for risk in risks),
+            needs_person=any(risk.needs_person for risk in risks),
+        )
+        return self.plus(addition)
+
+    def plus(self, other: Prediction) -> Prediction:
+        """Returns a prediction with all that either of the two has."""
+        return Prediction(
+            lines=_united(self.lines, other.lines),
+            losses=self.losses | other.losses,
+            lasting_losses=_united(self.lasting_losses, other.lasting_losses),
+            objections=_united(self.objections, other.objections),
+            applies=self.applies and other.applies,
+            isolated_nodes=self.isolated_nodes | other.isolated_nodes,
+            joining=self.joining | other.joining,
+            unsafe_stops=_united(self.unsafe_stops, other.unsafe_stops),
+            affected=self.affected | other.affected,
+            risk="; ".join(filter(None, _united([self.risk], [other.risk]))),
+            unmet=_united(self.unmet, other.unmet),
+            unchecked=_united(self.unchecked, other.unchecked),
+            checked_events=self.checked_events | other.checked_events,
+            not_predicted=_united(self.not_predicted, other.not_predicted),
+            risks_services=self.risks_services or other.risks_services,
+            needs_person=self.needs_person or other.needs_person,
+            already_down=self.already_down | other.already_down,
+        )
+
+    @property
+    def unknown_effects(self) -> tuple[str, ...]:
+        """Returns why effects will still be unknown when the change is made."""
+        return tuple(item.why for item in self.not_predicted if not item.is_postponed)
 
     def permits(self, events: frozenset[ClusterEvent]) -> bool:
         return not self.objections and events <= self.checked_events
@@ -79,7 +142,7 @@ class Prediction(NamedTuple):
 
     def approval(self, disruption: Disruption) -> Approval:
         """Returns what a user accepts with this prediction, for the time of the change."""
-        return Approval(disruption, self.losses, self.affected)
+        return Approval(disruption, self.losses, self.affected, self.already_down)
 
     def final_approval(self, disruption: Disruption) -> Approval:
         """Returns what a user accepts with this prediction, for the verification at its end."""
@@ -92,4 +155,14 @@ class Prediction(NamedTuple):
 
     @property
     def disruption(self) -> Disruption:
-        return Disruption.FAILOVER if self.interrupts else Disruption.NONE
+        if self.interrupts or self.risks_services or self.unknown_effects:
+            return Disruption.FAILOVER
+        return Disruption.NONE
+
+
+def not_predicted(why: str) -> Prediction:
+    return Prediction(not_predicted=(NotPredicted(why),))
+
+
+def _united(first: Iterable[T], second: Iterable[T]) -> tuple[T, ...]:
+    return tuple(dict.fromkeys((*first, *second)))

@@ -150,6 +150,13 @@ class QuorumModel:
                 self._votes[member] = self._votes[member]._replace(expected=votes, needed=None)
         self._recount(self.partitions[name])
 
+    def has_device(self, name: str) -> bool:
+        """Returns whether a quorum device votes for a node, or will once its daemon runs."""
+        if name in self._votes and self._votes[name].device:
+            return True
+        conf = self._conf(name)
+        return isinstance(conf, Corosync) and bool(conf.votes.device)
+
     def lose_device(self, name: str) -> None:
         if name in self._votes:
             self._own_votes[name] = self._own_votes[name]._replace(has_device_vote=False)

@@ -16,8 +16,9 @@ from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.config_drift import Difference, differences
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.gate import Gate
-from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.prediction import Prediction, Risk
 from hadoctor.repair.gate.quorum_model import QuorumModel
+from hadoctor.repair.gate.unseen_join import UnseenJoin
 from hadoctor.repair.observe.conf_checks import (
     may_differ,
     parse_conf,
@@ -47,10 +48,11 @@ def gate_for(
     rollout: Rollout,
     status: ClusterStatus | None = None,
     diagnosis: Diagnosis | None = None,
+    already_down: frozenset[str] = frozenset(),
 ) -> Gate:
     if rollout.peers:
         return ShareGate(access, rollout.nodes[0], rollout.peers, status, diagnosis)
-    return Gate(access, rollout.nodes, status, diagnosis)
+    return Gate(access, rollout.nodes, status, diagnosis, already_down)
 
 
 class ShareGate(Gate):
@@ -79,9 +81,9 @@ class ShareGate(Gate):
             for action in actions:
                 checklist.action(action, model)
             start = checklist.added_to(self._predict_start(starts[0], text))
-            notes = (
-                item.text for item in start.unchecked if not item.is_grave
-            )  # its Pacemaker waits
+            if any(PACEMAKER in action.units for action in starts):
+                start = start.plus(self._predict_join())
+            notes = (item.text for item in start.unchecked)
             return start._replace(lines=(*start.lines, *notes))
         prediction = super().tasks(tasks, undoing)
         if any(isinstance(action, Reload) for action in actions):
@@ -130,6 +132,20 @@ class ShareGate(Gate):
         objections = self._split_objections(drift) if self._is_member and not is_undo else ()
         line = f"corosync does not use this file until it {'re' if is_running else ''}starts"
         return Prediction((line,), objections=tuple(objections))
+
+    def _predict_join(self) -> Prediction:
+        join = UnseenJoin(self._access, self.status, [self._node], self._diagnosis)
+        with self._scheduler() as scheduler:
+            prediction = join.predict(scheduler)
+        running = own_partition(self.status.nodes[self._node]).running
+        promoted = sorted(id_ for id_ in running if running[id_])
+        if not promoted:
+            return prediction
+        text = (
+            f"{listed(promoted)} is promoted here; if another node has promoted it too, its data may"
+            " replace this node's"
+        )
+        return prediction.with_risks([Risk(text, is_failover=True, needs_person=True)])
 
     def _predict_start(self, action: Start | WhileStopped, text: bytes) -> Prediction:
         name, others = self._node, listed(self._peers)

@@ -14,11 +14,14 @@ from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.replication import score_attribute, why_not_rejoining
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.connections import attribute_losses, connection_losses
-from hadoctor.repair.gate.handover import handover_objections
+from hadoctor.repair.gate.handover import handover_objections, predict_takeover
 from hadoctor.repair.gate.named_links import named_links
-from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.objections import waiting_nodes
+from hadoctor.repair.gate.prediction import Prediction, Risk, not_predicted
 from hadoctor.repair.gate.quorum_model import QuorumModel
 from hadoctor.repair.gate.restored_attributes import failing_probes, restored_attributes
+from hadoctor.repair.gate.unseen_join import UnseenJoin
+from hadoctor.repair.observe.cib_choice import unread_nodes
 from hadoctor.repair.observe.dependent_units import managed_dependents, managed_units
 from hadoctor.repair.observe.file_source import file_version, find_source
 from hadoctor.repair.observe.health import (
@@ -43,9 +46,7 @@ from hadoctor.repair.observe.strays import (
     find_strays,
     name_on_joining,
     own_partition,
-    services_before_start,
-    services_of_new_node,
-    unseen_partition,
+    unseen_nodes,
 )
 from hadoctor.repair.on_node.store import backup_of
 from hadoctor.repair.plan.cib_aside import STOP_PACEMAKER
@@ -68,7 +69,7 @@ from hadoctor.repair.work.tasks import Task
 from hadoctor.scheduler import cib_xml
 from hadoctor.scheduler.history import with_probes
 from hadoctor.scheduler.moves import active_nodes
-from hadoctor.scheduler.objection import StopKind
+from hadoctor.scheduler.objection import Objection, StopKind
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.scheduler.transition import ClusterAction
@@ -101,6 +102,9 @@ class Simulation:
         self.is_recovery = bool(undoing)
         """Whether the tasks undo or complete a run, so that only a loss of data speaks against a handover."""
         self._unsafe_stops: list[str] = []
+        self.handover_harm: list[Objection] = []
+        """What speaks against the handovers. The gate knows which of the services are down anyway."""
+        self._further = Prediction()  # the risks, and what was predicted without the live state
         self.membership = QuorumModel(access, polled)
         answer = polled.pacemaker()
         self._main_partition = polled.partition(answer[0]) | {answer[0]} if answer else frozenset()
@@ -121,6 +125,14 @@ class Simulation:
     @property
     def has_asked_scheduler(self) -> bool:
         return self._latest is not None
+
+    @property
+    def starts(self) -> set[Instance] | None:
+        """Returns the instances that the change starts; None if that was not simulated."""
+        if not self.has_asked_scheduler:
+            return None
+        starts = (action for action in self._actions if action.task in ("start", "move"))
+        return {(without_instance_number(action.resource), action.node) for action in starts}
 
     def result(self) -> Prediction:
         old, nodes = self.membership.before, self.membership.nodes
@@ -144,7 +156,7 @@ class Simulation:
                 name for name, node in nodes.items() if node.members > old[name].members
             ),
             affected=affected_resources(self._actions) | self._stopped_outside,
-        )
+        ).plus(self._further)
 
     def tasks(self, tasks: Iterable[Task]) -> None:
         for number, action, inner in tasks:
@@ -188,7 +200,7 @@ class Simulation:
             self.join_all()
         elif starts_pacemaker(words) and node not in self._status.running(PACEMAKER):
             self._refuse_fencing(self._join({node: self._strays(node, restarts=True)}))
-            self._show_restarts(services_before_start(self._status, self._access, node))
+            self._join_by_configuration([node])
         elif words == STOP_PACEMAKER.do:
             self._stop_outside(node)
             self._side_effects.append(
@@ -200,6 +212,7 @@ class Simulation:
             cib = cib_xml.patched(state.cib, words[-1])
             model = pacemaker_of(NodeText("cib.xml", cib), self._access.targets[node])
             self._advance("", state._replace(cib=cib, pacemaker=model or state.pacemaker))
+            self._check_takeover(state)
         elif sets_attribute and (state := self._state(managed=False)):
             named = (options[option] for option in ("--node", "--name", "--update"))
             self._advance("", state._replace(cib=cib_xml.with_attribute(state.cib, *named)))
@@ -226,17 +239,69 @@ class Simulation:
         """Simulates that the network no longer keeps out any node on which Pacemaker runs."""
         outside = sorted(set(self._status.running(PACEMAKER)) - self._main_partition - self._joined)
         joining = {node: self._strays(node, restarts=False) for node in outside}
-        self._join(joining | unseen_partition(self._status, self._state_if_readable))
-        self._show_restarts(services_of_new_node(self._status, self._access))
+        waiting = set(waiting_nodes(self._access, self._status)) - self._joined
+        joining |= {node: self._strays(node, restarts=True) for node in sorted(waiting)}
+        for node in outside:
+            if self._status.nodes[node].cluster is None:
+                why = f"Pacemaker on {node} does not answer"
+                self._further = self._further.plus(not_predicted(why))
+        self._join(joining)
+        self._join_unseen_nodes()
+        self._join_by_configuration(waiting)
 
-    def _show_restarts(self, services: Iterable[tuple[str, str]]) -> None:
-        for service, node in services:
-            self._stopped_outside.add(service)
-            text = f"{service} is restarted if the cluster runs it too; to avoid this, first stop it there"
-            self._show(f"once {node} has joined", [LiveLoss(LossKind.INTERRUPTION, service, text)])
+    def _join_unseen_nodes(self) -> None:
+        """Simulates that the nodes which cannot be asked join the partition that runs the services."""
+        if not self._is_in_service() or not self._has_unread_nodes():
+            return
+        live = self._state_for_join()
+        unseen = unseen_nodes(self._status, live) if live else {}
+        for node, running in unseen.items():
+            if promoted := sorted(id_ for id_ in running if running[id_]):
+                text = (
+                    f"{node} may have promoted {listed(promoted)} too; the join would then demote one"
+                    " of the two, perhaps the one with the right data"
+                )
+                self._add_risk(text)
+        self._join({node: unseen[node] for node in unseen if node not in self._joined})
+
+    def _join_by_configuration(self, starting: Collection[str]) -> None:
+        """Predicts the join if the live state does not show where the services run."""
+        nodes = {*starting, *self._status.running(PACEMAKER)}
+        if not nodes or self._is_in_service() or self._resources_stay:
+            return
+        join = UnseenJoin(self._access, self._status, nodes, self._diagnosis)
+        self._further = self._further.plus(join.predict(self._scheduler))
+
+    def _is_in_service(self) -> bool:
+        """Returns whether a Pacemaker answers whose partition may run the services."""
+        answer = self._status.pacemaker()
+        if answer is None:
+            return False
+        name, (cluster, _) = answer
+        if not cluster.dc:
+            return False
+        return self._status.nodes[name].quorate or cluster.no_quorum_policy == "ignore"
+
+    def _has_unread_nodes(self) -> bool:
+        return bool(unread_nodes(self._access, self._status, min(self._main_partition)))
+
+    def _state_for_join(self) -> ResourceHealth | None:
+        """Returns the live state, or records that the join cannot be predicted without it."""
+        try:
+            return self._live_state
+        except SchedulerError as error:
+            self._further = self._further.plus(not_predicted(f"cannot read the CIB: {error}"))
+            return None
+
+    def _add_risk(self, text: str) -> None:
+        self._further = self._further.with_risks([Risk(text, is_failover=True, needs_person=True)])
+
+    def _check_takeover(self, before: ResourceHealth) -> None:
+        assert self._latest is not None
+        self._further = self._further.plus(predict_takeover(before, self._latest, self._diagnosis))
 
     def _strays(self, node: str, *, restarts: bool) -> dict[str, bool]:
-        state, own = self._state_if_readable(), own_partition(self._status.nodes[node])
+        state, own = self._state_for_join(), own_partition(self._status.nodes[node])
         if state is None:
             return {}
         world, name = self._access.world(node), name_on_joining(self._status, node, state)
@@ -246,12 +311,13 @@ class Simulation:
         """Simulates that nodes join, each with the resources that run there and whether they are promoted.
         Returns the nodes that the cluster then fences.
 
-        A join raises no objection, as it may be the only thing that saves a node from being fenced. Its
-        losses still need the user's consent."""
-        live = self._state_if_readable() if strays and not self._stays_in_maintenance else None
+        A join may be the only thing that saves a node from being fenced. So a person weighs the
+        objections to it, and they do not refuse it."""
+        live = self._state_for_join() if strays and not self._stays_in_maintenance else None
         if live is None:
             return []
-        when, objections = f"once {listed(list(strays))} has joined", list(self._objections)
+        when = f"once {listed(list(strays))} has joined"
+        earlier = len(self._objections)
         named = {
             name_on_joining(self._status, node, live): running for node, running in strays.items()
         }
@@ -266,11 +332,17 @@ class Simulation:
             for name, running in named.items():
                 cib = with_probes(cib, name, running)
             actions = self._advance(when, state._replace(cib=cib), instances)
-        except SchedulerError:
+            self._check_takeover(state)
+        except (SchedulerError, SyntaxError) as error:
+            if live.pacemaker.primitives:
+                why = f"cannot ask the scheduler about the join: {error}"
+                self._further = self._further.plus(not_predicted(why))
             # By default, Pacemaker restarts what it finds on two nodes.
             actions = tuple(ClusterAction("stop", *instance) for instance in sorted(instances))
             self._record_actions(when, actions, live, live, instances)
-        self._objections = objections
+        for objection in dict.fromkeys(self._objections[earlier:]):
+            self._add_risk(objection)
+        del self._objections[earlier:]
         for stop in dict.fromkeys(planned_stops(actions)):
             if stop[:2] in instances and not stop.is_demotion:
                 self._lines.append(
@@ -299,12 +371,6 @@ class Simulation:
                 self._actions += (action for action in self._pending if action.task != "restart")
             else:
                 self._record_actions(when, self._pending, self._live_state, state)
-
-    def _state_if_readable(self) -> ResourceHealth | None:
-        try:
-            return self._live_state
-        except SchedulerError:
-            return None
 
     @cached_property
     def _live_state(self) -> ResourceHealth | None:
@@ -398,8 +464,9 @@ class Simulation:
 
     def _hand_over(self, before: ResourceHealth, names: list[str], kind: StopKind) -> None:
         assert self._latest is not None
-        harm = handover_objections(before, self._latest, names, kind, self._diagnosis)
-        self._unsafe_stops += (objection.text for objection in harm)
+        self.handover_harm += handover_objections(
+            before, self._latest, names, kind, self._diagnosis
+        )
         places = active_nodes(self._latest.cluster, before.pacemaker)
         for resource, old_place in active_nodes(before.cluster, before.pacemaker).items():
             is_replaced = resource in places and places[resource].promoted
@@ -488,6 +555,8 @@ class Simulation:
             }
             quorate = self.membership.nodes[outside[0]].quorate
             self._refuse_fencing(self._join(joining, quorate=quorate))
+        if PACEMAKER in action.units:
+            self._join_by_configuration(nodes)
 
     def _is_unprobed(self, node: str) -> bool:
         """Returns whether the node's Pacemaker runs, but the cluster has not admitted it."""

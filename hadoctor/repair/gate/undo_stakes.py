@@ -14,8 +14,8 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import Instances, by_resource
 from hadoctor.model.firewall import service_traffic
 from hadoctor.phrase import quoted
-from hadoctor.repair.gate.prediction import Prediction
-from hadoctor.repair.observe.status import ClusterStatus, PacemakerStatus
+from hadoctor.repair.gate.prediction import Risk
+from hadoctor.repair.observe.status import ClusterStatus
 from hadoctor.repair.on_node.records import AccessRecord, FolderRecord, Record, RunRecord
 from hadoctor.repair.plan.planners.failures import agent_path
 from hadoctor.repair.plan.planners.storage import FOLDERS, STATE_DIR
@@ -39,13 +39,6 @@ _AGENT_BY_TRAFFIC = {
 }
 
 
-class Stake(NamedTuple):
-    text: str
-    """What may happen, and how to avoid it."""
-    may_fence: bool = False
-    """Whether a node may be fenced even if nothing moves. Only a person can accept that."""
-
-
 class _Node(NamedTuple):
     name: str
     cluster: ClusterState | None
@@ -62,13 +55,11 @@ class _Node(NamedTuple):
 
 def undo_stakes(
     status: ClusterStatus, name: str, records: Sequence[Record], cures: Collection[CuredSymptom]
-) -> tuple[Stake, ...]:
+) -> tuple[Risk, ...]:
     """Returns what is at stake if the repair with these records is undone on the node `name`."""
     if name not in status.running(PACEMAKER):
         return ()
-    polled = status.nodes[name].pacemaker
-    cluster = polled.cluster if isinstance(polled, PacemakerStatus) else None
-    node = _Node(status.uname(name), cluster)
+    node = _Node(status.uname(name), status.nodes[name].cluster)
     stakes = [*_port_stakes(node, cures)]
     for record in records:
         if isinstance(record, AccessRecord):
@@ -80,13 +71,7 @@ def undo_stakes(
     return tuple(dict.fromkeys(stakes))
 
 
-def with_stakes(prediction: Prediction, stakes: Sequence[Stake]) -> Prediction:
-    texts = [stake.text for stake in stakes]
-    risks = filter(None, (prediction.risk, *texts))
-    return prediction._replace(lines=(*prediction.lines, *texts), risk="; ".join(risks))
-
-
-def _access_stakes(node: _Node, record: AccessRecord) -> Iterator[Stake]:
+def _access_stakes(node: _Node, record: AccessRecord) -> Iterator[Risk]:
     old_mode, *old_owners = record.before
     mode, *owners = record.after
     lost_bits = mode & ~old_mode
@@ -102,18 +87,18 @@ def _is_pacemakers(path: str) -> bool:
     return path in FOLDERS or f"{path}/".startswith(STATE_DIR)
 
 
-def _folder_stake(node: _Node, path: str) -> Stake:
+def _folder_stake(node: _Node, path: str) -> Risk:
     # Without shared memory, its daemons accept no connection, and so count as hung.
     may_fence = path == SHARED_MEMORY and node.may_be_fenced
     effect = "the node may be fenced" if may_fence else "it or its resources may fail"
-    return Stake(
+    return Risk(
         f"Pacemaker runs on {node.name} and can no longer write to {path}, so {effect};"
         " to avoid that, first move the resources away and stop the cluster there",
-        may_fence,
+        needs_person=may_fence,
     )
 
 
-def _port_stakes(node: _Node, cures: Collection[CuredSymptom]) -> Iterator[Stake]:
+def _port_stakes(node: _Node, cures: Collection[CuredSymptom]) -> Iterator[Risk]:
     opened = {thing for cure in cures if cure.code == "FW007" for thing in cure.about}
     for traffic, agent in _AGENT_BY_TRAFFIC.items():
         ports = {port(traffic.protocol, traffic.port, out=out) for out in (False, True)}
@@ -122,7 +107,7 @@ def _port_stakes(node: _Node, cures: Collection[CuredSymptom]) -> Iterator[Stake
             yield from _user_stakes(node, f"the firewall blocks {traffic.name} again", users)
 
 
-def _user_stakes(node: _Node, change: str, users: Sequence[Instances]) -> Iterator[Stake]:
+def _user_stakes(node: _Node, change: str, users: Sequence[Instances]) -> Iterator[Risk]:
     """Yields what a change means for the resources that cannot work with it."""
     standby = sh("{}", standby_command(node.name))
     advice = f"to avoid that, first move the resources away ({standby})"
@@ -130,29 +115,29 @@ def _user_stakes(node: _Node, change: str, users: Sequence[Instances]) -> Iterat
     running = [user.id for user in users if node.name in user.nodes]
     if node.cluster is None:
         effect = f"it is not known what needs that on {node.name}, so a node may be fenced"
-        yield Stake(f"{change}: {effect}; {advice}", may_fence=True)
+        yield Risk(f"{change}: {effect}; {advice}", needs_person=True)
     elif any(user.is_fencing for user in users):
-        yield Stake(f"{change}: {node.name} cannot fence another node with {quoted(names)}")
+        yield Risk(f"{change}: {node.name} cannot fence another node with {quoted(names)}")
     elif running:
         end = "a node may be fenced" if node.may_be_fenced else "may stay down"
         effect = f"{quoted(running)} will fail on {node.name}, and {end}"
-        yield Stake(f"{change}: {effect}; {advice}", node.may_be_fenced)
+        yield Risk(f"{change}: {effect}; {advice}", needs_person=node.may_be_fenced)
     elif users:
         end = ", and may be fenced if it tries" if node.may_be_fenced else ""
         effect = f"{node.name} cannot take over {quoted(names)}{end}"
-        yield Stake(f"{change}: {effect}; to avoid that, keep it on standby ({standby})")
+        yield Risk(f"{change}: {effect}; to avoid that, keep it on standby ({standby})")
 
 
 def _command_stakes(
     node: _Node, record: RunRecord, cures: Collection[CuredSymptom]
-) -> Iterator[Stake]:
+) -> Iterator[Risk]:
     command = record.undo
     # Of all stops of a unit, only that of a second copy cures no finding.
     if command[:2] == ("systemctl", "start") and not cures:
-        yield Stake(
+        yield Risk(
             f"{command[-1]} starts on {node.name} outside the cluster's control, so it may run twice;"
             " to avoid that, first stop its resource"
         )
     elif command[:1] == ("sysctl",) and command[-1] in _WITHOUT_SYSCTL:
         effect = _WITHOUT_SYSCTL[command[-1]]
-        yield Stake(f"{effect} on {node.name}; to avoid that, first move the resources away")
+        yield Risk(f"{effect} on {node.name}; to avoid that, first move the resources away")

@@ -23,6 +23,7 @@ from hadoctor.collect.probe.world import World
 from hadoctor.collect.probe.xml_output import parse_xml_output
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.logs.events import shorten_and_mask
+from hadoctor.host_name import short_name
 from hadoctor.model.versions.descriptions import describe_edit
 from hadoctor.model.versions.edits import changed_parts, split_into_edits
 from hadoctor.model.versions.parts import Objects, config_objects
@@ -31,6 +32,7 @@ from hadoctor.repair.observe.conf_checks import parse_conf
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess, NodeStatus, PacemakerStatus
 from hadoctor.repair.work.actions import PACEMAKER
 from hadoctor.syntax.element import Element
+from hadoctor.syntax.xml_output import render
 from hadoctor.target import Targets
 
 LAST_UNIT_MESSAGE = (
@@ -43,6 +45,8 @@ LAST_UNIT_MESSAGE = (
     "UNIT=pacemaker.service",
 )
 _ABSENT = (Missing.NO_FILE, Missing.NOT_INSTALLED)
+_RECORD_OF_PRIMARY = re.compile(r"_REPL_INFO$|-data-status$|^master-|^lpa_")
+"""The permanent attributes by which agents remember the primary."""
 _AUTOMATIC_EPOCHS = 10
 """Pacemaker raises the epoch of a new CIB less often than this, apart from once for each node."""
 
@@ -72,6 +76,14 @@ class PartitionCib:
         serves = is_formed or any(online.intersection(item.nodes) for item in services)
         return len(self._status.members) if serves else 0
 
+    @cached_property
+    def xml(self) -> bytes:
+        return render(self._root, 0).encode("utf-8", "replace")
+
+    @property
+    def schema(self) -> str:
+        return self._root.get("validate-with") or "none"
+
     @property
     def node_names(self) -> tuple[str, ...]:
         return _node_names(self._root)
@@ -89,6 +101,14 @@ class PartitionCib:
 
     def differs_from(self, other: PartitionCib) -> bool:
         return _differ(self._root, other._root)
+
+    def contradicts_primary_of(self, other: PartitionCib) -> bool:
+        """Returns whether the other partition has a primary, and the agents' records of it differ here."""
+        cluster = other._status.cluster
+        if cluster is None or not cluster.promoted_clone_count:
+            return False
+        parts = changed_parts(_objects(self._root), _objects(other._root))
+        return any(_RECORD_OF_PRIMARY.search(part.name) for part in parts)
 
     def descends_from(self, other: PartitionCib) -> bool:
         """Returns whether this CIB has once had the content of the other."""
@@ -189,6 +209,21 @@ def listed_nodes(world: World, targets: Targets) -> tuple[str, ...]:
     return () if cib is None else _node_names(cib)
 
 
+def unread_nodes(access: NodeAccess, status: ClusterStatus, node: str) -> list[str]:
+    """Returns the nodes of `node`'s cluster that cannot be asked."""
+    asked = status.nodes
+    names = listed_nodes(access.world(node), access.targets[node])
+    if not names and len(asked) == 1:
+        return list(status.lost) or ["the other nodes"]
+    # The nodelist may have other names for the hosts, so the numbers decide.
+    unread_count = len(names) - len(asked)
+    if unread_count <= 0:
+        return list(status.lost)
+    short = {short_name(name) for name in asked}
+    others = [name for name in names if name not in asked and short_name(name) not in short]
+    return others[-unread_count:]
+
+
 def read_cibs(
     access: NodeAccess, status: ClusterStatus, names: Iterable[str]
 ) -> list[PartitionCib] | Unknown:
@@ -248,6 +283,8 @@ def wrong_cibs(cibs: Sequence[PartitionCib]) -> Iterator[WrongCib]:
             why = f"{subject} would replace that of {others}{loss}{gain}"
             if cib.resources and (edits := cib.edits_beyond(right)):
                 why += f"; its other differences: {listed(edits, 3)}"
+        elif not own and cib.version >= right.version and cib.contradicts_primary_of(right):
+            why = f"{subject} would replace that of {others}, and may name another primary"
         elif own:
             why = f"only {subject} has {listed(own)}, and that of {others} would replace it"
         else:

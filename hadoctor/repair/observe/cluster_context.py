@@ -8,7 +8,7 @@ from typing import NamedTuple
 from hadoctor.command import Command, sh
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.local_node import LocalNodeFinder
@@ -23,6 +23,7 @@ from hadoctor.model.distributions import DISTRIBUTIONS, Distribution
 from hadoctor.model.nodelist import NodelistNode
 from hadoctor.model.vote_counting import quorum_without
 from hadoctor.repair.work.actions import CONF
+from hadoctor.scheduler.daemons import is_dlm
 
 COROSYNC_AGENTS = ("controld", "gfs2", "lvmlockd")
 """Agents of resources that stop with corosync, even if Pacemaker does not manage them."""
@@ -135,10 +136,7 @@ class ClusterContext(NamedTuple):
             and stack.pacemaker_installed
             and stack.pacemaker_used,
             has_quorum_device=device,
-            needs_running_corosync=sbd
-            or any(
-                resource.agent.lower().endswith(COROSYNC_AGENTS) for resource in state.resources
-            ),
+            needs_running_corosync=sbd or any(map(needs_corosync, state.resources)),
             proxmox=facts.get(Proxmox) == Proxmox(present=True),
             maintenance=state.maintenance,
             unames=tuple((node.name, state.name_of(node.nodeid) or node.name) for node in listed),
@@ -147,6 +145,10 @@ class ClusterContext(NamedTuple):
             primaries=state.promoted_clone_count,
             key_file=_key_file(running),
         )
+
+
+def needs_corosync(resource: ResourceState) -> bool:
+    return is_dlm(resource) or resource.agent.lower().endswith(COROSYNC_AGENTS)
 
 
 def _key_file(running: RunningMap | Unknown) -> str:

@@ -59,7 +59,7 @@ class LossKind(Enum):
     REQUEST = auto()
     """A service that answered the request of a client refuses it, or answers worse."""
     REQUEST_AFTER_MOVE = auto()
-    """The same on another node than before."""
+    """The same on another node than before, or any other way in which a move has ended its service."""
     CONFIGURATION = auto()
     """Resources have vanished from the CIB at a join."""
     SECOND_COPY = auto()
@@ -83,6 +83,8 @@ class Approval(NamedTuple):
     losses: frozenset[LiveLoss] = frozenset()
     affected: frozenset[str] = frozenset()
     """The primitives that the plan stops, moves, demotes or reloads at some time."""
+    already_down: frozenset[str] = frozenset()
+    """The services that the plan need not keep running."""
 
     def covers(self, loss: LiveLoss) -> bool:
         if loss.kind is LossKind.INTERRUPTION and loss.subject in self.affected:
@@ -140,15 +142,26 @@ def resource_health(access: NodeAccess, polled: ClusterStatus) -> ResourceHealth
     if answer is None:
         return None
     name, cluster = answer[0], answer[1].cluster
+    state = partition_health(access, name, cluster)
+    if isinstance(state, Unknown):
+        return state
+    worlds = {polled.uname(member): access.world(member) for member in polled.partition(name)}
+    replicas = ask_replicas(state.pacemaker, cluster, worlds)
+    model = read_replications(cluster, state.pacemaker, None, replicas)
+    return state._replace(unfit_replicas=model.objections())
+
+
+def partition_health(
+    access: NodeAccess, name: str, cluster: ClusterState
+) -> ResourceHealth | Unknown:
+    """Returns the state of a node's partition, without asking the replicas."""
     cib = live_cib(access.world(name))
     if isinstance(cib, Unknown):
         return cib
     pacemaker = pacemaker_of(NodeText("cib.xml", cib), access.targets[name])
     if pacemaker is None:
         return Unknown("the CIB cannot be read")
-    worlds = {polled.uname(member): access.world(member) for member in polled.partition(name)}
-    model = read_replications(cluster, pacemaker, None, ask_replicas(pacemaker, cluster, worlds))
-    return ResourceHealth(cluster, cib, pacemaker, model.objections())
+    return ResourceHealth(cluster, cib, pacemaker)
 
 
 def losses(before: ClusterHealth, after: ClusterHealth) -> Iterator[LiveLoss]:

@@ -11,7 +11,7 @@ from hadoctor.collect.snapshots import Snapshots
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node import config_drift
-from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.config_drift import Difference
 from hadoctor.facts.node.files import AUTHKEY, Authkey, FileState
 from hadoctor.facts.node.outdated_key import is_key_newer_than_daemon
@@ -122,6 +122,17 @@ class LiveHost(NamedTuple):
         if isinstance(state, Unknown):
             return self.quorate or self.runs_pacemaker
         return self.quorate or any(resource.nodes for resource in state.resources)
+
+    def serves_despite(self, down: Collection[str]) -> bool:
+        """Returns whether clients may depend on this node, although these services are down."""
+        state = self.facts.get(ClusterState)
+        if isinstance(state, Unknown) or not down:
+            return self.serves
+        return any(
+            resource.nodes and without_instance_number(resource.id) not in down
+            for resource in state.resources
+            if not resource.agent.startswith("stonith:")
+        )
 
     @property
     def uses_sbd(self) -> bool:

@@ -60,6 +60,11 @@ class NodeStatus(NamedTuple):
     sbd_disks: tuple[str, ...] = ()  # the SBD disks that sbd watches, from its process titles
 
     @property
+    def cluster(self) -> ClusterState | None:
+        """Returns the status of its partition; None unless Pacemaker answers."""
+        return None if isinstance(self.pacemaker, Unknown) else self.pacemaker.cluster
+
+    @property
     def nodeid(self) -> int:
         return 0 if isinstance(self.quorum, Unknown) else self.quorum.nodeid
 
@@ -172,6 +177,13 @@ def _node_status(access: NodeAccess, name: str) -> NodeStatus | str:
     if isinstance(dlm, Unknown):
         return f"{name} cannot be reached: {dlm.why}"
     return node._replace(running=running | {process.name for process in dlm})
+
+
+def fences_with_quorum(cluster: ClusterState) -> bool:
+    """Returns whether a partition may fence a node as soon as it has quorum."""
+    if not cluster.fencing_enabled:
+        return False
+    return not cluster.dc or any(node.unclean for node in cluster.nodes)
 
 
 def why_busy(world: World, cluster: ClusterState) -> str:

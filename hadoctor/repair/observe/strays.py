@@ -4,21 +4,25 @@ Pacemaker probes that node, and by default restarts everything that it finds on 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from hadoctor.collect.probe.routes.interfaces import own_interfaces
 from hadoctor.collect.probe.systemd.show import show_units
-from hadoctor.collect.probe.world import World, running_programs
+from hadoctor.collect.probe.world import Mounts, World, running_programs
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.votequorum import running_votes
+from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.services import UNIT_CLASSES, catalogue, service_of, service_units
+from hadoctor.model.pacemaker.settings import setting_text
 from hadoctor.repair.observe.health import ResourceHealth
-from hadoctor.repair.observe.status import ClusterStatus, NodeAccess, NodeStatus, PacemakerStatus
+from hadoctor.repair.observe.status import ClusterStatus, NodeStatus, PacemakerStatus
+from hadoctor.repair.work.step import Argv
 from hadoctor.scheduler.cib_xml import expected_members
 from hadoctor.scheduler.history import last_operations
 
@@ -31,6 +35,24 @@ class OwnPartition(NamedTuple):
     running: Mapping[str, bool] = {}
     """Whether each of them that runs there is promoted."""
     maintenance: bool = False
+
+
+class Sighting(NamedTuple):
+    """What a host itself shows of a service, whatever Pacemaker has recorded."""
+
+    resource: str
+    evidence: str = ""
+    """The unit, process, mount or address that was found; empty if the service does not run."""
+    stop_command: Argv = ()
+    is_exact: bool = False
+    """Whether the resource names that very thing. A process may be another instance of its program."""
+    started: float = 0.0
+    """When the process started, in seconds since the epoch; 0 if that is unknown."""
+    must_be_single: bool = True
+
+    @property
+    def runs(self) -> bool:
+        return bool(self.evidence)
 
 
 def own_partition(node: NodeStatus) -> OwnPartition:
@@ -59,7 +81,7 @@ def find_strays(
 
     `state` is that of the cluster. `restarts` says that Pacemaker starts anew on the node: it then stops
     its own resources first, and probes all again."""
-    examined = dict(_examine(world, state.pacemaker))
+    examined = {sighting.resource: sighting.runs for sighting in examine(world, state.pacemaker)}
     # For any other agent, the best evidence is what ran there when the node was lost.
     remembered = {
         id_: operation.leaves_running
@@ -83,74 +105,121 @@ def name_on_joining(status: ClusterStatus, node: str, state: ResourceHealth) -> 
     return (polled and state.cluster.name_of(polled.nodeid)) or node
 
 
-def unseen_partition(
-    status: ClusterStatus, read_state: Callable[[], ResourceHealth | None]
-) -> dict[str, dict[str, bool]]:
-    """Returns the lost nodes that cannot be asked, if they may run the same resources as this partition:
-    nothing has fenced them, and they do not need this side for quorum."""
+def unseen_nodes(status: ClusterStatus, state: ResourceHealth) -> dict[str, dict[str, bool]]:
+    """Returns the absent nodes that cannot be asked, each with the resources that it may run.
+
+    Those are the same as here if nothing has fenced the node, and it does not need this side for quorum."""
     answer = status.pacemaker()
-    if answer is None or answer[1].cluster.fencing_enabled:
+    if answer is None:
         return {}
-    cluster, quorum = answer[1].cluster, status.nodes[answer[0]].quorum
-    two_node = not isinstance(quorum, Unknown) and running_votes(quorum, {}).two_node
-    if not two_node and cluster.no_quorum_policy != "ignore":
-        return {}
-    asked = {str(node.nodeid) for node in status.nodes.values()} | {*status.nodes}
+    name, cluster = answer[0], state.cluster
+    here = status.nodes[name]
+    known = {*status.nodes, *map(str, here.members)}
+    known.update(str(node.nodeid) for node in status.nodes.values())
     absent = {
         node.name
         for node in cluster.nodes
-        if node.type == "member" and not node.online and asked.isdisjoint((node.id, node.name))
+        if node.type == "member" and not node.online and known.isdisjoint((node.id, node.name))
     }
-    state = read_state() if absent else None
-    lost = absent & expected_members(state.cib) if state else set()
-    return dict.fromkeys(sorted(lost), _running_on(cluster, status.uname(answer[0])))
+    votes = None if isinstance(here.quorum, Unknown) else running_votes(here.quorum, {})
+    if cluster.fencing_enabled:
+        rivals = set()
+    elif cluster.no_quorum_policy == "ignore":
+        rivals = absent
+    elif votes and votes.two_node:
+        # With wait_for_all, a node that has left cleanly gets no quorum by itself.
+        rivals = absent & expected_members(state.cib) if votes.wait_for_all else absent
+    else:
+        rivals = set()
+    running = _running_on(cluster, status.uname(name))
+    return {node: running if node in rivals else {} for node in sorted(absent)}
 
 
-def services_of_new_node(status: ClusterStatus, access: NodeAccess) -> list[tuple[str, str]]:
-    """Returns each known service that runs on a node which waits to join with an empty CIB, and that node.
-
-    If no other Pacemaker can be asked, it is unknown which of them the cluster runs too."""
-    answer = status.pacemaker()
-    if answer is None or answer[1].cluster.resources or status.nodes[answer[0]].quorate:
-        return []
-    return _known_services(access, answer[0])
-
-
-def services_before_start(
-    status: ClusterStatus, access: NodeAccess, node: str
-) -> list[tuple[str, str]]:
-    """Returns each known service that runs on a node whose Pacemaker is about to start, and that node.
-    Returns none if another node can be asked, as that shows what the cluster runs."""
-    return _known_services(access, node) if status.nodes.keys() == {node} else []
-
-
-def _known_services(access: NodeAccess, node: str) -> list[tuple[str, str]]:
+def known_services(world: World) -> list[str]:
+    """Returns the services of the catalogue that run on a host."""
     names = {program: entry.name for entry in catalogue() for program in entry.processes}
-    running = running_programs(access.world(node), names)
-    services = () if isinstance(running, Unknown) else {names[program] for program in running}
-    return [(service, node) for service in sorted(services)]
+    running = running_programs(world, names)
+    return [] if isinstance(running, Unknown) else sorted({names[program] for program in running})
 
 
-def _examine(world: World, pacemaker: Pacemaker) -> Iterator[tuple[str, bool]]:
-    """Yields whether a service runs, for each that has a known unit, process or address."""
-    units, programs = {}, {}
+def examine(world: World, pacemaker: Pacemaker) -> Iterator[Sighting]:
+    """Yields a sighting for each service whose unit, process, mount or address could be looked for. They
+    come in the order in which they can be stopped."""
+    with_unit, with_process, file_systems = [], [], []
     for service in pacemaker.services:
         if service.agent is None or service.outermost.kind == "bundle":
             continue
         # An agent looks for the process. The unit of the same service may be active without one.
         if service.agent.class_ not in UNIT_CLASSES and service_of(service).processes:
-            programs[service.id] = service_of(service).processes
+            with_process.append(service)
         elif service_units(service):
-            units[service.id] = service_units(service)
-    names = sorted({name for names in units.values() for name in names if not name.startswith("-")})
+            with_unit.append(service)
+        elif is_agent(service, "ocf:heartbeat:Filesystem"):
+            file_systems.append(service)
+    for sighting in (
+        *_units(world, with_unit),
+        *_processes(world, with_process),
+        *_mounts(world, file_systems),
+        *_addresses(world, pacemaker),
+    ):
+        resource = pacemaker.resources[sighting.resource]
+        is_plain_clone = resource.clone and not resource.promotable
+        yield sighting._replace(must_be_single=False) if is_plain_clone else sighting
+
+
+def _units(world: World, services: Sequence[Resource]) -> Iterator[Sighting]:
+    units = {unit for service in services for unit in service_units(service)}
+    names = sorted(unit for unit in units if not unit.startswith("-"))
     shown = show_units(world, names, ["ActiveState"]) if names else {}
-    if not isinstance(shown, Unknown):
-        active = {name for name, unit in shown.items() if unit.get("ActiveState") == "active"}
-        yield from ((id_, not active.isdisjoint(names)) for id_, names in units.items())
-    running = running_programs(world, {name for names in programs.values() for name in names})
-    if not isinstance(running, Unknown):
-        yield from ((id_, bool(running.keys() & names)) for id_, names in programs.items())
+    if isinstance(shown, Unknown):
+        return
+    active = {name for name, unit in shown.items() if unit.get("ActiveState") == "active"}
+    for service in services:
+        if unit := min(active.intersection(service_units(service)), default=""):
+            is_exact = service.agent is not None and service.agent.class_ in UNIT_CLASSES
+            yield Sighting(service.id, f"the unit {unit}", ("systemctl", "stop", unit), is_exact)
+        else:
+            yield Sighting(service.id)
+
+
+def _processes(world: World, services: Sequence[Resource]) -> Iterator[Sighting]:
+    programs = {name for service in services for name in service_of(service).processes}
+    running = running_programs(world, programs) if programs else {}
+    if isinstance(running, Unknown):
+        return
+    for service in services:
+        if name := min(running.keys() & service_of(service).processes, default=""):
+            process = running[name]
+            stop = ("kill", str(process.pid))
+            yield Sighting(service.id, f"the process {name}", stop, started=process.started or 0.0)
+        else:
+            yield Sighting(service.id)
+
+
+def _mounts(world: World, services: Sequence[Resource]) -> Iterator[Sighting]:
+    mounts = world.measure(Mounts) if services else Mounts({})
+    if isinstance(mounts, Unknown):
+        return
+    for service in services:
+        path = setting_text(service.param("directory")).rstrip("/")
+        # A path that is not listed proves nothing, as it may be a link.
+        if path in mounts.types:
+            yield Sighting(service.id, f"the mount {path}", ("umount", path), is_exact=True)
+
+
+def _addresses(world: World, pacemaker: Pacemaker) -> Iterator[Sighting]:
     addresses = floating_addresses(pacemaker)
-    if addresses and not isinstance(interfaces := own_interfaces(world), Unknown):
-        for address in addresses:
-            yield address.resource.id, interfaces.find_address(address.literal) is not None
+    if not addresses or isinstance(interfaces := own_interfaces(world), Unknown):
+        return
+    for address in addresses:
+        own = interfaces.find_address(address.literal)
+        if own is None:
+            yield Sighting(address.resource.id)
+            continue
+        yield Sighting(
+            address.resource.id,
+            f"the address {own.literal}",
+            ("ip", "address", "del", f"{own.literal}/{own.prefix_length}", "dev", own.interface),
+            is_exact=True,
+            must_be_single=not address.is_lvs_real_server,
+        )

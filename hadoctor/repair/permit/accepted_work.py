@@ -36,6 +36,8 @@ class AcceptedEffects(NamedTuple):
     prediction: tuple[str, ...]
     intent: str
     risk: str
+    not_predicted: tuple[str, ...] = ()
+    """Why effects are not known."""
 
     @classmethod
     def of(cls, job: Job) -> AcceptedEffects:
@@ -47,10 +49,13 @@ class AcceptedEffects(NamedTuple):
             job.preview,
             job.intent,
             job.prediction.risk,
+            tuple(item.why for item in job.prediction.not_predicted),
         )
 
     def cover(self, job: Job) -> bool:
         if job.intent and not self.cover_intent(job):
+            return False
+        if not set(job.prediction.unknown_effects) <= set(self.not_predicted):
             return False
         if job.stops_cluster:
             # Whatever stops meanwhile is part of a stop of all nodes. What stays down is not.

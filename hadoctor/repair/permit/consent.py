@@ -69,6 +69,8 @@ class Consent(NamedTuple):
         return "" if self.yes or operator.confirm_job(job) else "skipped"
 
     def _missing_permissions(self, job: Job) -> list[str]:
+        if job.prediction.needs_person and self.yes:
+            return ["a terminal or an approved plan"]
         cost, missing = job.disruption, []
         if cost > self.allowed and (self.yes or cost is Disruption.FAILOVER):
             missing.append(f"--allow {cost.word}")

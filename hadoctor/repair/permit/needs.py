@@ -45,7 +45,7 @@ def need_for_other_nodes(plan: RepairPlan, report: Report) -> Need | None:
     ]
     if _has_foreign_bindnetaddr(report) or _shared_procedures(plan):
         return Need.REPAIR
-    is_doubtful = any(item.is_grave for job in plan.jobs for item in job.prediction.unchecked)
+    is_doubtful = any(job.prediction.needs_person for job in plan.jobs)
     return Need.CAUSE if is_doubtful or any(map(_may_concern_other_nodes, left)) else None
 
 

@@ -75,13 +75,23 @@ class PlanConsent:
         return [known for known in self._accepted if is_same_work(known, job)]
 
     def _new_outage(self, job: Job) -> list[str]:
-        """Returns what the job interrupts, if that still needs an answer. The name of the cluster is the
-        answer for a stop of all nodes, and --allow failover is one in advance."""
-        if job.stops_cluster or self._consent.allowed >= Disruption.FAILOVER:
+        """Returns what the job interrupts, if that still needs an answer."""
+        if self._is_outage_allowed(job):
             return []
         services = interrupted_by(job)
         is_accepted = any(services <= interrupted_by(known) for known in self._earlier(job))
         return [] if is_accepted else sorted(services)
+
+    def _has_new_unknown_effect(self, job: Job) -> bool:
+        if self._is_outage_allowed(job):
+            return False
+        accepted = {why for known in self._earlier(job) for why in known.prediction.unknown_effects}
+        return not accepted.issuperset(job.prediction.unknown_effects)
+
+    def _is_outage_allowed(self, job: Job) -> bool:
+        """The name of the cluster is the answer for a stop of all nodes, and --allow failover is one in
+        advance."""
+        return job.stops_cluster or self._consent.allowed >= Disruption.FAILOVER
 
     def _grave_refusal(self, job: Job) -> str:
         """Asks about the effects that need an answer of their own. Returns why the job is not applied."""
@@ -91,7 +101,9 @@ class PlanConsent:
         )
         if is_new_intent and not operator.confirm_intent(job):
             return "skipped"
-        if (services := self._new_outage(job)) and not operator.confirm_outage(job, services):
+        services = self._new_outage(job)
+        needs_answer = services or self._has_new_unknown_effect(job)
+        if needs_answer and not operator.confirm_outage(job, services):
             return "skipped"
         if job.stops_cluster and not earlier:
             why = self._stop_consent.refusal(operator, yes=False)

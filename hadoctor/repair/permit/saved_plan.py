@@ -138,6 +138,8 @@ class SavedPlan(NamedTuple):
 def plan_fields(plan: SavedPlan) -> dict[str, Any]:
     fields: dict[str, Any] = {"format": REPAIR_PLAN.mark, **dump(plan)}
     for change in fields["changes"]:
+        if not change["effects"]["not_predicted"]:
+            del change["effects"]["not_predicted"]  # The field is optional.
         change["checksum"] = _checksum(change, fields)
     return fields
 

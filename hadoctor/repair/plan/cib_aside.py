@@ -6,6 +6,7 @@ from hadoctor.repair.on_node.saved_cibs import EMPTY_CIB, PACEMAKER_FOLDER, SAVE
 from hadoctor.repair.work.actions import PACEMAKER
 from hadoctor.repair.work.step import NO_EVENT, ClusterEvent, Disruption, Repair, Run
 
+SET_ASIDE_BY_HAND = f"  systemctl stop pacemaker && mv {PACEMAKER_FOLDER} /root/cib-aside"
 STOP_PACEMAKER = Run(("systemctl", "stop", PACEMAKER), (ClusterEvent.STOP,), limit=1800.0)
 ASIDE_FOLDER = f"{SAVED_FOLDER}/aside"
 _INSTALL = ("install", "-o", "hacluster", "-g", "haclient", "-m")

@@ -22,6 +22,7 @@ from hadoctor.repair.choose.wanted import Wanted, choose
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.conf_checks import may_differ
 from hadoctor.repair.observe.hosts import LiveHost, Observed, encrypts, names_of, observe
+from hadoctor.repair.observe.status import fences_with_quorum
 from hadoctor.repair.plan.activation import (
     KEY_MODE,
     Needs,
@@ -405,7 +406,7 @@ def _would_fence(host: LiveHost) -> bool:
     state = host.facts.get(ClusterState)
     if not isinstance(state, ClusterState):
         return host.runs_pacemaker
-    return state.fencing_enabled and (not state.dc or any(node.unclean for node in state.nodes))
+    return fences_with_quorum(state)
 
 
 def _key_of_quorate_node(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterator[Procedure]:

@@ -10,6 +10,7 @@ from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.urgency import when_of
 from hadoctor.diagnosis.without_ssh import peers_without_pacemaker
 from hadoctor.facts import Facts
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Reported
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
@@ -52,16 +53,20 @@ _WAY_FORWARD = (
 
 
 def with_own_share(
-    plan: Plan, host: LiveHost, context: Context, selected: Collection[str] = ()
+    plan: Plan,
+    host: LiveHost,
+    context: Context,
+    selected: Collection[str] = (),
+    down: Collection[str] = (),
 ) -> Plan:
     """Adds the share of a node to its plan, in place of what is planned for the same findings. The
-    `findings` of the context are those that may be repaired, and `related` are all."""
+    `findings` of the context are those that may be repaired, and `related` are all. `down` has the
+    services that no client can use now."""
     observed = observe_alone(host, intended_cluster(host.facts))
     if observed.cluster.proxmox or not (observed.cluster.local and observed.unreached):
         return plan
-    shares = [
-        *_conf_share(observed, context, {*selected, *(item.code for item in context.findings)})
-    ]
+    codes = {*selected, *(item.code for item in context.findings)}
+    shares = list(_conf_share(observed, context, codes, down))
     if any(starts_corosync(rollout) for share in shares for rollout in share.rollouts):
         # The restart also starts Pacemaker.
         others = (repair for repair in plan.repairs if PACEMAKER not in started_units(repair))
@@ -90,7 +95,7 @@ def absent_nodes(facts: Facts) -> tuple[str, ...]:
 
 
 def _conf_share(
-    observed: Observed, context: Context, selected: Collection[str]
+    observed: Observed, context: Context, selected: Collection[str], down: Collection[str]
 ) -> Iterator[Procedure]:
     """Yields the share that corrects corosync.conf, makes the running corosync use it, or both."""
     (host,) = observed.hosts
@@ -130,7 +135,7 @@ def _conf_share(
     )
     if is_restart and host.running.is_package_sample:
         share = share._replace(title=share.title + RUNS_SAMPLE)
-    if is_restart and (why := _why_no_restart(observed, context.related)):
+    if is_restart and (why := _why_no_restart(observed, context.related, down)):
         share = share._replace(
             why=why,
             lines=_WAY_FORWARD,
@@ -170,7 +175,7 @@ def _need(
     return Requires.RELOAD if two_node or (drift and wanted.edits) else Requires.NOTHING, cures
 
 
-def _why_no_restart(observed: Observed, findings: Sequence[Reported]) -> str:
+def _why_no_restart(observed: Observed, findings: Sequence[Reported], down: Collection[str]) -> str:
     """After a restart, a node waits for the others. So one that serves needs a sign that it is alone because
     of its own settings."""
     (host,), others = observed.hosts, listed(observed.unreached)
@@ -178,9 +183,11 @@ def _why_no_restart(observed: Observed, findings: Sequence[Reported]) -> str:
         return f"SBD could reset {host.name} while it waits for {others}"
     # A dead address may concern only one of several links.
     is_on_loopback = any(is_bound_wrongly(item) and item.code != DEAD_ADDRESS for item in findings)
-    if host.serves and not (is_on_loopback or _rejections(findings)):
-        return f"its services would be down until {others} is back, and nothing shows that it runs"
-    return ""
+    if is_on_loopback or _rejections(findings) or not host.serves_despite(down):
+        return ""
+    is_seen = isinstance(host.facts.get(ClusterState), ClusterState)
+    services = "its services" if is_seen else "any services that it runs"
+    return f"{services} would be down until {others} is back, and it is not known whether {others} runs"
 
 
 def _start_shares(observed: Observed, plan: Plan) -> Iterator[Procedure]:

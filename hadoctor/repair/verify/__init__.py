@@ -1,4 +1,4 @@
 """Says whether a change has helped, and whether anything is worse than before.
 
-`verification` uses `recorded_actions` and `client_requests`, and excuses `waiting_nodes`. It ends in a
-`job_result`."""
+`verification` uses `recorded_actions`, `client_requests` and `outages`, and excuses `waiting_nodes`. It
+ends in a `job_result`."""

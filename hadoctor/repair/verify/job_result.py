@@ -7,6 +7,7 @@ from typing import NamedTuple
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.run_record import RunState
 from hadoctor.repair.on_node.agent_result import Status
+from hadoctor.repair.verify.outages import Outage
 
 
 class JobResult(NamedTuple):
@@ -30,6 +31,8 @@ class JobResult(NamedTuple):
     """The nodes that this node waits for after its start, as their shares are not done yet."""
     can_start_without: bool = False
     """Whether it has quorum without them, so that a person could start Pacemaker."""
+    outages: tuple[Outage, ...] = ()
+    """What ran before the job and does not serve after it, even if the user has accepted that."""
 
     @property
     def succeeded(self) -> bool:

@@ -64,6 +64,8 @@ class ActionRecord:
         self._unchecked: dict[str, str] = {}
         """Why the restarts on a node are not all known, by node."""
         self._old_invocations = self._invocations(polled)
+        self.ran_unseen: set[Instance] = set()
+        """After `losses`: the instances that ran outside the partition, or without its knowledge."""
 
     def losses(self, polled: ClusterStatus, after: ResourceHealth) -> Iterator[LiveLoss]:
         """Yields the recorded actions that a comparison of the two states does not show."""
@@ -94,6 +96,10 @@ class ActionRecord:
             if invocation != self._old_invocations.get(instance, invocation)
         )
         strays = {key for key, op in unexpected.items() if op.found_running and key not in running}
+        # A stop after a failed start only cleans up.
+        failed = {key for key, op in unexpected.items() if not op.found_running}
+        read = {polled.uname(name) for name in self._since} | before.online_names
+        self.ran_unseen = strays | ({stop[:2] for stop in stops if stop.node not in read} - failed)
         yield from interruptions(stops, before, after.cluster, strays, "was")
         fenced = self._fenced(
             polled, [record.line for source in sources for record in source], stops

@@ -10,7 +10,7 @@ from hadoctor.collect.probe.local_cluster import LocalCluster
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.requests import Requests
+from hadoctor.facts.node.requests import RequestResult, Requests
 from hadoctor.repair.apply.precautions import SavedCib, save_cibs
 from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.observe.dependent_units import running_dependents, stopped_units
@@ -24,10 +24,12 @@ from hadoctor.repair.observe.health import (
     losses,
     read_health,
 )
+from hadoctor.repair.observe.interruptions import active_instances
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess, in_parallel, poll
 from hadoctor.repair.observe.waiting import Notify, wait
 from hadoctor.repair.plan.context import symptoms_of
 from hadoctor.repair.verify.client_requests import ask_services, lost_answers
+from hadoctor.repair.verify.outages import Outage, OutageFinder
 from hadoctor.repair.verify.recorded_actions import ActionRecord
 from hadoctor.repair.work.actions import COROSYNC, PACEMAKER
 from hadoctor.repair.work.step import CuredSymptom
@@ -47,6 +49,8 @@ class Baseline:
         self._access, self._notify = access, notify
         polled = self._status = poll(access, access.routes)
         self._saved: SavedCib | None = None
+        self.outages: tuple[Outage, ...] = ()
+        """After `losses`: what ran before and does not serve now, even if the user has accepted that."""
         self._health = read_health(access, polled)
         resources = self._health.resources
         self._record = ActionRecord(
@@ -104,10 +108,56 @@ class Baseline:
         further = [*unit_losses(self._access, units)]
         if isinstance(health.resources, ResourceHealth):
             further += self._record.losses(polled, health.resources)
-            further += self._request_losses(polled, health.resources)
+            further += self._service_losses(polled, health.resources)
         if self._saved:
             further += self._saved.losses(self._access, polled)
         return new_losses + [loss for loss in further if not accepted.covers(loss)]
+
+    def _service_losses(self, polled: ClusterStatus, state: ResourceHealth) -> list[LiveLoss]:
+        """Sets `outages`, and returns those that a comparison of the two states does not show."""
+        earlier = self._health.resources
+        ran = set(self._record.ran_unseen)
+        for node in self._status.nodes.values():
+            if node.cluster:
+                instances = active_instances(node.cluster)
+                ran.update(key for key, resource in instances.items() if not resource.failed)
+        gone: dict[str, bool] = {}
+        if isinstance(earlier, ResourceHealth):
+            gone = find_stopped(earlier.cluster, state.cluster, earlier.pacemaker)
+        finder = OutageFinder(ran, state)
+        outages = list(finder.stopped([id_ for id_, is_demoted in gone.items() if is_demoted]))
+        outages += finder.blocked(self._access, polled)
+        outages += self._refusing_after_move(finder, polled, state)
+        unseen = [
+            LiveLoss(LossKind.REQUEST_AFTER_MOVE, outage.resource, outage.text)
+            for outage in outages
+            if outage.resource not in gone
+        ]
+        requests = list(self._request_losses(polled, state))
+        explained = {outage.resource for outage in outages}
+        for loss in requests:
+            if loss.kind is not LossKind.UNCHECKED and loss.subject not in explained:
+                outages.append(finder.unusable(loss.subject, loss.text))
+        self.outages = tuple(outages)
+        return unseen + requests
+
+    def _refusing_after_move(
+        self, finder: OutageFinder, polled: ClusterStatus, state: ResourceHealth
+    ) -> Iterator[Outage]:
+        """Makes the requests for the services that came from a node where they could not be asked."""
+        arrived = finder.moved.keys() - {
+            result.resource for result in self._requests.results if result.node
+        }
+        answer = polled.pacemaker()
+        if not (arrived and answer):
+            return
+
+        def refused(requests: Requests) -> list[RequestResult]:
+            return [result for result in requests.refused if result.resource in arrived]
+
+        local = LocalCluster(state.pacemaker, state.cluster, polled.uname(answer[0]))
+        for result in refused(ask_services(self._access.world(answer[0]), local, refused)):
+            yield finder.unusable(result.resource, result.description)
 
     def _request_losses(self, polled: ClusterStatus, state: ResourceHealth) -> Iterator[LiveLoss]:
         """Yields a loss for each request that was answered before, and fares worse now."""

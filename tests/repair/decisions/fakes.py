@@ -296,7 +296,7 @@ class FakeCluster:
 
         old = present()
         return SimpleNamespace(
-            losses=losses, save_cibs=lambda _: self.saved_after.append(len(self.orders))
+            losses=losses, outages=(), save_cibs=lambda _: self.saved_after.append(len(self.orders))
         )
 
     def _run_rollout(self, title, work, sessions, accepted, notify, verify):

@@ -390,7 +390,7 @@ def test_a_rollout_whose_effects_cannot_be_read_still_has_a_result(diagnose, mon
     monkeypatch.setattr(
         FakeCluster,
         "_baseline",
-        lambda *_: SimpleNamespace(losses=losses, save_cibs=lambda _: None),
+        lambda *_: SimpleNamespace(losses=losses, outages=(), save_cibs=lambda _: None),
     )
     done = diagnose(FakeCluster([RESTART]), "--fix-cluster --yes --allow failover --format json")
     (result,) = json.loads(done.stdout)["cluster_repair"]["results"]

@@ -13,7 +13,7 @@ import pytest
 
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.gate.jobs import Job
-from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.prediction import Prediction, not_predicted
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.on_node.install import FileOrigin, Fingerprint, InstallOrder
 from hadoctor.repair.permit.accepted_work import AcceptedEffects
@@ -237,6 +237,13 @@ def new_risks():
             yield accepted, risking(job, "another risk"), [PLAN, INTENT]
 
 
+def new_unknown_effects():
+    for job in (REPAIR, ROLLOUT):
+        unknown = job._replace(prediction=not_predicted("no scheduler"))
+        for accepted in (job, job._replace(prediction=not_predicted("no CIB"))):
+            yield accepted, unknown, [PLAN, OUTAGE]
+
+
 GREATER_EFFECTS = {
     "disruption": greater_disruptions,
     "losses": further_losses,
@@ -244,6 +251,7 @@ GREATER_EFFECTS = {
     "prediction": further_predicted_actions,
     "intent": new_intents,
     "risk": new_risks,
+    "not_predicted": new_unknown_effects,
 }
 """Each function yields an accepted job, one with a greater effect, and the questions about that."""
 

@@ -21,7 +21,7 @@ from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.work.actions import COROSYNC
 from tests.repair.changes import repair, restart, restart_corosync, rollout, start
 from tests.repair.decisions.fakes import FakeCluster
-from tests.repair.fake_cluster import APP, POWER, TWO_NODE, Cluster
+from tests.repair.fake_cluster import APP, POWER, QDEVICE, TWO_NODE, Cluster
 from tests.repair.fake_sessions import FakeSessions
 from tests.repair.tables import assert_objects, table
 
@@ -230,7 +230,11 @@ def test_the_plan_tells_a_node_when_a_rollback_would_cut_it_off(cluster, work, m
 @table("cluster, is_grave", {
     "Pacemaker does not answer": (Cluster("1|2|3").on("1", hangs="crm_mon"), True),
     "two peers are unknown": (Cluster("1|2|3").on("23", flags="unclean"), True),
-    "one was shut down": (Cluster("1|2", down="3").on("2", flags="unclean"), False),
+    "one was shut down, and may be back": (Cluster("1|2", down="3").on("2", flags="unclean"), True),
+    "both were shut down": (Cluster("1", down="23"), False),
+    "the only peer must join for quorum": (Cluster("1|2").on("2", flags="unclean"), False),
+    "a quorum device can replace it":
+        (Cluster("1|2", quorum=QDEVICE).on("1", device="A,NV,NMW").on("2", flags="unclean"), True),
     "this side has quorum": (Cluster("123|4|5").on("45", flags="unclean"), False),
 })  # fmt: skip
 def test_without_ssh_a_firewall_opens_with_a_note_on_what_was_not_read(cluster, is_grave):
@@ -238,7 +242,8 @@ def test_without_ssh_a_firewall_opens_with_a_note_on_what_was_not_read(cluster, 
     plan = repair_plan((), (), {"n1": Plan((OPEN_FIREWALL,), ())}, {}, gate, gate.rollout)
     (job,) = plan.jobs
     assert "was not compared" in job.work.risk
-    assert ("the new quorum fences it" in job.work.risk) is is_grave
+    assert ("the new quorum fences it" in job.intent) is is_grave
+    assert job.prediction.needs_person is is_grave
     report = FakeCluster().diagnosis(Scope.NODE).report
     assert (need_for_other_nodes(plan, report) is not None) is is_grave
 

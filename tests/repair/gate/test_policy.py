@@ -6,7 +6,7 @@ import pytest
 
 from hadoctor.repair.gate.gate import NOTHING_MOVES, Gate
 from hadoctor.repair.gate.jobs import Job
-from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.prediction import Prediction, not_predicted
 from hadoctor.repair.gate.simulation import Simulation
 from hadoctor.repair.observe.health import LiveLoss, LossKind
 from hadoctor.repair.observe.run_record import RolloutRun, RunProgress, RunState
@@ -38,7 +38,8 @@ POLICIES = {
         (lambda gate: gate.repair("n1", repair(("true",), patch())),
          {LossKind.MEMBER, LossKind.FENCING, LossKind.TICKET}),
     "the undo of a repair": (lambda gate: gate.undo("n1", (), ()), {LossKind.MEMBER}),
-    "the opening of a firewall": (lambda gate: gate.repair("n1", repair(cures="FW001")), set()),
+    "the opening of a firewall": (lambda gate: gate.repair("n1", repair(cures="FW001")),
+         {LossKind.MEMBER, LossKind.FENCING, LossKind.TICKET}),
     "the rest of an interrupted run": (lambda gate: gate.predict_remainder(RUN), set()),
     "the end of maintenance": (lambda gate: gate.end_of_maintenance(), set()),
 }  # fmt: skip
@@ -68,15 +69,17 @@ def test_a_loss_that_ends_with_the_change_is_left_to_the_user(judge, monkeypatch
 
 
 @table(
-    "judge, expected",
-    {
-        name: (judge, () if name in ("a printed rollout", "the opening of a firewall") else ("no",))
-        for name, (judge, _) in POLICIES.items()
-    },
+    "judge", {name: judge for name, (judge, _) in POLICIES.items() if name != "a printed rollout"}
 )
-def test_an_objection_of_the_simulation_is_passed_on_once(judge, expected, monkeypatch):
+def test_an_objection_of_the_simulation_is_passed_on_once(judge, monkeypatch):
     give_prediction(monkeypatch, Prediction(objections=("no",)))
-    assert judge(Cluster().gate).objections == expected
+    assert judge(Cluster().gate).objections == ("no",)
+
+
+def test_an_uncertain_objection_leaves_a_printed_rollout_not_predicted(monkeypatch):
+    give_prediction(monkeypatch, Prediction(objections=("no",)))
+    prediction = Cluster().gate.predict_printed(rollout(STEP))
+    assert (prediction.objections, prediction.unknown_effects) == ((), ("no",))
 
 
 @table("change", {
@@ -91,7 +94,8 @@ def test_a_repair_that_leaves_the_cluster_alone_is_not_simulated(change, monkeyp
 
 def test_a_printed_rollout_is_not_judged_without_all_its_nodes(monkeypatch):
     give_prediction(monkeypatch, Prediction(("app moves",)))
-    assert Cluster().on("3", reachable=False).gate.predict_printed(rollout(STEP)) == Prediction()
+    prediction = Cluster().on("3", reachable=False).gate.predict_printed(rollout(STEP))
+    assert prediction == not_predicted("n3 cannot be asked")
 
 
 NEED_THE_SCHEDULER = {

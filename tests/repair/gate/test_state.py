@@ -316,9 +316,9 @@ def with_keyfile() -> Cluster:
     "another corosync.conf":
         (Cluster().on("3", files={CONF: conf(4)}), f"{CONF} is not the same on n1, n2 and n3"),
     "another corosync.conf outside the partition": (Cluster("12|3").on("3", files={CONF: conf(4)}), ""),
-    "no corosync.conf anywhere": (Cluster().on("123", files={CONF: None}), f"{CONF} is not the same"),
+    "no corosync.conf anywhere": (Cluster().on("123", files={CONF: None}), f"{CONF} cannot be read"),
     "another key": (Cluster().on("2", files={AUTHKEY: OTHER_KEY}), f"{AUTHKEY} is not the same"),
-    "no key anywhere": (Cluster().on("123", files={AUTHKEY: None}), f"{AUTHKEY} is not the same"),
+    "no key anywhere": (Cluster().on("123", files={AUTHKEY: None}), f"{AUTHKEY} cannot be read"),
     "another key that is not used": (Cluster(totem="").on("2", files={AUTHKEY: OTHER_KEY}), ""),
     "another key in totem.keyfile":
         (with_keyfile().on("2", files={KEYFILE: OTHER_KEY}), f"{KEYFILE} is not the same"),

@@ -176,7 +176,8 @@ def with_file(text: bytes | None, nodes: str = "1", **settings) -> Cluster:
     "the others do not have it in their list":
         (corosync_only("23", down="1").on("23", loaded=conf().replace(b"n1", b"n9")
           .replace(b"nodeid: 1", b"nodeid: 9").replace(b"0.0.1", b"0.0.9")), ALONE),
-    "the settings of the others are unknown": (corosync_only().on("23", hangs="corosync-cmapctl"), ALONE),
+    "the settings of the others are unknown":
+        (corosync_only().on("23", hangs="corosync-cmapctl"), "cannot check whether n1 would join"),
     "the settings of one other node are known": (corosync_only().on("2", hangs="corosync-cmapctl"), ""),
     "a file that corosync rejects": (with_file(REJECTED), f"corosync on n1 would reject {CONF}"),
     "a rejected file on another node": (with_file(REJECTED, "2"), ""),

@@ -38,7 +38,9 @@ from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.repair import offer, planning, remote_plan
 from hadoctor.repair.apply.sessions import RepairHistory
 from hadoctor.repair.course import RepairCourse
+from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.gate.simulation import Simulation
+from hadoctor.repair.gate.unseen_join import UnseenJoin
 from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.on_node.agent_result import Result, Status
@@ -212,6 +214,7 @@ def connect_to(model: Model, monkeypatch: pytest.MonkeyPatch) -> None:
         return nullcontext(SimpleNamespace(node=model.nodes[route.destination], lost=None))
 
     monkeypatch.setattr(Simulation, "_live_state", None)
+    monkeypatch.setattr(UnseenJoin, "_moves", lambda *_: Prediction())
     monkeypatch.setattr(planning, "local_access", local_access)
     monkeypatch.setattr(planning, "read_only_access", lambda _: nullcontext(model.access))
     monkeypatch.setattr(remote_plan, "connect", connect)

@@ -1,0 +1,167 @@
+"""Refuses a step after which a service would run twice, or that would join two primaries.
+
+A running Pacemaker does not probe again what it knows. So it never notices a service that somebody has
+started by hand, and starts another copy as soon as it may."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from typing import NamedTuple
+
+from hadoctor.command import sh
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.phrase import listed
+from hadoctor.repair.gate.prediction import Risk
+from hadoctor.repair.observe.health import ResourceHealth, partition_health
+from hadoctor.repair.observe.interruptions import Instance, active_instances
+from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
+from hadoctor.repair.observe.strays import Sighting, examine, own_partition
+from hadoctor.repair.plan.cib_aside import SET_ASIDE_BY_HAND
+from hadoctor.repair.work.actions import PACEMAKER
+from hadoctor.repair.work.refusal import Unmet
+from hadoctor.scheduler.history import last_operations
+
+
+class _Copy(NamedTuple):
+    """A service that runs on a node without Pacemaker's knowledge."""
+
+    sighting: Sighting
+    is_certain: bool
+    """False if another instance of the same program could explain the sighting."""
+
+
+def second_primaries(status: ClusterStatus) -> Iterator[Unmet]:
+    """Pacemaker demotes one of two primaries by their scores, which say nothing about their data."""
+    promoted_on: dict[str, list[str]] = {}
+    for name, node in status.nodes.items():
+        for id_, is_promoted in own_partition(node).running.items():
+            if is_promoted:
+                promoted_on.setdefault(without_instance_number(id_), []).append(name)
+    for resource, names in promoted_on.items():
+        together = status.partition(names[0]) | {names[0]}
+        if together.issuperset(names):
+            continue
+        why = (
+            f"{resource} is promoted on both sides of the split, on {listed(sorted(names))}; the join"
+            " could demote the one with the right data"
+        )
+        way_forward = (
+            "Save the data of both, and choose the primary to keep. Run this on the other one, and then"
+            " repair again:",
+            # Its CIB names it as the primary, and could win when it joins again.
+            SET_ASIDE_BY_HAND,
+        )
+        yield Unmet(why, way_forward)
+
+
+def copies_after_join(
+    access: NodeAccess, status: ClusterStatus, restarting: Collection[str]
+) -> Iterator[Unmet | Risk]:
+    """Judges a join or a gain of quorum. Pacemaker stops before it on the `restarting` nodes."""
+    staying = [name for name in status.running(PACEMAKER) if name not in restarting]
+    states = _partition_states(access, status, staying)
+    for name, state in states.items():
+        yield from _objections(name, _copies_on(access, status, name, state), status)
+    if not states or any(status.nodes[name].quorate for name in staying):
+        return
+    # A Pacemaker that waits for quorum starts the services before the other nodes can be probed.
+    waiting = next(iter(states.values()))
+    for name in status.nodes:
+        if name not in staying:
+            yield from _objections(name, _copies_on(access, status, name, waiting), status)
+
+
+def copies_after_edit(
+    access: NodeAccess, status: ClusterStatus, starts: Collection[Instance] | None
+) -> Iterator[Unmet | Risk]:
+    """Judges a change of the CIB with these `starts`. None means that any stopped service may start."""
+    answer = status.pacemaker()
+    if answer is None or (starts is not None and not starts):
+        return
+    state = partition_health(access, answer[0], answer[1].cluster)
+    if not isinstance(state, ResourceHealth):
+        return
+    for name in status.nodes:
+        starting = None
+        if starts is not None:
+            # A start on the same node only takes the running service over.
+            starting = {id_ for id_, node in starts if node != status.uname(name)}
+        yield from _objections(name, _copies_on(access, status, name, state, starting), status)
+
+
+def _partition_states(
+    access: NodeAccess, status: ClusterStatus, names: Sequence[str]
+) -> dict[str, ResourceHealth]:
+    """Returns the state of each node's own partition, if that has a service to start."""
+    states = {}
+    for name in names:
+        cluster = status.nodes[name].cluster
+        if cluster and _waiting_to_start(cluster):
+            state = partition_health(access, name, cluster)
+            if isinstance(state, ResourceHealth):
+                states[name] = state
+    return states
+
+
+def _waiting_to_start(cluster: ClusterState) -> set[str]:
+    """Returns the resources that should run, but do not run in this partition."""
+    if cluster.maintenance or not cluster.dc:
+        return set()
+    wanted = {
+        without_instance_number(resource.id)
+        for resource in cluster.resources
+        if resource.managed and not resource.disabled and resource.target_role != "Stopped"
+    }
+    return wanted - {id_ for id_, _ in active_instances(cluster)}
+
+
+def _copies_on(
+    access: NodeAccess,
+    status: ClusterStatus,
+    name: str,
+    state: ResourceHealth,
+    starting: Collection[str] | None = None,
+) -> list[_Copy]:
+    if starting is None:
+        starting = _waiting_to_start(state.cluster)
+    managed = set(map(without_instance_number, own_partition(status.nodes[name]).running))
+    sightings = [item for item in examine(access.world(name), state.pacemaker) if item.runs]
+    explained = {item.evidence for item in sightings if item.resource in managed}
+    history = last_operations(state.cib)
+    copies = []
+    for sighting in sightings:
+        if sighting.resource not in starting or sighting.evidence in explained:
+            continue
+        if not sighting.must_be_single:
+            continue
+        last = history.get((sighting.resource, status.uname(name)))
+        # A process that is older than the agent's last look is not one that the agent calls its own.
+        is_newer = last is not None and sighting.started > last.time
+        copies.append(_Copy(sighting, sighting.is_exact or is_newer))
+    return copies
+
+
+def _objections(
+    node: str, copies: Sequence[_Copy], status: ClusterStatus
+) -> Iterator[Unmet | Risk]:
+    if not any(copy.is_certain for copy in copies):
+        for sighting, _ in copies:
+            text = (
+                f"{node} has {sighting.evidence} outside the cluster's control; if that is"
+                f" {sighting.resource}, it may run twice afterwards"
+            )
+            yield Risk(text, is_failover=True)
+        return
+    names = listed(sorted(copy.sighting.resource for copy in copies))
+    why = f"{node} runs {names} outside the cluster's control, so a second copy could start"
+    if PACEMAKER in status.nodes[node].running:
+        way_forward: tuple[str, ...] = (
+            f"Let Pacemaker on {node} find that copy, which it may stop. Then repair again:",
+            sh("  crm_resource --refresh --node {}", status.uname(node)),
+        )
+    else:
+        way_forward = (
+            f"Stop that copy on {node}, and then repair again:",
+            *(sh("  {}", copy.sighting.stop_command) for copy in copies),
+        )
+    yield Unmet(why, way_forward)

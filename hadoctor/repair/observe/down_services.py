@@ -1,0 +1,39 @@
+"""Says which services no client can use now. Neither a planner nor the gate refuses a repair for their
+sake."""
+
+from __future__ import annotations
+
+from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.diagnosis.services import Service, ServiceState, service_overview
+from hadoctor.diagnosis.stop.takeover import named_resources
+from hadoctor.finding import Severity
+
+_CLIENTS_BLOCKED = "RUN432"
+
+
+def down_services(diagnosis: Diagnosis) -> frozenset[str]:
+    """Returns the services that were seen to be down, with the addresses and groups that have no other."""
+    services = service_overview(diagnosis.snapshots).services
+    blocked: set[str] = set()
+    for reported in diagnosis.report.findings:
+        if reported.code == _CLIENTS_BLOCKED and reported.severity is Severity.ERROR:
+            blocked |= named_resources(reported)
+    down = {service.name for service in services if _is_down(service, blocked)}
+    servers_in: dict[str, set[str]] = {}
+    for service in services:
+        if service.address_of is None:
+            for name in (service.name, *service.parents):
+                servers_in.setdefault(name, set()).add(service.name)
+    down.update([name for name, servers in servers_in.items() if servers <= down])
+    for address in services:
+        users = servers_in.keys() & (address.address_of or ())
+        if users and users <= down:
+            down.add(address.name)
+    return frozenset(down)
+
+
+def _is_down(service: Service, blocked: set[str]) -> bool:
+    if service.state in (ServiceState.DOWN, ServiceState.FAILED, ServiceState.REFUSING):
+        return True
+    # A clone may still serve its clients on another node.
+    return service.name in blocked and len(service.nodes) == 1
