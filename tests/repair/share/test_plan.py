@@ -103,11 +103,13 @@ def diagnosed(cluster, boot=NO_STORED_ADDRESS, *, more=(), rules=()):
     return alone(snapshot, select_rules(rules) if rules else RULES)
 
 
-def planned(cluster, *more, plan=NO_PLAN, diagnosis=None):
+def planned(cluster, *more, plan=NO_PLAN, diagnosis=None, down=()):
     diagnosis = diagnosis or diagnosed(cluster)
     findings = (*diagnosis.report.findings, *more)
     context = Context(findings, findings, cluster.nodes["n1"], DEFAULT_TARGETS)
-    return with_own_share(plan, LiveHost("n1", diagnosis.facts, DEFAULT_TARGETS.corosync), context)
+    return with_own_share(
+        plan, LiveHost("n1", diagnosis.facts, DEFAULT_TARGETS.corosync), context, down=down
+    )
 
 
 def steps_of(plan):
@@ -243,6 +245,12 @@ def test_an_address_that_the_host_should_have_stays():
 def test_the_refusal_to_restart_the_last_node_is_explained():
     (refused,) = planned(with_file(serving_alone(), OTHER_TRANSPORT)).procedures
     assert "would be down until n2 is back" in refused.why
+
+
+def test_the_last_node_may_restart_if_its_services_are_down_anyway():
+    cluster = with_file(serving_alone(), OTHER_TRANSPORT)
+    assert steps_of(planned(cluster, down={"app"})) == ["WhileStopped"]
+    assert steps_of(planned(cluster, down={"another"})) == []
 
 
 def test_the_package_s_sample_cluster_restarts_although_it_serves():

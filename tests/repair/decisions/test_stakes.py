@@ -1,0 +1,79 @@
+"""Who may accept an unknown effect or a possible fencing, and how a run ends that leaves an outage."""
+
+import json
+from types import SimpleNamespace
+
+from hadoctor.repair.gate.prediction import Prediction, Risk, not_predicted
+from hadoctor.repair.verify.outages import Outage
+from tests.repair.tables import table
+
+from .fakes import FakeCluster, repair
+from .test_commands import undo
+from .test_undo import EACH_CHANGE
+
+__all__ = ["undo"]
+UNKNOWN = repair(prediction=not_predicted("no scheduler"))
+FENCING = Prediction().with_risks([Risk("n3 may be fenced", is_failover=True, needs_person=True)])
+MAY_FENCE = repair(prediction=FENCING, intent=FENCING.risk)
+OUTAGE = Outage("db", "db is down", ("bring db back",))
+
+
+@table("job, options, typed, is_applied", {
+    "unknown, --yes": (UNKNOWN, "--yes --allow restart", None, False),
+    "unknown, a failover is allowed": (UNKNOWN, "--yes --allow failover", None, True),
+    "unknown, only the plan is accepted": (UNKNOWN, "", "y\nn\n", False),
+    "unknown, its question too": (UNKNOWN, "", "y\ny\n", True),
+    "fencing, all options": (MAY_FENCE, "--yes --allow failover --select SEC003", None, False),
+    "fencing, only the plan is accepted": (MAY_FENCE, "--allow failover", "y\nn\n", False),
+    "fencing, its question too": (MAY_FENCE, "", "y\ny\n", True),
+})  # fmt: skip
+def test_who_may_accept_it(diagnose, job, options, typed, is_applied):
+    cluster = FakeCluster([job])
+    done = diagnose(cluster, f"--fix-cluster {options}", typed)
+    assert bool(cluster.orders) is is_applied
+    assert (job.intent or "no scheduler") in " ".join(done.stdout.split())
+
+
+@table("job", {"unknown": (UNKNOWN,), "fencing": (MAY_FENCE,)})
+def test_an_approved_plan_accepts_what_it_shows(diagnose, job, tmp_path):
+    path = tmp_path / "plan"
+    cluster = FakeCluster([job])
+    diagnose(cluster, f"--fix --all --dry-run --output plan={path}")
+    (change,) = json.loads(path.read_bytes())["changes"]
+    assert (job.intent or "no scheduler") in " ".join(change["description"])
+    diagnose(cluster, f"--fix --all --approve {path}")
+    assert cluster.orders == ["apply a", "keep a"]
+
+
+@table("option, part, key", {
+    "this node": ("--fix", "plan", "repairs"),
+    "the cluster": ("--fix-cluster", "cluster_repair", "steps"),
+})  # fmt: skip
+def test_the_json_says_what_was_not_predicted(diagnose, option, part, key):
+    done = diagnose(FakeCluster([UNKNOWN]), f"{option} --dry-run --format json")
+    (change,) = json.loads(done.stdout)[part][key]
+    assert change["not_predicted"] == ["no scheduler"]
+
+
+def leave_an_outage(monkeypatch):
+    baseline = SimpleNamespace(losses=lambda _: [], outages=(OUTAGE,), save_cibs=lambda _: None)
+    monkeypatch.setattr(FakeCluster, "_baseline", lambda *_: baseline)
+
+
+def test_a_repair_ends_with_the_outage_and_its_way_back(diagnose, monkeypatch, tmp_path):
+    leave_an_outage(monkeypatch)
+    done = diagnose(
+        FakeCluster([repair()]), f"--fix --yes --output json-summary={tmp_path}/summary"
+    )
+    *_, outage, _, command = done.stdout.splitlines()
+    assert (outage, command) == ("OUTAGE: db is down", "  bring db back")
+    assert "cluster works" not in done.stdout
+    summary = json.loads((tmp_path / "summary").read_bytes())
+    assert (summary["works"], summary["outages"][0]["way_back"]) == (False, ["bring db back"])
+
+
+@EACH_CHANGE
+def test_an_undo_ends_with_the_way_back(undo, change, monkeypatch):
+    leave_an_outage(monkeypatch)
+    done = undo(FakeCluster(**change), "--all --yes")
+    assert done.stdout.splitlines()[-1] == "  bring db back"

@@ -1,0 +1,219 @@
+"""A join needs no question of its own only in a simple state."""
+
+import pytest
+
+from hadoctor.collect.inputs.snapshot import ADDRESSES, NodeSnapshot, NodeText
+from hadoctor.collect.probe.configuration import CIB_PATH
+from hadoctor.collect.probe.world import Mounts
+from hadoctor.collect.snapshots import local_snapshots
+from hadoctor.diagnosis.run import diagnose
+from hadoctor.engine.registry import select_rules
+from hadoctor.engine.settings import Settings
+from hadoctor.facts.node.firewall import Firewall
+from hadoctor.repair.gate.gate import NOTHING_MOVES, Gate
+from hadoctor.repair.gate.handover import predict_takeover
+from hadoctor.repair.gate.prediction import Prediction
+from hadoctor.repair.gate.second_copies import copies_after_edit
+from hadoctor.repair.gate.share_gate import ShareGate
+from hadoctor.repair.observe.health import LossKind, resource_health
+from hadoctor.repair.work.actions import COROSYNC
+from hadoctor.repair.work.step import EDITS_CIB, Disruption, Run
+from hadoctor.target import DEFAULT_TARGETS
+from tests.repair.changes import repair, restart, rollout, start, tasks
+from tests.repair.fake_cluster import APP, DATABASE, POWER, TWO_NODE, Cluster, Node, Resource
+from tests.repair.tables import assert_objects, table
+
+from .test_joins import OPEN_FIREWALL, START, cib, set_aside, with_cibs
+
+WEB = Resource("web", "", "ocf:heartbeat:nginx")
+ADDRESS_OF_N2 = Resource("ip", "", "ocf:heartbeat:IPaddr2", parameters={"ip": "10.0.0.2"})
+PREFERS_N2 = '<rsc_location id="prefer" rsc="web" node="n2" score="INFINITY"/>'
+IGNORES_QUORUM = {"no-quorum-policy": "ignore"}
+QUERY = "cibadmin --query"
+
+
+def accepting(*ports):
+    rules = "".join(f"-A INPUT -p tcp -m tcp --dport {port} -j ACCEPT\n" for port in ports)
+    return Firewall(iptables=f"*filter\n:INPUT DROP [0:0]\n{rules}COMMIT\n")
+
+
+def diagnosis_of(node, *facts):
+    texts = {ADDRESSES: NodeText("ip -j addr", node.run("ip", "-j").out.encode())}
+    snapshot = NodeSnapshot(node.uname, 0.0, texts, {type(fact): fact for fact in facts})
+    return diagnose(
+        local_snapshots(snapshot, DEFAULT_TARGETS), select_rules(["SEC003"]), Settings()
+    )
+
+
+def apart(*resources):
+    """Neither node has quorum."""
+    return Cluster("1|2").running(*resources)
+
+
+def stopped_on(cluster, digits):
+    stored = cluster.nodes["n1"].run(*QUERY.split()).out.encode()
+    return cluster.on(digits, daemons="", files={CIB_PATH: stored})
+
+
+def probed_at(cluster, time):
+    text = cluster.nodes["n2"].run(*QUERY.split()).out
+    return cluster.on(
+        "2", answers={QUERY: text.replace("call-id", f'last-rc-change="{time}" call-id')}
+    )
+
+
+@table("cluster, objection, is_asked", {
+    "nothing runs": (apart(WEB), "", False),
+    "a process": (apart(WEB).on("2", also="nginx"), "n2 runs web outside", False),
+    "an address": (apart(ADDRESS_OF_N2), "n2 runs ip outside", False),
+    "the agent has looked since": (probed_at(apart(WEB).on("2", also="nginx"), 900), "", True),
+    "it is another resource's process":
+        (apart(WEB, WEB._replace(id="shop", on="2")).on("2", also="nginx"), "", False),
+    "Pacemaker knows of it": (apart(ADDRESS_OF_N2._replace(on="2")), "", False),
+    "it is a clone": (apart(WEB._replace(clone=True)).on("2", also="nginx"), "", False),
+    "it is disabled": (apart(ADDRESS_OF_N2._replace(flags={"target_role": "Stopped"})), "", False),
+    "maintenance mode": (apart(ADDRESS_OF_N2).having(properties={"maintenance-mode": "true"}), "", False),
+    "its node has no Pacemaker":
+        (apart(ADDRESS_OF_N2).on("2", daemons=COROSYNC), "n2 runs ip outside", False),
+})  # fmt: skip
+def test_a_service_that_was_started_by_hand(cluster, objection, is_asked):
+    prediction = cluster.gate.preconditions_of_steps("n1", OPEN_FIREWALL.steps)
+    assert_objects(prediction.objections, objection)
+    assert ("may run twice" in prediction.risk) is is_asked
+
+
+def test_a_file_system_that_was_mounted_by_hand(monkeypatch):
+    monkeypatch.setattr(Node, "measure", lambda node, _: Mounts({f"/srv/{node.uname}": "xfs"}))
+    data = Resource("data", "", "ocf:heartbeat:Filesystem", parameters={"directory": "/srv/n2/"})
+    assert_objects(apart(data).gate.repair("n1", OPEN_FIREWALL).objections, "n2 runs data outside")
+
+
+@table("daemons, command", {
+    "with Pacemaker": ("corosync pacemaker", "  crm_resource --refresh --node n2"),
+    "without": ("corosync", "  ip address del 10.0.0.2/24 dev eth0"),
+})  # fmt: skip
+def test_the_refusal_of_a_second_copy_has_its_command(daemons, command):
+    gate = apart(ADDRESS_OF_N2).on("2", daemons=daemons).gate
+    assert command in gate.repair("n1", OPEN_FIREWALL).way_forward
+
+
+@table("starts, is_refused", {
+    "it starts elsewhere": ({("ip", "n1")}, True),
+    "it starts on the same node": ({("ip", "n2")}, False),
+    "another one starts": ({("app", "n1")}, False),
+})  # fmt: skip
+def test_an_edit_of_the_cib_starts_no_second_copy(starts, is_refused):
+    cluster = Cluster().running(ADDRESS_OF_N2, APP)
+    assert any(copies_after_edit(cluster.access, cluster.status, starts)) is is_refused
+
+
+@table("also, objection", {"it runs": ("nginx", "n2 runs web outside"), "it does not": ("", "")})
+def test_a_cleanup_starts_no_second_copy(also, objection):
+    cleanup = repair()._replace(steps=(Run(("crm_resource", "--cleanup"), EDITS_CIB),))
+    gate = Cluster().running(WEB).on("2", also=also).gate
+    assert_objects(gate.repair("n1", cleanup).objections, objection)
+
+
+@table("partitions, promoted, objection", {
+    "one primary": ("1|2", "1", ""),
+    "one on each side": ("1|2", "12", "db is promoted on both sides"),
+    "two in one partition": ("12|3", "12", ""),
+})  # fmt: skip
+def test_two_primaries_never_meet(partitions, promoted, objection):
+    gate = Cluster(partitions).running(DATABASE._replace(promoted=promoted)).gate
+    assert_objects(gate.repair("n2", OPEN_FIREWALL).objections, objection)
+    assert_objects(gate.preconditions(restart("2")).objections, objection)
+
+
+@table("epoch, aside", {"it would win": (10, "n2"), "it would lose": (8, "")})
+def test_a_stored_cib_that_names_another_primary(epoch, aside):
+    cluster = Cluster("1", down="2", quorum=TWO_NODE).running(DATABASE._replace(on="1"))
+    with_cibs(cluster, [cib(9, "db")], [cib(epoch, "db", option="db_REPL_INFO")])
+    assert set_aside(cluster.gate.preconditions(start("2"))) == aside
+
+
+@table("properties, needs_person", {
+    "it needs no quorum": (IGNORES_QUORUM, True),
+    "it waits for all nodes": ({}, False),
+    "it would be fenced": (IGNORES_QUORUM | {"stonith-enabled": "true"}, False),
+})  # fmt: skip
+def test_an_unread_node_may_have_a_primary_too(properties, needs_person):
+    cluster = Cluster("1|2", quorum=TWO_NODE).running(DATABASE).having(properties=properties)
+    assert Gate(cluster.access, ["n1"]).repair("n1", OPEN_FIREWALL).needs_person is needs_person
+
+
+@table("partitions, needs_person", {"apart": ("1|2|34", True), "together": ("13|24", False)})
+def test_something_else_may_keep_the_other_nodes_apart(partitions, needs_person):
+    cluster = Cluster(partitions).running(POWER._replace(on="")).on("3", flags="unclean")
+    assert (
+        cluster.gate.preconditions_of_steps("n2", OPEN_FIREWALL.steps).needs_person is needs_person
+    )
+
+
+@table("cluster, asked, why", {
+    "all nodes": (Cluster("13|2").running(APP), "n1 n2 n3", "cannot ask the scheduler"),
+    "the node outside": (apart(WEB), "n2", "cannot ask the scheduler"),
+    "the serving node": (Cluster("1|2", quorum=TWO_NODE).running(APP), "n2", "cannot ask the scheduler"),
+    "Pacemaker hangs": (apart().on("2", hangs="crm_mon"), "n1 n2", "Pacemaker on n2 does not answer"),
+    "there is no service": (apart(), "n2", ""),
+})  # fmt: skip
+def test_a_join_that_is_not_predicted_counts_as_a_failover(cluster, asked, why):
+    prediction = Gate(cluster.access, asked.split()).repair("n2", OPEN_FIREWALL)
+    assert_objects(prediction.unknown_effects, why)
+    assert prediction.objections == ()
+    assert prediction.disruption is (Disruption.FAILOVER if why else Disruption.NONE)
+    assert NOTHING_MOVES not in prediction.lines
+
+
+@table(
+    "ports, is_blocked", {"only ssh": ([22], True), "http": ([80], False), "https": ([443], False)}
+)
+def test_a_move_behind_a_firewall_is_a_risk(ports, is_blocked):
+    clusters = [Cluster("12").running(WEB._replace(on=digit)) for digit in "12"]
+    before, after = (resource_health(cluster.access, cluster.status) for cluster in clusters)
+    diagnosis = diagnosis_of(clusters[0].nodes["n2"], accepting(*ports))
+    assert ("n2 blocks tcp/80" in predict_takeover(before, after, diagnosis).risk) is is_blocked
+    assert predict_takeover(after, after, diagnosis) == Prediction()
+
+
+def moved(prediction):
+    return {loss.subject for loss in prediction.losses if loss.kind is LossKind.MOVE}
+
+
+@pytest.mark.real
+@table("constraints, expected", {"it prefers n2": (PREFERS_N2, {"web"}), "it stays": ("", set())})
+def test_one_node_predicts_each_kind_of_join_from_its_own_cib(constraints, expected):
+    cluster = apart(WEB).having(constraints=constraints)
+    diagnosis = diagnosis_of(cluster.nodes["n2"], accepting(22))
+    opening = Gate(cluster.access, ["n2"], None, diagnosis).repair("n2", OPEN_FIREWALL)
+    stopped_on(cluster, "2")
+    for prediction in (
+        opening,
+        Gate(cluster.access, ["n2"], None, diagnosis).repair("n2", START),
+        ShareGate(cluster.access, "n2", ("n1",), None, diagnosis).tasks(tasks(start("2"))),
+    ):
+        assert (moved(prediction), prediction.objections) == (expected, ())
+        assert ("tcp/80" in prediction.risk) is bool(expected)
+        assert prediction.disruption is (Disruption.FAILOVER if expected else Disruption.NONE)
+
+
+@pytest.mark.real
+@table("constraints, expected", {"it prefers n2": (PREFERS_N2, {"web"}), "it stays": ("", set())})
+def test_the_serving_node_predicts_the_join_of_an_unread_one(constraints, expected):
+    cluster = Cluster("1|2", quorum=TWO_NODE).running(WEB._replace(on="1"))
+    gate = Gate(cluster.having(constraints=constraints).access, ["n1"])
+    assert moved(gate.repair("n1", OPEN_FIREWALL)) == expected
+
+
+@pytest.mark.real
+@table("also, expected", {"it runs by hand": ("nginx", {"web"}), "nothing runs": ("", set())})
+def test_the_start_of_a_whole_cluster(also, expected):
+    cluster = stopped_on(apart(WEB).having(constraints=PREFERS_N2), "12").on("1", also=also)
+    prediction = cluster.gate.rollout(rollout(start("12"), nodes="12"))
+    assert (moved(prediction), prediction.objections) == (expected, ())
+
+
+def test_the_sum_of_two_predictions_keeps_every_field():
+    examples = {tuple: ("x",), frozenset: frozenset("x"), str: "x"}
+    full = Prediction(*(examples.get(type(default), not default) for default in Prediction()))
+    assert Prediction().plus(full) == full.plus(Prediction()) == full
