@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
+from hadoctor.command import sh
 from hadoctor.facts.node.requests import Outcome, RequestResult
 from hadoctor.phrase import listed, quoted
 from hadoctor.report.text import HANG, Lines, Piece, printable
@@ -15,6 +16,7 @@ from hadoctor.report.text import HANG, Lines, Piece, printable
 if TYPE_CHECKING:
     from hadoctor.collect.probe.outage.meter import DrillOutage
     from hadoctor.collect.probe.outage.pollers import Silence
+    from hadoctor.repair.drill.drill_failures import OwnFailure
     from hadoctor.repair.drill.drill_outcome import DrillOutcome, DrillPhase
     from hadoctor.repair.drill.drill_permission import DrillPlan
     from hadoctor.scheduler.moves import Move
@@ -82,12 +84,18 @@ def outcome_lines(outcome: DrillOutcome) -> Lines:
         yield from _stay_lines(outcome.elsewhere)
     for problem in outcome.problems:
         yield [("error", "  problem"), ("plain", ": "), HANG, ("plain", printable(problem))]
+    for failure in outcome.cleared:
+        yield [HANG, ("plain", f"  then cleared: {_format_failure(failure)}")]
     for move in outcome.brought_back:
         yield [HANG, ("plain", f"  then moved back: {_format_move(move)}")]
     if outcome.home:
         yield from _answer_lines(outcome.home)
     for gap in outcome.answering_again:
         yield [HANG, ("plain", f"  {gap.target} ({printable(gap.resource)}) answers again")]
+    if not outcome.still_down:
+        for failure in outcome.not_cleared:
+            label = f"  to clear {_format_failure(failure)} once its cause is gone: "
+            yield [("dim", label), ("plain", printable(sh("{}", failure.cleanup)))]
     for doubt in outcome.doubts:
         yield [("warning", "  in doubt"), ("plain", ": "), HANG, ("plain", printable(doubt))]
     if command := outcome.way_back or outcome.end_of_standby:
@@ -102,9 +110,22 @@ def outcome_lines(outcome: DrillOutcome) -> Lines:
         verdict += "; check what is in doubt before you stop the node"
     if names := [move.resource for move in outcome.brought_back]:
         verdict += f"; {_all_names(names)} moved back after {outcome.seconds_until_back:.0f} s"
+    if outcome.restarted:
+        verdict += f"; {_all_names(outcome.restarted)} started again"
     if outcome.unexamined and not outcome.refused:
         verdict += f"; not examined: {printable(listed(list(outcome.unexamined)))}"
     yield [HANG, (style, verdict)]
+    for down in outcome.still_down:
+        yield [("error", "still down"), ("plain", ": "), HANG, ("plain", _format_down(down))]
+    if outcome.bring_back:
+        yield [
+            ("code", "to bring it back: "),
+            ("plain", printable(" && ".join(outcome.bring_back))),
+        ]
+
+
+def _format_failure(failure: OwnFailure) -> str:
+    return printable(f"the failed {failure.task} of {failure.resource} on {failure.node}")
 
 
 def _phase_lines(title: str, phase: DrillPhase) -> Lines:
@@ -260,6 +281,10 @@ def outcome_object(outcome: DrillOutcome) -> dict[str, Any]:
         "refused": [outcome.refused] if outcome.refused else [],
         "stuck": outcome.stuck or None,
         "problems": list(outcome.problems),
+        "cleared": [{"resource": item.resource, "node": item.node} for item in outcome.cleared],
+        "started_again": list(outcome.restarted),
+        "still_down": [down._asdict() for down in outcome.still_down],
+        "bring_back": list(outcome.bring_back),
     }
 
 

@@ -4,6 +4,7 @@ however it ends, the node is back online and the configuration unchanged."""
 from __future__ import annotations
 
 import json
+import re
 import xml.etree.ElementTree as ET
 from collections.abc import Iterator
 from pathlib import Path
@@ -33,7 +34,16 @@ class Drilled:
         before = configuration(node)
         self.ran = node.hadoctor("drill", "--yes", "--format", "json", *options, timeout=90)
         self.told: dict[str, Any] = json.loads(self.ran.out or "{}")
-        assert configuration(node) == before
+        after = configuration(node)
+        if self.told.get("cleared"):
+            before, after = without_cleanup_marks(before), without_cleanup_marks(after)
+        assert after == before
+
+
+def without_cleanup_marks(text: str) -> str:
+    """Pacemaker notes the time of a cleanup in the CIB, which raises its version."""
+    _version, _, elements = text.partition(" ")
+    return re.sub(r'\s*<nvpair [^>]*name="last-lrm-refresh"[^>]*></nvpair>', "", elements)
 
 
 def holder(cluster: Cluster) -> tuple[Node, Node]:
@@ -179,6 +189,9 @@ def test_what_the_scheduler_cannot_know(cluster: Cluster) -> None:
         assert [missing["resource"] for missing in done.told["away"]["down"]] == ["app"]
         assert any("start of 'app'" in said for said in done.told["problems"])
         assert done.told["back"]["down"] == []
+        assert done.told["cleared"] == [{"resource": "app", "node": two.name}], done.ran
+        assert done.told["still_down"] == []
+        assert "Failed" not in one.run("crm_mon", "--one-shot").out
     finally:
         two.sh(f"cp /tmp/Dummy {DUMMY}")
         one.run("crm_resource", "--cleanup", timeout=30)

@@ -1,4 +1,5 @@
 """Tests a failover.
 
 `drill_start` lets a `drill` begin, with `drill_permission`. `drill_wait` and `drill_aftermath` watch the
-move, and `drill_return` brings back what does not work on its new node. `drill_outcome` has the result."""
+move, and `drill_return` brings back what does not work on its new node. `drill_failures` finds the failures
+that the drill must clear. `drill_outcome` has the result."""

@@ -30,6 +30,12 @@ from hadoctor.repair.drill.drill_aftermath import (
     takeover_faults,
     untried_services,
 )
+from hadoctor.repair.drill.drill_failures import (
+    OwnFailure,
+    own_failures,
+    restart_commands,
+    still_down,
+)
 from hadoctor.repair.drill.drill_outcome import DrillOutcome, DrillPhase
 from hadoctor.repair.drill.drill_permission import (
     DrillPlan,
@@ -39,6 +45,8 @@ from hadoctor.repair.drill.drill_permission import (
 )
 from hadoctor.repair.drill.drill_return import (
     Pins,
+    may_restart,
+    plan_cleanup,
     plan_return,
     return_repair,
     stranded,
@@ -62,6 +70,8 @@ from hadoctor.scheduler.moves import active_nodes, find_moves
 from hadoctor.scheduler.objection import Objection, Risk, StopKind
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.scheduler.stopped import (
+    DownResource,
+    StoppedResources,
     explain_by_failures,
     explain_stopped,
     find_stopped,
@@ -100,12 +110,20 @@ def run_drill(world: World, session: NodeSession, plan: DrillPlan, notify: Notif
         try:
             run.meter = OutageMeter(plan.addresses, stack)
             run.outcome = run.run(signals)
-            return run.check_new_nodes(signals)
+            run.outcome = run.check_new_nodes(signals)
         except StoppedError as error:
             # This interrupts only the measurement; the standby is over, was kept, or never began.
-            if run.outcome.end_of_standby:
-                return run.outcome
-            return run.outcome._replace(aborted=str(error))
+            if not run.outcome.end_of_standby:
+                run.outcome = run.outcome._replace(aborted=str(error))
+        if run.outcome.refused:
+            return run.outcome
+        if not (run.outcome.end_of_standby or run.outcome.stuck):
+            # What cannot be restored is in the final outcome.
+            with contextlib.suppress(RefusedError, StoppedError):
+                run.restart_failed(signals)
+                run.clear_other_failures(signals)
+        with signals.deferring(check=False):
+            return run.final_outcome()
 
 
 def _start_state(world: World, plan: DrillPlan) -> _InitialState | str:
@@ -147,6 +165,7 @@ class _Drill:
         self.before, self.notify = before, notify
         self.meter = OutageMeter((), stack)
         self.outcome = DrillOutcome(plan.node, unexamined=plan.examination.unexamined)
+        self._began_at = 0.0
         self._changed_at = 0.0
         """The start of the last change, by time.monotonic()."""
         self._spans: list[tuple[float, float]] = []  # start and end of each phase
@@ -157,11 +176,16 @@ class _Drill:
         self._record: ActionRecord | None = None
         self._unpredicted: list[str] = []
         self._why_not_kept: list[Objection] = []
+        self._last_state = before.cluster
+        self._tried: list[OwnFailure] = []
+        """The failures whose cleanup has begun. None is tried twice."""
+        self._not_serving: set[str] = set()
+        """The resources that were seen to refuse their clients, or to be silent, after the standby."""
 
     def run(self, signals: DeferSignals) -> DrillOutcome:
         node = self.plan.node
         self._check_actions("")
-        self._changed_at = start = time.monotonic()
+        self._began_at = self._changed_at = start = time.monotonic()
         result = Result(Status.UNCHANGED)
         try:
             with signals.deferring():
@@ -203,7 +227,9 @@ class _Drill:
         """Returns the outcome with what does not work on the nodes that have taken over. If that is safe,
         it brings those resources back."""
         plan, outcome = self.plan, self.outcome
-        if self._away is None or outcome.back is None or not plan.expected.answer.changes:
+        if outcome.back is None or not plan.expected.answer.changes:
+            return outcome
+        if self._away is None and not outcome.elsewhere:
             return outcome
         self.notify("checking the nodes that have taken over")
         after = plan.examine()
@@ -212,7 +238,9 @@ class _Drill:
             return outcome._replace(problems=(*outcome.problems, why))
         worse = drill_faults(plan.examination.requests, outcome.back.requests)
         refusing = {fault.resource for fault in worse if fault.is_certain}
-        faults = takeover_faults(plan.examination, after, plan.node, self._away.cluster)
+        faults: list[Objection] = []
+        if self._away:
+            faults = takeover_faults(plan.examination, after, plan.node, self._away.cluster)
         named = {
             *refusing,
             *(fault.subject for fault in faults),
@@ -226,35 +254,143 @@ class _Drill:
             unexamined={**after.unexamined, **outcome.unexamined},
         )
         silent = [gap for gap in outcome.gaps if gap.back and not gap.back.ended]
-        broken = {
+        self._not_serving = {
             *refusing,
             *(gap.resource for gap in silent),
-            *(fault.subject for fault in (*faults, *self._why_not_kept)),
             # A script that runs a mere test has not agreed to a move for the other faults.
             *(fault.resource for fault in seen if fault.condition == "requests"),
         }
-        places = active_nodes(after.cluster.state, plan.pacemaker)
-        moved = stranded(plan.handover, places, with_addresses(after.cluster, broken))
-        if not moved:
+        unfit = {fault.subject for fault in (*faults, *self._why_not_kept)}
+        if not self._bring_back(self._not_serving | unfit, after, signals) or not silent:
             return self.outcome
-        if why := self._bring_back(moved, after, signals):
-            text = f"could not move {quoted(moved)} back: {why}"
-            return self.outcome._replace(problems=(*self.outcome.problems, text))
-        still_silent = self.meter.silent_since(self._changed_at) if silent else set()
+        still_silent = self.meter.silent_since(self._changed_at, self._stopped(self._last_state))
         again = tuple(gap for gap in silent if gap.resource not in still_silent)
         return self.outcome._replace(answering_again=again)
 
-    def _bring_back(self, broken: list[str], after: Examination, signals: DeferSignals) -> str:
-        """Moves resources back to where they worked, and asks them again. Returns why it did not."""
-        pins = self._await_way_back(broken, after)
+    def restart_failed(self, signals: DeferSignals) -> None:
+        """Starts what the drill's failures still keep down, as after an abort."""
+        if self._fatal_failures(self._current_state()):
+            self._bring_back(set(), self._examine_when_idle(), signals)
+
+    def clear_other_failures(self, signals: DeferSignals) -> None:
+        """Clears the drill's failures of resources that run, unless that would disturb them again."""
+        if not self._survived_failures(self._current_state()):
+            return
+        cluster = self._examine_when_idle().cluster
+        failures = self._survived_failures(cluster.state)
+        if pins := plan_cleanup(cluster, failures):
+            self.notify(f"clearing the failures of {quoted([*pins])}")
+            if why := self._pin_and_clear(pins, failures, cluster.state, signals):
+                self._note_problem(f"could not clear the failures of {quoted([*pins])}: {why}")
+
+    def final_outcome(self) -> DrillOutcome:
+        """Returns the outcome with what is still down, and the commands that bring it back."""
+        plan, state = self.plan, self._current_state()
+        failures = tuple(own_failures(plan, self.before.cluster, state))
+        down = list(still_down(plan, self.before.cluster, state))
+        if down and self.outcome.passed and not self.outcome.end_of_standby:
+            self._note_problem(f"'{down[0].resource}' is down at the end: {down[0].why}")
+        commands = self._start_commands(failures) if down else []
+        places = active_nodes(state, plan.pacemaker)
+        for id_ in stranded(plan.handover, places, sorted(self._not_serving)):
+            nodes = places[id_].promoted or places[id_].nodes
+            down.append(
+                DownResource(id_, f"it runs on {quoted(nodes)}, but clients are not served")
+            )
+            # Unlike a move, a drill never promotes a stale replica.
+            commands += (sh("hadoctor drill --allow-down -- {}", node) for node in nodes)
+        return self.outcome._replace(
+            cleared=tuple(failure for failure in self._tried if failure not in failures),
+            not_cleared=failures,
+            still_down=tuple(down),
+            bring_back=tuple(dict.fromkeys(commands)),
+        )
+
+    def _start_commands(self, failures: Collection[OwnFailure]) -> list[str]:
+        commands: list[str] = []
+        if self.outcome.stuck or self.outcome.end_of_standby:
+            commands.append(sh("{}", online_command(self.plan.node)))
+        if failures:
+            commands += restart_commands(self.plan, failures)
+        return commands or [sh("crm_resource --wait"), sh("hadoctor diagnose --fix")]
+
+    def _note_problem(self, text: str) -> None:
+        if text not in self.outcome.problems:
+            self.outcome = self.outcome._replace(problems=(*self.outcome.problems, text))
+
+    def _current_state(self) -> ClusterState:
+        """Returns the last known state if Pacemaker does not answer."""
+        polled = pacemaker_status(self.world)
+        if not isinstance(polled, Unknown):
+            self._last_state = polled.cluster
+        return self._last_state
+
+    def _examine_when_idle(self) -> Examination:
+        plan = self.plan
+        self.notify("looking at the failures that the drill has caused")
+        wait_settled(self.world, plan.node, None, plan.limit, time.monotonic(), standby=False)
+        examination = plan.examine()
+        if isinstance(examination, Unknown):
+            raise RefusedError(examination.why)
+        return examination
+
+    def _stopped(self, state: ClusterState) -> StoppedResources:
+        return find_stopped(self.before.cluster, state, self.plan.pacemaker)
+
+    def _clearable_failures(self, state: ClusterState) -> Iterator[OwnFailure]:
+        tried = {failure.resource for failure in self._tried}
+        for failure in own_failures(self.plan, self.before.cluster, state):
+            if not failure.needs_person and failure.resource not in tried:
+                yield failure
+
+    def _fatal_failures(self, state: ClusterState) -> list[OwnFailure]:
+        """Returns the failures to clear of the resources that are down."""
+        arrivals = self._away.arrivals if self._away else None
+        places = active_nodes(self.before.cluster, self.plan.pacemaker)
+        wanted = {id_ for id_ in self._stopped(state) if may_restart(id_, places[id_], arrivals)}
+        return [
+            failure for failure in self._clearable_failures(state) if failure.resource in wanted
+        ]
+
+    def _survived_failures(self, state: ClusterState) -> list[OwnFailure]:
+        """Returns the failures to clear of the resources that run."""
+        places = active_nodes(state, self.plan.pacemaker)
+        running = {id_ for id_, place in places.items() if place.nodes} - {*self._stopped(state)}
+        return [
+            failure for failure in self._clearable_failures(state) if failure.resource in running
+        ]
+
+    def _bring_back(self, unfit: set[str], after: Examination, signals: DeferSignals) -> bool:
+        """Moves these resources, and those that a failure keeps down, back to where they worked, and asks
+        them again. Returns whether it did."""
+        plan, state = self.plan, after.cluster.state
+        failures = self._fatal_failures(state)
+        failed = {failure.resource for failure in failures}
+        places = active_nodes(state, plan.pacemaker)
+        moved = stranded(plan.handover, places, with_addresses(after.cluster, unfit | failed))
+        broken = sorted({*moved, *failed})
+        if not broken:
+            return False
+        pins = self._await_way_back(broken, failures, after)
         if isinstance(pins, str):
-            return pins
-        self.notify(f"moving {quoted([*pins])} back")
-        state, limit, node = after.cluster.state, self.plan.limit, self.plan.node
+            why = pins
+        else:
+            self.notify(f"moving {quoted([*pins])} back")
+            why = self._pin_and_clear(pins, failures, state, signals) or self._check_way_back(state)
+        if why:
+            self._note_problem(f"could not move {quoted(broken)} back: {why}")
+        return not why
+
+    def _pin_and_clear(
+        self, pins: Pins, failures: list[OwnFailure], state: ClusterState, signals: DeferSignals
+    ) -> str:
+        """Keeps the pins until the cluster has settled without the failures. Returns what went wrong."""
+        limit, node = self.plan.limit, self.plan.node
+        self._tried += failures
         result, why = Result(Status.UNCHANGED), ""
         try:
             with signals.deferring():
-                result = self._begin(return_repair(pins))
+                result = self._begin(return_repair(pins, failures))
             if result.status is Status.WAITING:
                 wait_settled(self.world, node, state, limit, time.monotonic(), standby=False)
             else:
@@ -266,9 +402,11 @@ class _Drill:
             with signals.deferring(check=False):
                 if stuck := self._roll_back(result, why or END_REASON, by_hand):
                     return f"the temporary constraint is still there: {stuck}"
-        return why or self._check_way_back(state)
+        return why
 
-    def _await_way_back(self, broken: list[str], after: Examination) -> Pins | str:
+    def _await_way_back(
+        self, broken: list[str], failures: list[OwnFailure], after: Examination
+    ) -> Pins | str:
         """Plans the way back. A former primary gets time to catch up as a replica."""
         plan, deadline = self.plan, time.monotonic() + self.plan.limit
         places = active_nodes(after.cluster.state, plan.pacemaker)
@@ -276,7 +414,9 @@ class _Drill:
             {*plan.handover.before[id_].promoted} & {*places[id_].nodes} for id_ in broken
         )
         announced, nodes = "", self.before.cluster.nodes
-        while isinstance(pins := plan_return(after.cluster, plan.handover, broken, nodes), str):
+        while isinstance(
+            pins := plan_return(after.cluster, plan.handover, broken, nodes, failures), str
+        ):
             if not may_catch_up or time.monotonic() >= deadline:
                 break
             if pins != announced:
@@ -299,9 +439,11 @@ class _Drill:
         except RefusedError as error:
             return str(error)
         phase = self._phase(home, stranded_state)
+        down = self._stopped(home.cluster)
         self.outcome = self.outcome._replace(
             home=phase,
-            seconds_until_back=home.ended - self._spans[0][0],
+            restarted=tuple(id_ for id_ in self._stopped(stranded_state) if id_ not in down),
+            seconds_until_back=home.ended - self._began_at,
             elsewhere=find_moves(self.before.cluster, home.cluster, plan.pacemaker),
             problems=(
                 *self.outcome.problems,
@@ -316,7 +458,7 @@ class _Drill:
         self.notify(f"'{node}' is on standby")
         try:
             away = wait_settled(self.world, node, cluster, self.plan.limit, start, standby=True)
-            ended = self.meter.wait_for_ports()
+            ended = self.meter.wait_for_ports(self._stopped(away.cluster))
         except RefusedError as error:
             return str(error)
         self._spans.append((start, ended))
@@ -395,7 +537,8 @@ class _Drill:
         except RefusedError as error:
             self.outcome = self.outcome._replace(problems=(f"after the drill: {error}",))
             return
-        self._spans.append((self._spans[0][0] if aborted else start, self.meter.wait_for_ports()))
+        ended = self.meter.wait_for_ports(self._stopped(back.cluster))
+        self._spans.append((self._spans[0][0] if aborted else start, ended))
         phase = self._phase(back, before)
         elsewhere = find_moves(self.before.cluster, back.cluster, self.plan.pacemaker)
         self.outcome = self.outcome._replace(back=phase, elsewhere=elsewhere)
@@ -420,19 +563,20 @@ class _Drill:
         self, settled: SettledState, cluster: ClusterState, may_be_down: Collection[str] = ()
     ) -> DrillPhase:
         pacemaker, earlier = self.plan.pacemaker, self.plan.examination.requests
+        self._last_state = settled.cluster
+        gone = self._stopped(settled.cluster)
         # To wait again for a refusal that has lasted would only delay the way back.
         lasting = drill_faults(earlier, self.outcome.away.requests) if self.outcome.away else ()
         requests = ask_services(
             self.world,
             LocalCluster(pacemaker, settled.cluster, self.plan.runs_on),
             lambda now: any(
-                fault.is_certain and fault not in lasting
+                fault.is_certain and fault not in lasting and fault.resource not in gone
                 for fault in drill_faults(earlier, now, may_be_down)
             ),
         )
         moved = find_moves(cluster, settled.cluster, pacemaker)
         move_times = {move: settled.move_duration(move, pacemaker) for move in moved}
-        gone = find_stopped(self.before.cluster, settled.cluster, pacemaker)
         new = tuple(
             failure for failure in settled.cluster.failures if failure not in cluster.failures
         )

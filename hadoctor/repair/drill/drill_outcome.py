@@ -9,6 +9,7 @@ from hadoctor.collect.probe.outage.meter import DrillOutage
 from hadoctor.command import sh
 from hadoctor.facts.node.cluster import Failure
 from hadoctor.facts.node.requests import Outcome, Requests
+from hadoctor.repair.drill.drill_failures import OwnFailure
 from hadoctor.scheduler.moves import Move
 from hadoctor.scheduler.stopped import DownResource
 
@@ -55,6 +56,14 @@ class DrillOutcome(NamedTuple):
     """If the node is left on standby, the command that ends it."""
     doubts: tuple[str, ...] = ()
     """What may still go wrong when that node stops."""
+    restarted: tuple[str, ...] = ()
+    """The resources that were down until the drill cleared its failures."""
+    cleared: tuple[OwnFailure, ...] = ()
+    not_cleared: tuple[OwnFailure, ...] = ()
+    still_down: tuple[DownResource, ...] = ()
+    """What served before the drill, and does not at its very end."""
+    bring_back: tuple[str, ...] = ()
+    """The commands that bring it back, in their order."""
 
     @property
     def brought_back(self) -> tuple[Move, ...]:

@@ -1,5 +1,6 @@
 """Plans how a drill brings a service back to where it worked: with location constraints that are removed
-again once it has arrived. Unlike a second standby, they leave the other services alone."""
+again once it has arrived. Unlike a second standby, they leave the other services alone. The drill's own
+failures are cleared while they are in force, so that nothing returns to the node on which it has failed."""
 
 from __future__ import annotations
 
@@ -9,9 +10,13 @@ from collections.abc import Collection, Iterator, Mapping
 from hadoctor.diagnosis.stop import ExaminedCluster
 from hadoctor.diagnosis.stop.takeover import TakeoverJudge, added_nodes
 from hadoctor.facts.node.cluster import NodeState, without_instance_number
+from hadoctor.facts.node.instances import by_resource
 from hadoctor.model.pacemaker.floating_addresses import floating_addresses_by_service
 from hadoctor.phrase import quoted
+from hadoctor.repair.drill.drill_failures import OwnFailure
 from hadoctor.repair.drill.drill_permission import PREVIEW_TIMEOUT
+from hadoctor.repair.drill.drill_wait import Arrival
+from hadoctor.repair.plan.planners.failures import without_failures
 from hadoctor.repair.work.standby import STANDBY_TIMEOUT
 from hadoctor.repair.work.step import (
     EDITS_CIB,
@@ -20,7 +25,7 @@ from hadoctor.repair.work.step import (
     Repair,
     Run,
 )
-from hadoctor.scheduler.moves import ActiveNodes, find_moves
+from hadoctor.scheduler.moves import ActiveNodes, active_nodes, find_moves
 from hadoctor.scheduler.plan.stop import Handover, handover_between
 from hadoctor.scheduler.preview import require_idle, settle
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
@@ -28,6 +33,7 @@ from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 Places = Mapping[str, ActiveNodes]
 Pins = Mapping[str, ActiveNodes]
 """For each top-level resource that is to go back: the only nodes on which it may be promoted, or else run."""
+_CLEANUP_TIMEOUT = 30.0
 _CONSTRAINTS_PATH = "configuration/constraints"
 
 
@@ -53,11 +59,41 @@ def with_addresses(cluster: ExaminedCluster, resources: Collection[str]) -> list
     return sorted({*resources, *(ip.resource.id for top in tops for ip in addresses.get(top, ()))})
 
 
+def may_restart(resource: str, place: ActiveNodes, arrivals: Collection[Arrival] | None) -> bool:
+    """Returns whether a resource that is down may start at its old place. A primary may not if another node
+    may have taken writes. `arrivals` is None if the standby was not watched to its end."""
+    if not place.promoted:
+        return True
+    if arrivals is None:
+        return False
+    promotions = (arrival for arrival in arrivals if arrival.promoted)
+    own = (item for item in promotions if without_instance_number(item.resource) == resource)
+    return all(promotion.node in place.promoted for promotion in own)
+
+
+def plan_cleanup(cluster: ExaminedCluster, failures: Collection[OwnFailure]) -> Pins:
+    """Returns the pins that hold running resources in place while their failures are cleared. There are
+    none if the cleanup would start, stop or move a service."""
+    pacemaker = cluster.situation.pacemaker
+    places = active_nodes(cluster.state, pacemaker)
+    failed = {failure.resource for failure in failures}
+    pins = {pacemaker.resources[id_].outermost.id: places[id_] for id_ in sorted(failed)}
+    try:
+        effect = predict_return(cluster, pins, failures)
+    except SchedulerError:
+        return {}
+    other_devices = {device.id for device in pacemaker.fence_devices} - failed
+    if effect.fenced or not effect.settles or effect.affected - other_devices:
+        return {}
+    return pins
+
+
 def plan_return(
     cluster: ExaminedCluster,
     drilled: Handover,
     broken: Collection[str],
     before: Collection[NodeState] = (),
+    failures: Collection[OwnFailure] = (),
 ) -> Pins | str:
     """Returns the pins that bring the `broken` resources back, or why there are none. `drilled` is the
     prediction of the drill. A node that is as it was `before` the drill need not be online."""
@@ -66,17 +102,23 @@ def plan_return(
         return f"{quoted(faulty)} is not fully online"
     pins = {pacemaker.resources[id_].outermost.id: drilled.before[id_] for id_ in broken}
     try:
-        way_back = predict_return(cluster, pins)
+        way_back = predict_return(cluster, pins, failures)
     except SchedulerError as error:
         return str(error)
     return next(_objections(cluster, drilled, way_back, broken), "") or pins
 
 
-def predict_return(cluster: ExaminedCluster, pins: Pins) -> Handover:
-    """Simulates the pins, and their removal. Raises SchedulerError, also if the cluster is busy."""
+def predict_return(
+    cluster: ExaminedCluster, pins: Pins, failures: Collection[OwnFailure] = ()
+) -> Handover:
+    """Simulates the pins, the cleanup of `failures`, and the removal of the pins. Raises SchedulerError,
+    also if the cluster is busy."""
     pacemaker, cib = cluster.situation.pacemaker, cluster.situation.cib
     with Scheduler(PREVIEW_TIMEOUT) as scheduler:
         before = require_idle(scheduler, cib)
+        for resource in by_resource(cluster.state):
+            if nodes := [failure.node for failure in failures if failure.resource == resource.id]:
+                cib = without_failures(cib, resource, nodes)
         pinned = settle(scheduler, _with_pins(cib, pins))
         released = settle(scheduler, _without_pins(pinned.cib, pins))
     actions = (*pinned.actions, *released.actions)
@@ -116,8 +158,8 @@ def _objections(
             yield f"the replica of '{change.resource}' on {change.nodes[0]} is not known to be current"
 
 
-def return_repair(pins: Pins) -> Repair:
-    """Returns the repair that adds the constraints. Its rollback removes them."""
+def return_repair(pins: Pins, failures: Collection[OwnFailure]) -> Repair:
+    """Returns the repair that adds the constraints and clears the failures. Its rollback unpins."""
     steps = tuple(
         Run(
             _cibadmin("--create", _constraint(resource, place)),
@@ -128,6 +170,7 @@ def return_repair(pins: Pins) -> Repair:
         )
         for resource, place in pins.items()
     )
+    steps += tuple(Run(failure.cleanup, EDITS_CIB, limit=_CLEANUP_TIMEOUT) for failure in failures)
     return Repair(
         f"move {quoted([*pins])} back after a drill",
         (),

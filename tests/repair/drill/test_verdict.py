@@ -110,7 +110,9 @@ class Drill:
             return Result(Status.UNCHANGED, "; ".join(prediction.objections))
         self.calls.append("begin")
         assert within > LIMIT, "the node's timer would end the standby during the drill"
-        assert "n1" in str(repair.steps[0].do)
+        is_cleanup = "--cleanup" in repair.steps[-1].do
+        stays_on_n2 = is_cleanup and self.cluster.resources[0].on == "2"
+        assert ("n2" if stays_on_n2 else "n1") in str(repair.steps[0].do)
         if self.calls[1:]:
             self.endings.append(self.unpinning)
             self.pinned(self.cluster.running(APP))
@@ -523,7 +525,7 @@ def test_a_node_may_still_be_away_after_an_abort(trial):
 @table("waits", {"during the standby": 0, "during the return": 1})
 def test_a_signal_aborts_after_the_node_is_back(trial, waits, monkeypatch):
     calls = iter([lambda: 0.0] * waits + [raising(StoppedError("ended by SIGINT")), lambda: 0.0])
-    monkeypatch.setattr(OutageMeter, "wait_for_ports", lambda _: next(calls)())
+    monkeypatch.setattr(OutageMeter, "wait_for_ports", lambda *_: next(calls)())
     assert_fails(trial.run(), "aborted", "SIGINT")
     assert trial.calls == ["begin", "decide"]
 

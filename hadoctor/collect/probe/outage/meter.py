@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import re
 import time
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from fnmatch import fnmatchcase
 from typing import NamedTuple
 
@@ -139,11 +139,14 @@ class OutageMeter:
         }
         time.sleep(WARM_UP if self._pollers else 0)
 
-    def wait_for_ports(self) -> float:
-        """Waits a while for the ports that have answered before to do so again. Returns time.monotonic()."""
+    def wait_for_ports(self, down: Collection[str] = ()) -> float:
+        """Waits a while for the ports that have answered before to do so again, unless their resources
+        are `down`. Returns time.monotonic()."""
         start = time.monotonic()
         ports = [
-            poller for target, poller in self._pollers.items() if target.port and poller.reply_times
+            poller
+            for target, poller in self._pollers.items()
+            if target.port and poller.reply_times and target.resource not in down
         ]
         while any(poller.reply_times[-1] < start for poller in ports):
             if time.monotonic() > start + LISTEN_DELAY:
@@ -151,9 +154,9 @@ class OutageMeter:
             time.sleep(REQUEST_INTERVAL)
         return time.monotonic()
 
-    def silent_since(self, moment: float) -> set[str]:
+    def silent_since(self, moment: float, down: Collection[str] = ()) -> set[str]:
         """Returns the resources whose address or port has answered before, but not since this moment."""
-        self.wait_for_ports()
+        self.wait_for_ports(down)
         return {
             target.resource
             for target, poller in self._pollers.items()

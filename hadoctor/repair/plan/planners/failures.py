@@ -29,6 +29,7 @@ from hadoctor.repair.work.remote_shell import remote
 from hadoctor.repair.work.step import (
     EDITS_CIB,
     NO_EVENT,
+    Argv,
     Disruption,
     Repair,
     Run,
@@ -153,6 +154,10 @@ def _chmod_lines(
         yield "$ " + remote(sh("ls -l -- {}", path), node)
 
 
+def cleanup_command(resource: str, node: str) -> Argv:
+    return (*_CLEANUP, f"--resource={resource}", f"--node={node}")
+
+
 def _cleanup(
     context: Context, cib: bytes, rsc: Instances, nodes: list[str], cures: tuple[Reported, ...]
 ) -> Iterator[Repair]:
@@ -163,10 +168,7 @@ def _cleanup(
     order = sorted(nodes, key=lambda node: node not in prediction.start_nodes)
     yield context.repair(
         f"clear the failures of '{rsc.id}' on {', '.join(nodes)}",
-        *(
-            Run((*_CLEANUP, f"--resource={rsc.id}", f"--node={node}"), EDITS_CIB, limit=30.0)
-            for node in order
-        ),
+        *(Run(cleanup_command(rsc.id, node), EDITS_CIB, limit=30.0) for node in order),
         wait_step(),
         cures=cures,
         disruption=max(prediction.disruption, Disruption.RESTART),
