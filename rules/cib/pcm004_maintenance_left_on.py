@@ -13,9 +13,9 @@ healthy in the meantime.
 
 During the work. A configuration that is kept in a file should not contain them.
 
-On a node, `diagnose` shows who set the setting and when. It counts as left over only if the stored versions
-of the CIB show that it is older than a day. Otherwise a repair ends it only if you select or confirm that
-repair. Resources may start or move when maintenance ends, because their monitors were off.
+On a node, `diagnose` shows who set the setting and when. However old it is, a repair ends it only if you
+select or confirm that repair. Resources may start or move when maintenance ends, because their monitors were
+off.
 
 ## Bad
 

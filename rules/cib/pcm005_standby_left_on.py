@@ -12,9 +12,8 @@ other one fails. If no node is left, nothing runs at all.
 
 For a node that should only vote and never run anything, or during work on it.
 
-On a node, `diagnose` shows who set the standby and when. It counts as left over only if the stored versions
-of the CIB show that it is older than a day. Otherwise a repair ends it only if you select or confirm that
-repair.
+On a node, `diagnose` shows who set the standby and when. However old it is, a repair ends it only if you
+select or confirm that repair.
 
 ## Bad
 

@@ -13,9 +13,8 @@ excludes a node: in a two-node cluster there is no node left for a failover.
 If the move should be permanent. A constraint with an end (`move vip a PT1H`) is reported only for
 information.
 
-On a node, `diagnose` shows who set the constraint and when. It counts as left over only if the stored
-versions of the CIB show that it is older than a day. Otherwise a repair ends it only if you select or confirm
-that repair.
+On a node, `diagnose` shows who set the constraint and when. However old it is, a repair ends it only if you
+select or confirm that repair.
 
 ## Bad
 

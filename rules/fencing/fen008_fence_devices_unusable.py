@@ -13,8 +13,7 @@ banned.
 
 While you replace a device.
 
-On a node, `diagnose` shows who stopped a device and when. The stop counts as left over only if the stored
-versions of the CIB show that it is older than a day. Otherwise a repair ends it only if you
+On a node, `diagnose` shows who stopped a device and when. However old it is, a repair ends it only if you
 select or confirm that repair.
 
 ## Bad

@@ -14,9 +14,8 @@ but cannot carry it out. A member's own `target-role`, however, overrides that o
 During the work, or if the resource should be off. DRBD at a standby site is not reported: it stays unpromoted on
 purpose. FEN008 reports a stopped fence device that a node depends on.
 
-On a node, `diagnose` shows who set it and when. It counts as left over only if the stored versions of the CIB show
-that it is older than a day. Otherwise a repair removes the setting only if you select or confirm that repair.
-A resource that was unmanaged or in maintenance may then start or move.
+On a node, `diagnose` shows who set it and when. However old it is, a repair removes the setting only if you
+select or confirm that repair. A resource that was unmanaged or in maintenance may then start or move.
 
 ## Bad
 

@@ -78,21 +78,27 @@ def test_each_setting_has_its_own_author_and_time(folder):
     ]
 
 
-def test_only_what_is_older_than_a_day_is_left_over(folder):
+def test_an_old_setting_may_be_permanent(folder):
     node = stored(folder, 9 * DAY, 8 * DAY, DAY + 60, DAY - 60, 180)
-    assert [bool(phrase) for phrase in phrases(node)] == [False, False, True, True]
+    assert all(phrases(node))
     assert shown(alone(node), "PCM004") == [
         "in maintenance since TIME (192 h ago) or earlier; it is not known who set it"
     ]
 
 
 def test_a_cib_that_has_not_changed_for_long(folder):
-    assert phrases(stored(folder, None, None, None, None, 30 * DAY)) == [""] * 4
+    assert (
+        phrases(stored(folder, None, None, None, None, 30 * DAY))
+        == ["somebody set it 720 h ago or earlier"] * 4
+    )
 
 
 def test_a_restart_rewrites_the_cib_but_sets_nothing(folder):
     shutil.copy(folder / "cib.xml", folder / "cib-8.raw")
-    assert phrases(stored(folder, None, None, None, 2 * DAY, 60)) == [""] * 4
+    assert (
+        phrases(stored(folder, None, None, None, 2 * DAY, 60))
+        == ["somebody set it 48 h ago or earlier"] * 4
+    )
 
 
 def test_a_missing_version_may_hide_an_end_and_a_new_beginning(folder):
@@ -109,7 +115,10 @@ def test_a_setting_that_was_ended_and_set_again_is_new(folder):
 
 def test_old_files_prove_nothing_about_a_much_newer_live_cib(folder):
     live = (folder / "cib.xml").read_bytes().replace(b' epoch="10"', b' epoch="14"')
-    assert all(phrases(stored(folder, None, None, None, None, 2 * DAY, live=live)))
+    assert (
+        phrases(stored(folder, None, None, None, None, 2 * DAY, live=live))
+        == ["somebody set it less than a minute ago or earlier"] * 4
+    )
 
 
 def test_without_evidence_the_report_says_so(folder):
@@ -159,7 +168,7 @@ def from_log(lines, age):
         (["on"], 2 * DAY, UNKNOWN),
     ],
 )
-def test_a_transient_standby_is_never_left_over(values, age, expected):
+def test_a_transient_standby_is_only_dated_by_a_recent_line(values, age, expected):
     lines = [f"pacemaker-attrd:  notice: Setting standby[b]: x -> {value}" for value in values]
     changes = Changes(now=NOW, origins=tuple(attribute_origins(from_log(lines, age), NOW)))
     cluster = ClusterState("a", nodes=(NodeState("a", True), NodeState("b", True, standby=True)))
@@ -211,8 +220,8 @@ def test_the_failed_stop_of_a_masked_unit_is_orderly():
     assert intent_of_stop(stopped([RING, FAILED], masked).facts) == ""
 
 
-def test_a_stop_does_not_count_after_a_day_a_boot_or_a_failure():
-    assert not intent_of_stop(stopped([STOP], age=DAY + 60).facts)
+def test_a_stop_counts_until_a_boot_or_a_failure():
+    assert intent_of_stop(stopped([STOP], age=DAY + 60).facts)
     assert not intent_of_stop(stopped([STOP], boot=NOW - 60).facts)
     assert not intent_of_stop(stopped([STOP], Service("pacemaker", active_state="failed")).facts)
     assert not intent_of_stop(

@@ -1,5 +1,5 @@
-"""Says who may have made a setting on purpose, such as a standby, and when. hadoctor ends such an intent
-without asking only if it is a day old, and so counts as forgotten."""
+"""Says who may have made a setting on purpose, such as a standby, and when. hadoctor never ends such an
+intent without asking: an old one may well be permanent."""
 
 from __future__ import annotations
 
@@ -13,14 +13,13 @@ from hadoctor.finding import Reported
 
 
 def intent_of_finding(reported: Reported, facts: Facts) -> str:
-    """Returns who set what a finding is about, and when. Empty if it is a fault or a forgotten setting."""
-    changes = facts.get(Changes)
-    for intent in reported.finding.intents:
-        if intent in STOP_INTENTS.values():
-            return intent_of_stop(facts)
-        if isinstance(changes, Unknown) or not changes.is_forgotten(intent):
-            return _who_set(intent, changes)
-    return ""
+    """Returns who set what a finding is about, and when. Empty if it is a fault."""
+    if not reported.finding.intents:
+        return ""
+    intent = reported.finding.intents[0]
+    if intent in STOP_INTENTS.values():
+        return intent_of_stop(facts)
+    return _who_set(intent, facts.get(Changes))
 
 
 def intent_of_stop(facts: Facts) -> str:
@@ -36,7 +35,7 @@ def intent_of_stop(facts: Facts) -> str:
                 and not unit.exited_fatally
             ):
                 return f"it is not known whether {stop.state} was stopped on purpose"
-        elif (origin := changes.origin(stop)) and not changes.is_forgotten(stop):
+        elif origin := changes.origin(stop):
             return f"{stop.state} was stopped in an orderly way {ago(changes.now - origin.time)}"
     return ""
 

@@ -19,7 +19,7 @@ library. The finding says whether it still holds. If it does not, as when DNS wa
 On a node that was taken out of the cluster on purpose.
 
 If the logs show an orderly stop since the last boot, `diagnose` says when it was, and who ran the command if that was
-done with sudo. For a day after such a stop, a repair starts the daemon only if you select or confirm that repair.
+done with sudo. After such a stop, a repair starts the daemon only if you select or confirm that repair.
 
 ## Bad
 

@@ -11,7 +11,7 @@ The node is a member of the cluster and has a vote, but it neither runs nor moni
 On a node that only provides a vote. Where Pacemaker has never run, nothing is reported.
 
 If the logs show an orderly stop since the last boot, `diagnose` says when it was, and who ran the command if that was
-done with sudo. For a day after such a stop, a repair starts the daemon only if you select or confirm that repair.
+done with sudo. After such a stop, a repair starts the daemon only if you select or confirm that repair.
 
 ## Bad
 

@@ -1,8 +1,7 @@
 """Finds since when the temporary settings and orderly stops of a node have been in effect, and who made
 them.
 
-Such a time must never be earlier than the evidence shows, because a setting older than FORGOTTEN_AFTER
-counts as forgotten, and repairs end such settings without asking."""
+Such a time must never be earlier than the evidence shows: a person decides by it whether to end a setting."""
 
 from __future__ import annotations
 
@@ -15,7 +14,7 @@ from hadoctor.collect.probe.changes.cib import DAEMONS, CibVersion, version_numb
 from hadoctor.collect.probe.changes.logged import unit_name
 from hadoctor.defect import STOP_INTENTS
 from hadoctor.facts.logs.events import SAME_EVENT_SECONDS, Event
-from hadoctor.facts.node.changes import FORGOTTEN_AFTER, Origin
+from hadoctor.facts.node.changes import Origin
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.services import Services
 from hadoctor.model.pacemaker.values import boolean
@@ -24,6 +23,7 @@ from hadoctor.syntax.element import Element
 
 STOP_SECONDS_MAX = 600.0
 """Seconds from a command to the stop of a daemon, which may first wait for the resources."""
+_ATTRIBUTE_LINE_SECONDS_MAX = 24 * 3600.0
 _SWITCHES = ("maintenance-mode", "stop-all-resources", "standby", "maintenance")
 _DAEMON_EVENTS = {
     "corosync": ("ring-members", "stopped"),
@@ -114,8 +114,8 @@ def attribute_origins(events: Sequence[Event], now: float) -> Iterator[Origin]:
     pacemaker-attrd logs them (the event `set-aside`).
 
     crmsh changes these attributes without that daemon, so one may have been removed and set again with no
-    log line. A line that is old enough to make the setting count as forgotten is therefore ignored. No
-    origin is exact, as a starting pacemaker-attrd logs the existing attributes as new."""
+    log line. A line that is older than a day is therefore ignored. No origin is exact, as a starting
+    pacemaker-attrd logs the existing attributes as new."""
     latest = {
         f"{name}[{event.values['node']}]": (event.time, event.values[name])
         for event in events
@@ -123,7 +123,7 @@ def attribute_origins(events: Sequence[Event], now: float) -> Iterator[Origin]:
         if event.kind == "set-aside" and name in event.values
     }
     for key, (time, value) in latest.items():
-        if boolean(value) and now - time < FORGOTTEN_AFTER:
+        if boolean(value) and now - time < _ATTRIBUTE_LINE_SECONDS_MAX:
             yield Origin(key, time)
 
 

@@ -1,5 +1,4 @@
-"""Plans changes of the live CIB: the fixes of findings, and the end of forgotten standby and
-maintenance."""
+"""Plans changes of the live CIB: the fixes of findings, and the end of standby and maintenance."""
 
 from __future__ import annotations
 
@@ -14,7 +13,6 @@ from hadoctor.diagnosis.graph import causal_role
 from hadoctor.diagnosis.urgency import may_be_deliberate
 from hadoctor.edit import apply
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.changes import Changes
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.finding import Applicability, Reported, Severity
@@ -53,6 +51,10 @@ CIB_CODES = ("PCM", "CON", "RES", "OPS", "FEN", "RUN006", "RUN008")
 NO_EFFECT = "nothing moves, starts or stops"
 UNMONITORED = "resources may start or move, because their monitors were off or ignored"
 CHANGES_BEHAVIOUR = "it changes how the cluster behaves"
+_ACTS_LATER = (
+    "the prediction assumes that every action succeeds, but with this setting a later monitor or failover"
+    " may stop a service"
+)
 _FENCING_CODES = ("FEN",)
 """hadoctor does not change fencing itself: a mistake only shows when a node is fenced."""
 
@@ -64,27 +66,31 @@ def clear_moves(context: Context, state: ClusterState, cluster: ClusterContext) 
 
 
 @repairs(*PAUSE_CODES, *CIB_CODES)
-def end_forgotten_pauses(
+def end_pauses(
     context: Context,
     state: ClusterState,
     cluster: ClusterContext,
-    changes: Changes | Unknown,
     peers: SoundPeers,
 ) -> Repairs:
-    """Ends forgotten maintenance, standby and stops. These count as disruptive, so --yes is not enough."""
+    """Ends maintenance, standby and stops. These count as disruptive, so --yes is not enough."""
     for cure in context.with_code(*PAUSE_CODES):
-        disruption = least_disruption(cure, changes)
+        disruption = least_disruption(cure)
         restart = _unpredicted_restart(cure, state, (*context.related, *peers.cluster_findings))
-        yield from plan_fix(context, cure, state, cluster, disruption, INTENTIONAL, restart)
+        for work in plan_fix(context, cure, state, cluster, disruption, INTENTIONAL, restart):
+            # A setting such as a disabled monitor has no known author to ask about.
+            if isinstance(work, Repair) and not cure.finding.intents:
+                yield _as_advice(work)
+            else:
+                yield work
 
 
-def least_disruption(reported: Reported, changes: Changes | Unknown) -> Disruption:
-    """Returns FAILOVER if monitoring was recently off (`unwatched`): resources may have changed unnoticed."""
-    recent = any(
-        intent.unwatched and (isinstance(changes, Unknown) or not changes.is_forgotten(intent))
-        for intent in reported.finding.intents
-    )
-    return Disruption.FAILOVER if recent else Disruption.RESTART
+def _as_advice(repair: Repair) -> Repair:
+    return repair._replace(later_effect=_ACTS_LATER)
+
+
+def least_disruption(reported: Reported) -> Disruption:
+    """Returns FAILOVER if monitoring was off: resources may have changed unnoticed."""
+    return Disruption.FAILOVER if _resumes_monitors(reported) else Disruption.RESTART
 
 
 def _resumes_monitors(reported: Reported) -> bool:
@@ -212,7 +218,7 @@ def apply_safe_fixes(context: Context, state: ClusterState, cluster: ClusterCont
 
 @repairs(*CIB_CODES)
 def suggest_fixes(context: Context, state: ClusterState, cluster: ClusterContext) -> Repairs:
-    """Suggests fixes that change the behaviour of the cluster: a human must decide, or allow it."""
+    """Suggests fixes that change the behaviour of the cluster: a human must confirm or select each."""
     count = 0
     for cure in context.findings:
         fix = cure.finding.fix
@@ -238,7 +244,7 @@ def suggest_fixes(context: Context, state: ClusterState, cluster: ClusterContext
                 repair = _repair(
                     context, cure, steps, prediction, Disruption.RESTART, CHANGES_BEHAVIOUR
                 )
-                procedure = procedure._replace(repair=repair)
+                procedure = procedure._replace(repair=_as_advice(repair))
             yield procedure
 
 
@@ -255,9 +261,9 @@ def prepare_upgrade(context: Context, state: ClusterState, cluster: ClusterConte
             procedure = _manual_procedure(
                 context, reported, cluster, CHANGES_BEHAVIOUR, work.preview
             )
-            yield (
-                procedure if reported.within(_FENCING_CODES) else procedure._replace(repair=work)
-            )
+            if not reported.within(_FENCING_CODES):
+                procedure = procedure._replace(repair=_as_advice(work))
+            yield procedure
 
 
 def _title(reported: Reported) -> str:
@@ -296,9 +302,7 @@ _TITLES = {"standby": "end the standby of '{}'", "maintenance": "end the mainten
 
 
 @repairs("RUN014", *CIB_CODES)
-def end_transient_pauses(
-    context: Context, state: ClusterState, cluster: ClusterContext, changes: Changes | Unknown
-) -> Repairs:
+def end_transient_pauses(context: Context, state: ClusterState, cluster: ClusterContext) -> Repairs:
     """Ends a transient standby or maintenance. --yes is not enough, as somebody may be at work there."""
     paused = context.with_data(TransientNodeState)
     cib = live_cib(context.world) if paused else Unknown("")
@@ -322,9 +326,7 @@ def end_transient_pauses(
                 cures=(cure,),
             )
         else:
-            repair = _repair(
-                context, cure, steps, prediction, least_disruption(cure, changes), INTENTIONAL
-            )
+            repair = _repair(context, cure, steps, prediction, least_disruption(cure), INTENTIONAL)
             yield repair._replace(title=_TITLES[name].format(node), cures=symptoms_of((cure,)))
 
 
