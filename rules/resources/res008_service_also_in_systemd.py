@@ -15,6 +15,9 @@ A socket, timer or path unit of the same name can also start the unit.
 For a clone that runs on every node, this is only untidy: at boot, services do not start in the order that the
 cluster uses.
 
+An OCF agent may run another instance than the unit does. Unless the resource names the unit, a repair
+disables it only if you select or confirm that repair.
+
 ## Bad
 
 ```crm

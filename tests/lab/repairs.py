@@ -275,6 +275,7 @@ SBD = Mend(
     f" cp -a /tmp/kept /etc/default/sbd; umount {_DOG}",
     "FEN035",
     "restart",
+    select="FEN035",
 )
 _SBD_DROP_IN = "/etc/systemd/system/sbd.service.d"
 SBD_DELAY = Mend(

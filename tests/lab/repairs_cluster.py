@@ -135,8 +135,10 @@ LEFTOVERS = (
     Mend(
         "agent-not-executable",
         "crm -F configure primitive x ocf:pacemaker:Dummy op monitor interval=1h timeout=20s;"
-        f" {WAIT}; chmod 644 {_DUMMY}",
-        f"chmod 755 {_DUMMY}; crm_resource --delete --resource x --resource-type primitive; {WAIT}",
+        # Where the resource runs, no script may undo this repair.
+        f" crm -F configure location x-there x inf: n2; {WAIT}; chmod 644 {_DUMMY}",
+        f"chmod 755 {_DUMMY}; crm -F configure delete x-there;"
+        f" crm_resource --delete --resource x --resource-type primitive; {WAIT}",
         "RUN100",
         "restart",
     ),
@@ -147,6 +149,7 @@ LEFTOVERS = (
         'cibadmin --modify --scope resources --xml-text \'<op id="app-monitor" enabled="true"/>\'',
         "RES022",
         "restart",
+        select="RES022",
     ),
     Mend(
         "standby", "crm node standby n2", "crm node online n2", "PCM005", "restart", select="PCM005"

@@ -180,6 +180,7 @@ FULL_FIREWALL = (
         f"{_FIREWALLD}; firewall-cmd --permanent --remove-service=high-availability",
         _FIREWALLD_OFF,
         "FW005",
+        select="FW011",
     ),
     Mend("firewalld", "systemctl enable --now firewalld", _FIREWALLD_OFF, "FW001"),
     Mend(
@@ -187,6 +188,7 @@ FULL_FIREWALL = (
         f"{_FIREWALLD}; systemctl disable firewalld",
         _FIREWALLD_OFF,
         "FW010",
+        select="FW010",
     ),
     Mend(
         "nftables-by-its-service",

@@ -117,7 +117,7 @@ def test_steps_show_the_difference_without_secrets() -> None:
     assert "0123456789" not in str(told)
 
 
-def sbd_rollouts(code: str, settings: bytes, *facts, conf: str = CONF, running=True, **properties):
+def sbd_procedure(code: str, settings: bytes, *facts, conf: str = CONF, running=True, **properties):
     pairs = "".join(
         f'<nvpair id="{name}" name="{name.replace("_", "-")}" value="{value}"/>'
         for name, value in properties.items()
@@ -140,7 +140,11 @@ def sbd_rollouts(code: str, settings: bytes, *facts, conf: str = CONF, running=T
         sbd=settings,
     )
     (procedure,) = (one for one in found.procedures if code in {cure.code for cure in one.cures})
-    return procedure.rollouts
+    return procedure
+
+
+def sbd_rollouts(*arguments, **options):
+    return sbd_procedure(*arguments, **options).rollouts
 
 
 @pytest.mark.real

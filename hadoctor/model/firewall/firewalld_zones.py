@@ -86,8 +86,16 @@ def zone_of(all_zones: Sequence[Zone], interface: str, source: IpLiteral) -> Zon
 FIREWALLD_SERVICE = "high-availability"
 """firewalld's service for the ports of a cluster."""
 SERVICE_PORTS = frozenset(service.port for service in SERVICES)
-_PORTS = re.compile(r"(?<![\d.])(\d{2,5})(?:-(\d{2,5}))?(?![\d.])")
+_PORTS = re.compile(r"(?<![\d.])(\d{1,5})(?:-(\d{2,5}))?(?![\d.])")
 """Matches a port or a range of ports, but no part of an IPv4 address."""
+_UDP_OPENING = re.compile(
+    r"port ([\d-]+)/udp"
+    r'|rule (?:(?:priority|family|source address|destination address)="[^"]*" )*'
+    r'port port="([\d-]+)" protocol="udp" accept'
+)
+"""Matches an entry that only accepts some UDP ports."""
+_OWN_RANGE_MAX = 16
+"""The most ports in a range that is meant for a cluster: two for each of corosync's links."""
 
 
 class ZoneDifference(NamedTuple):
@@ -103,6 +111,19 @@ class ZoneDifference(NamedTuple):
         """Returns the option of firewall-cmd to `add`, `remove` or `query` the entry."""
         kind, _, value = self.entry.partition(" ")
         return f"--{verb}-rich-rule={self.entry}" if kind == "rule" else f"--{verb}-{kind}={value}"
+
+    def opens_only(self, udp_ports: Collection[int]) -> bool:
+        """Returns whether the entry does nothing but accept some of these ports."""
+        opening = _UDP_OPENING.fullmatch(self.entry)
+        if opening is None:
+            return False
+        ranges = _port_ranges(opening[1] or opening[2])
+        return all(port in udp_ports for ports in ranges for port in ports)
+
+    @property
+    def is_wide_range(self) -> bool:
+        """Returns whether the cluster's ports are just some of many in the entry."""
+        return any(len(ports) > _OWN_RANGE_MAX for ports in _port_ranges(self.entry))
 
 
 def link_ports(corosync: Corosync) -> set[int]:
@@ -144,5 +165,8 @@ def _cluster_entries(zone: Zone, wanted: Collection[int]) -> Iterator[str]:
 
 
 def _mentions_port(text: str, wanted: Collection[int]) -> bool:
-    spans = ((int(low), int(high or low)) for low, high in _PORTS.findall(text))
-    return any(low <= port <= high for low, high in spans for port in wanted)
+    return any(port in ports for ports in _port_ranges(text) for port in wanted)
+
+
+def _port_ranges(text: str) -> list[range]:
+    return [range(int(low), int(high or low) + 1) for low, high in _PORTS.findall(text)]

@@ -12,7 +12,10 @@ Only settings for the cluster are compared.
 
 ## When to ignore it
 
-Never.
+If the setting is only there for a test.
+
+A repair makes a setting permanent without a question only if it opens corosync's ports alone. You must select
+or confirm any other, and confirm a wide range of ports.
 
 ## Bad
 

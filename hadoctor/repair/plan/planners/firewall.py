@@ -57,6 +57,10 @@ from hadoctor.repair.work.step import (
 
 _CERTAINLY_BLOCKED = (Passage.BLOCKED, Passage.ONLY_AS_REPLY)
 _LINK_CODES = ("FW001", "FW003", "FW004")
+_OUTLASTS_REBOOT = (
+    "the entry does not just open corosync's ports, and then outlasts every reboot, even if it was only"
+    " meant for a test"
+)
 _REBOOT_TITLE = "allow cluster traffic after a reboot, too"
 
 
@@ -350,8 +354,9 @@ def open_at_boot(
 
 @repairs("FW005")
 def make_permanent(context: Context, firewall: FirewallUnits, corosync: Corosync) -> Repairs:
-    """Makes firewalld's current settings for the cluster permanent, and nothing else."""
-    for setting in zone_differences(firewall.runtime, firewall.permanent, link_ports(corosync)):
+    """Makes firewalld's current settings for the cluster's ports permanent, and nothing else."""
+    ports = link_ports(corosync)
+    for setting in zone_differences(firewall.runtime, firewall.permanent, ports):
         cures = tuple(cure for cure in context.findings if cure.finding.data == setting)
         if cures and setting.is_only_at_runtime:
             scope = f"--zone={setting.zone}"
@@ -364,4 +369,6 @@ def make_permanent(context: Context, firewall: FirewallUnits, corosync: Corosync
                 Run(do, NO_EVENT, undo, query, _firewalld_files(scope)),
                 cures=cures,
                 may_disconnect=True,
+                is_proposed=setting.is_wide_range,
+                later_effect="" if setting.opens_only(ports) else _OUTLASTS_REBOOT,
             )

@@ -77,6 +77,7 @@ def enable_sbd(
             cures=cures,
             disruption=Disruption.RESTART,
             risk="takes effect when corosync starts next; if sbd then fails, Pacemaker does not start",
+            later_effect="from the next start of corosync on, sbd can reset this node",
         )
 
 
@@ -193,9 +194,9 @@ def initialize_disks(context: Context, disks: SbdDisks, cluster: ClusterContext)
     )
 
 
-def sbd_create(paths: Sequence[str], watchdog: int, msgwait: int) -> Argv:
+def sbd_create(paths: Sequence[str], watchdog: int, msgwait: int, *options: str) -> Argv:
     named = (word for path in paths for word in ("-d", path))
-    return "sbd", *named, "-1", str(watchdog), "-4", str(msgwait), "create"
+    return "sbd", *named, "-1", str(watchdog), "-4", str(msgwait), *options, "create"
 
 
 @repairs("FEN006")

@@ -36,6 +36,12 @@ from hadoctor.repair.work.actions import (
 from hadoctor.source import Source
 
 _WATCHDOG_SETTING = "SBD_WATCHDOG_TIMEOUT"
+_DEFAULT_ALLOCATE = 2
+_DEFAULT_LOOP = 1
+_NEW_HEADER_EFFECT = (
+    "each disk gets a new UUID, which no undo restores; if a watchdog does not support the timeout,"
+    " sbd may not start, or its node may be reset"
+)
 _DEADTIME_MARGIN = 20
 """Seconds for Pacemaker to start after the delay: the default of dc-deadtime."""
 
@@ -79,7 +85,7 @@ def correct_headers(
         if isinstance(pacemaker, Pacemaker)
         else []
     )
-    yield context.procedure(
+    procedure = context.procedure(
         "correct the timeouts on the SBD disks",
         "it erases the disks and stops the cluster on all nodes",
         *devices,
@@ -88,6 +94,7 @@ def correct_headers(
         if are_disks_private and isinstance(pacemaker, Pacemaker) and not devices
         else rewrite.for_human_only(),
     )
+    yield procedure._replace(later_effect=_NEW_HEADER_EFFECT)
 
 
 def _device_timeout_lines(
@@ -113,11 +120,18 @@ def _rewrite_headers(
 ) -> Iterator[Action]:
     """Yields actions that write new headers from one node, with a msgwait of twice the `timeout`."""
     for disk in disks:
-        do, undo = (
-            sbd_create([disk.path], timeout, 2 * timeout),
-            sbd_create([disk.path], disk.watchdog, disk.msgwait),
-        )
+        kept = tuple(_other_timeout_options(disk))
+        do = sbd_create([disk.path], timeout, 2 * timeout, *kept)
+        undo = sbd_create([disk.path], disk.watchdog, disk.msgwait, *kept)
         yield Execute(cluster.nodes[:1] or (cluster.local,), do, undo)
+
+
+def _other_timeout_options(disk: SbdDisk) -> Iterator[str]:
+    """Yields the options for the timeouts that `sbd create` would otherwise reset."""
+    if disk.allocate and disk.allocate != _DEFAULT_ALLOCATE:
+        yield from ("-2", str(disk.allocate))
+    if disk.loop and disk.loop != _DEFAULT_LOOP:
+        yield from ("-3", str(disk.loop))
 
 
 @repairs("FEN021", "FEN054")

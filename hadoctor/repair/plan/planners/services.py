@@ -16,7 +16,13 @@ from hadoctor.finding import Reported
 from hadoctor.model.distributions import EDITOR
 from hadoctor.model.pacemaker.agent_info import is_passive
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.services import competing_units, service_units, unit_name
+from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.services import (
+    UNIT_CLASSES,
+    competing_units,
+    service_units,
+    unit_name,
+)
 from hadoctor.phrase import EVERY_NODE, IF_WANTED, INTENTIONAL, listed, masked_reason
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.activation import unmask_action
@@ -185,7 +191,13 @@ def enable_firewall(context: Context, firewall: FirewallUnits) -> Repairs:
     for unit in firewall.units:
         cures = context.about(unit_thing(unit.name))
         if unit.active and unit.starts_at_boot is False and cures:  # running, but not enabled
-            yield context.repair(f"start {unit.name} at boot", enable(unit.name), cures=cures)
+            yield context.repair(
+                f"start {unit.name} at boot",
+                enable(unit.name),
+                cures=cures,
+                later_effect=f"at the next boot, {unit.name} loads its stored rules, which may differ from"
+                " those in force and shut out clients or ssh",
+            )
 
 
 @repairs("RES008")
@@ -201,6 +213,7 @@ def disable_managed_units(context: Context, pacemaker: Pacemaker, unit_files: Un
     for starters, names in by_starters.items():
         cures = context.about(*resources(*names))
         if cures:
+            is_named = any(_names_its_unit(pacemaker.resources[name]) for name in names)
             others = ", ".join(dict.fromkeys(also_units(context.world, *starters)))
             yield context.repair(
                 f"let only the cluster start {', '.join(starters)}",
@@ -211,7 +224,18 @@ def disable_managed_units(context: Context, pacemaker: Pacemaker, unit_files: Un
                 cures=cures,
                 risk=(f"systemd also disables {others}; " if others else "") + EVERY_NODE,
                 is_proposed=any(_may_be_other_server(name, pacemaker) for name in starters),
+                later_effect="" if is_named else _other_instance(starters[0], "the next boot"),
             )
+
+
+def _names_its_unit(resource: Resource) -> bool:
+    return resource.agent is not None and resource.agent.class_ in UNIT_CLASSES
+
+
+def _other_instance(unit: str, occasion: str) -> str:
+    return (
+        f"if {unit} runs another instance than the cluster does, that stays down after {occasion}"
+    )
 
 
 def _may_be_other_server(unit: str, pacemaker: Pacemaker) -> bool:
@@ -223,7 +247,9 @@ def _may_be_other_server(unit: str, pacemaker: Pacemaker) -> bool:
 @repairs("RES016")
 def disable_systemd_restarts(context: Context, pacemaker: Pacemaker, restarts: Restarts) -> Repairs:
     """Sets Restart=no without stopping the service. Skips a unit below /run: a drop-in would outlive it."""
-    for unit in dict.fromkeys(unit for _, unit in competing_units(pacemaker.services)):
+    competing = list(competing_units(pacemaker.services))
+    named = {unit for resource, unit in competing if _names_its_unit(resource)}
+    for unit in dict.fromkeys(unit for _, unit in competing):
         restart = restarts.get(unit)
         folder = f"/etc/systemd/system/{unit}.d"
         path = f"{folder}/zz-hadoctor-cluster.conf"
@@ -238,6 +264,7 @@ def disable_systemd_restarts(context: Context, pacemaker: Pacemaker, restarts: R
                 disruption=Disruption.RELOAD,
                 risk=f"{INTENTIONAL}; if not, {EVERY_NODE}",
                 is_proposed=_may_be_other_server(unit, pacemaker),
+                later_effect="" if unit in named else _other_instance(unit, "a crash"),
             )
 
 
