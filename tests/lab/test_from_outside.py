@@ -52,6 +52,8 @@ INTENDED = {
     "masked": "RUN001",
 }
 """A person may have wanted these, so they end only with these codes after --select."""
+ADVICE = {"unknown-property": "PCM002", "threshold-misspelt": "RES004", "stop-timeout": "OPS002"}
+"""These edits of the CIB act later, so they need --select too."""
 DIAGNOSE = ("diagnose", "--on", "n1")
 
 
@@ -67,6 +69,10 @@ def test_one_command_repairs_it(lab: Lab, case: Case) -> None:
             harmless(unasked := repair(cluster, *EVERYTHING_ALLOWED))
             assert "this may be intentional" in unasked.ran.err
             harmless(repair(cluster, *EVERYTHING_ALLOWED, "--select", INTENDED[case.name]))
+        if case.name in ADVICE:
+            harmless(unasked := repair(cluster, *EVERYTHING_ALLOWED))
+            assert "this needs your judgement" in unasked.ran.err
+            harmless(repair(cluster, *EVERYTHING_ALLOWED, "--select", ADVICE[case.name]))
         done = repair(cluster, *EVERYTHING_ALLOWED)
         harmless(done)
         if case.name in LEFT:

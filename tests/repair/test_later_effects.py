@@ -77,16 +77,13 @@ def test_the_unit_of_a_managed_service(agent, asks):
     assert ("another instance" in repair.later_effect) is asks
 
 
-@table("old, new, asks", {
-    "a disabled monitor": ('<op id="svc-mon"', '<op id="svc-mon" enabled="false"', True),
+@table("old, new", {
+    "a disabled monitor": ('<op id="svc-mon"', '<op id="svc-mon" enabled="false"'),
     "a misspelt option":
         ("</cluster_property_set>",
-         '<nvpair id="x" name="batch-limt" value="9"/></cluster_property_set>', True),
-    "a ban, whose question is about its author":
-        ("</constraints>",
-         '<rsc_location id="cli-ban-svc-on-n2" rsc="svc" node="n2" score="-INFINITY"/></constraints>', False),
+         '<nvpair id="x" name="batch-limt" value="9"/></cluster_property_set>'),
 })  # fmt: skip
-def test_an_edit_of_the_live_cib_that_moves_nothing(monkeypatch, old, new, asks):
+def test_an_edit_of_the_live_cib_that_moves_nothing(monkeypatch, old, new):
     monkeypatch.setattr(planning, "settled", str)
     monkeypatch.setattr(planning, "check_plan", lambda *_: None)  # It would start bash.
     monkeypatch.setattr(
@@ -94,15 +91,17 @@ def test_an_edit_of_the_live_cib_that_moves_nothing(monkeypatch, old, new, asks)
     )
     plan = planning.planned(cib=lambda text: text.replace(old, new, 1))
     repairs = (*plan.repairs, *(item.repair for item in plan.procedures if item.repair))
-    # The recorded cluster has a stopped resource.
-    (repair,) = (repair for repair in repairs if repair.title != "remove target-role (off)")
-    assert bool(repair.later_effect) is asks
+    effects = {repair.title: repair.later_effect for repair in repairs}
+    # The recorded cluster has a stopped resource. The question about that names its author instead.
+    assert effects.pop("remove target-role (off)") == ""
+    (effect,) = effects.values()
+    assert "a later monitor or failover" in effect
 
 
 @pytest.mark.real
 @pytest.mark.parametrize(("allocate", "loop", "kept"), [(2, 1, ""), (4, 3, "-2 4 -3 3 ")])
 def test_a_new_sbd_header_keeps_the_other_timeouts(allocate, loop, kept):
-    disk = SbdDisk("/dev/sdb", "", "1234", 15, allocate, loop, 20, (SbdSlot("n1", "clear"),))
+    disk = SbdDisk("/dev/sdb", "", "1234", 15, allocate, loop, 20, (SbdSlot("alpha", "clear"),))
     job = job_of({}, sbd_procedure("FEN029", b"SBD_DEVICE=/dev/sdb\n", SbdDisks((disk,))))
     (write,) = (action for action in flatten(job.work.actions) if isinstance(action, Execute))
     assert " ".join(write.do) == f"sbd -d /dev/sdb -1 15 -4 30 {kept}create"

@@ -154,7 +154,7 @@ def set_for(monkeypatch: pytest.MonkeyPatch, hours: float) -> None:
         monkeypatch.setattr(module, "shows_trouble", lambda _: True)
 
 
-@pytest.mark.parametrize(("hours", "level"), [(23, Disruption.FAILOVER), (25, Disruption.RESTART)])
+@pytest.mark.parametrize("hours", [23, 25])
 @pytest.mark.parametrize(
     ("before", "pair", "title"),
     [
@@ -165,7 +165,6 @@ def set_for(monkeypatch: pytest.MonkeyPatch, hours: float) -> None:
 def test_ending_maintenance_may_start_or_move_resources(
     monkeypatch: pytest.MonkeyPatch,
     hours: int,
-    level: Disruption,
     before: str,
     pair: str,
     title: str,
@@ -178,7 +177,7 @@ def test_ending_maintenance_may_start_or_move_resources(
         cib=lambda cib: cib.replace(HERE, HERE + STICK).replace(before, setting + before)
     )
     (repair,) = [repair for repair in made.repairs if repair.title == title]
-    assert repair.disruption is level
+    assert repair.disruption is Disruption.FAILOVER
     assert repair.preview[-1].startswith("resources may start or move")
     assert "nothing moves, starts or stops" not in repair.preview
     assert len(repair.cures) == 1
