@@ -47,3 +47,9 @@ def clone(name: str, inner: str, meta: Mapping[str, object]) -> str:
     return (
         f'<clone id="{name}-clone">{pairs("meta_attributes", f"{name}-clone", meta)}{inner}</clone>'
     )
+
+
+def preference(resource: str, node: str, score: str) -> str:
+    """This is a location constraint."""
+    name = f"{resource}-prefers-{node}"
+    return f'<rsc_location id="{name}" rsc="{resource}" node="{node}" score="{score}"/>'

@@ -10,10 +10,12 @@ from pathlib import Path
 
 from .inside import peek
 from .plan import FLOATING
+from .services import NGINX
 
 Copies = frozenset[tuple[str, str]]
 """These are pairs of a service and a machine."""
 ADDRESS, PRIMARY = "the address", "the primary"
+WEB_ADDRESS = "the address of nginx"
 
 
 def copies_on(machines: Mapping[str, int | None]) -> Copies:
@@ -22,8 +24,11 @@ def copies_on(machines: Mapping[str, int | None]) -> Copies:
 
 
 def _services(pid: int | None) -> Iterator[str]:
-    if f"{FLOATING}\n" in peek(pid, "net/fib_trie"):
+    routes = peek(pid, "net/fib_trie")
+    if f"{FLOATING}\n" in routes:
         yield ADDRESS
+    if f"{NGINX.address}\n" in routes:
+        yield WEB_ADDRESS
     if "primary" in peek(pid, "root/run/replicated.role"):
         yield PRIMARY
     if "nginx" in peek(pid, f"root/proc/{peek(pid, 'root/run/nginx.pid').strip()}/comm"):

@@ -45,7 +45,28 @@ IPTABLES = """*filter
 -A INPUT -p udp -m udp --dport 5404:5405 -j ACCEPT
 COMMIT
 """
+ONLY_SSH = """flush ruleset
+
+table inet filter {
+	chain input {
+		type filter hook input priority filter; policy drop;
+		meta l4proto tcp ct state established accept
+		iif lo accept
+		meta l4proto { icmp, ipv6-icmp } accept
+		tcp dport 22 accept
+		udp sport 123 accept
+	}
+}
+"""
+"""With a rule for all established connections, the packets of corosync would pass as replies."""
 LIMIT = 30.0
+
+
+def accepting_only(*matches: str) -> str:
+    """Returns rules for nftables that accept replies, ping, ssh and these packets, and drop the rest."""
+    cluster_rules = "tcp dport { 22, 2224, 3121 } accept\n\t\tudp dport 5404-5405 accept"
+    rules = "\n\t\t".join(f"{match} accept" for match in ("tcp dport 22", *matches))
+    return NFTABLES.replace(cluster_rules, rules)
 
 
 def change(node: Node, kind: str) -> None:

@@ -7,8 +7,10 @@ from collections.abc import Callable
 from .cluster import Cluster
 from .cluster_files import empty_cib
 from .faults import CONF, KEY
+from .firewalls import ONLY_SSH
 from .layout import CIB, LIMIT, everywhere
 from .node import Node
+from .services import NGINX
 
 Mishap = Callable[[Cluster, Node], object]
 
@@ -56,6 +58,12 @@ RELOAD = "corosync-cfgtool -R"
 NEW_KEY = "corosync-keygen"
 CLOSE_PORTS = "iptables -I INPUT -p udp --dport 5405:5406 -j DROP"
 START_NGINX = "systemctl start nginx"
+ADD_WEB_ADDRESS = (
+    f"ip address replace {NGINX.address}/24 dev eth0 && arping -U -c 1 -I eth0 {NGINX.address}"
+)
+SERVE_BY_HAND = f"{ADD_WEB_ADDRESS} && {START_NGINX}"
+ACCEPT_ONLY_SSH = f"echo '{ONLY_SSH}' | nft -f -"
+AWAIT_ELECTION = "until crm_mon -1 | grep -q Online:; do sleep 1; done"
 NO_WEB_ROOT = "mv /var/www/html /var/www/html.old"
 TAKE_WEB_PORT = (
     "systemd-run --unit squatter python3 -m http.server 80 --directory /srv;"
@@ -90,6 +98,14 @@ def on_all_nodes(script: str, then: str = "true") -> Mishap:
 def starts_after(script: str) -> Mishap:
     """The node leaves the cluster in an orderly way, and tries to come back after a change."""
     return on_the_node(f"set -e; {STOP}; {script}; set +e; {START}")
+
+
+def all_start_apart(cluster: Cluster, node: Node) -> None:
+    """The whole cluster starts again while a firewall keeps the node out. A pair then has no quorum."""
+    everywhere(cluster, "systemctl stop pacemaker")
+    everywhere(cluster, STOP)
+    node.sh(CLOSE_PORTS, check=True)
+    everywhere(cluster, f"{START}; {AWAIT_ELECTION}")
 
 
 def comment_behind_addresses(cluster: Cluster, node: Node) -> None:
