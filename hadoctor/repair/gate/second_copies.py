@@ -50,6 +50,7 @@ def second_primaries(status: ClusterStatus) -> Iterator[Unmet]:
             " repair again:",
             # Its CIB names it as the primary, and could win when it joins again.
             SET_ASIDE_BY_HAND,
+            "When the repair has connected the nodes, and not before: systemctl start pacemaker",
         )
         yield Unmet(why, way_forward)
 

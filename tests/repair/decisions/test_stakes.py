@@ -34,7 +34,7 @@ def test_who_may_accept_it(diagnose, job, options, typed, is_applied):
     assert (job.intent or "no scheduler") in " ".join(done.stdout.split())
 
 
-@table("job", {"unknown": (UNKNOWN,), "fencing": (MAY_FENCE,)})
+@table("job", {"unknown": UNKNOWN, "fencing": MAY_FENCE})
 def test_an_approved_plan_accepts_what_it_shows(diagnose, job, tmp_path):
     path = tmp_path / "plan"
     cluster = FakeCluster([job])

@@ -249,8 +249,9 @@ def test_the_refusal_to_restart_the_last_node_is_explained():
 
 def test_the_last_node_may_restart_if_its_services_are_down_anyway():
     cluster = with_file(serving_alone(), OTHER_TRANSPORT)
-    assert steps_of(planned(cluster, down={"app"})) == ["WhileStopped"]
-    assert steps_of(planned(cluster, down={"another"})) == []
+    diagnosis = diagnosed(cluster, more=[cluster.status.nodes["n1"].cluster])
+    assert steps_of(planned(cluster, diagnosis=diagnosis, down={"app"})) == ["WhileStopped"]
+    assert steps_of(planned(cluster, diagnosis=diagnosis, down={"another"})) == []
 
 
 def test_the_package_s_sample_cluster_restarts_although_it_serves():
