@@ -1,6 +1,6 @@
 """Plans how a drill brings a service back to where it worked: with location constraints that are removed
 again once it has arrived. Unlike a second standby, they leave the other services alone. The drill's own
-failures are cleared while they are in force, so that nothing returns to the node on which it has failed."""
+failures are cleared while they are in effect, so that nothing returns to the node on which it has failed."""
 
 from __future__ import annotations
 

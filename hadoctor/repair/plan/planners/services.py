@@ -196,7 +196,7 @@ def enable_firewall(context: Context, firewall: FirewallUnits) -> Repairs:
                 enable(unit.name),
                 cures=cures,
                 later_effect=f"at the next boot, {unit.name} loads its stored rules, which may differ from"
-                " those in force and shut out clients or ssh",
+                " those in effect and shut out clients or ssh",
             )
 
 
