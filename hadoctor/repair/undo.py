@@ -191,7 +191,7 @@ class UndoRun:
 
         def predict() -> Prediction:
             gate = self._operations.gate(access, access.routes)
-            stakes = undo_stakes(gate.status, node, item.records, item.cures)
+            stakes = undo_stakes(gate.status, node, item.records, commands, item.cures)
             for stake in stakes:
                 if stake.needs_person and not self._ask:
                     raise RefusedError(f"{stake.text}; only an answer on a terminal accepts that")

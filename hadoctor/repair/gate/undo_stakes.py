@@ -16,12 +16,12 @@ from hadoctor.model.firewall import service_traffic
 from hadoctor.phrase import quoted
 from hadoctor.repair.gate.prediction import Risk
 from hadoctor.repair.observe.status import ClusterStatus
-from hadoctor.repair.on_node.records import AccessRecord, FolderRecord, Record, RunRecord
+from hadoctor.repair.on_node.records import AccessRecord, FolderRecord, Record
 from hadoctor.repair.plan.planners.failures import agent_path
 from hadoctor.repair.plan.planners.storage import FOLDERS, STATE_DIR
 from hadoctor.repair.work.actions import PACEMAKER
 from hadoctor.repair.work.standby import standby_command
-from hadoctor.repair.work.step import CuredSymptom
+from hadoctor.repair.work.step import Argv, CuredSymptom
 from hadoctor.thing import port
 
 _EXECUTE_BITS = 0o111
@@ -54,9 +54,13 @@ class _Node(NamedTuple):
 
 
 def undo_stakes(
-    status: ClusterStatus, name: str, records: Sequence[Record], cures: Collection[CuredSymptom]
+    status: ClusterStatus,
+    name: str,
+    records: Sequence[Record],
+    commands: Sequence[Argv],
+    cures: Collection[CuredSymptom],
 ) -> tuple[Risk, ...]:
-    """Returns what is at stake if the repair with these records is undone on the node `name`."""
+    """Returns what is at stake if the repair with these records and undo commands is undone on a node."""
     if name not in status.running(PACEMAKER):
         return ()
     node = _Node(status.uname(name), status.nodes[name].cluster)
@@ -66,8 +70,8 @@ def undo_stakes(
             stakes += _access_stakes(node, record)
         elif isinstance(record, FolderRecord) and _is_pacemakers(record.folder):
             stakes.append(_folder_stake(node, record.folder))
-        elif isinstance(record, RunRecord):
-            stakes += _command_stakes(node, record, cures)
+    for command in commands:
+        stakes += _command_stakes(node, command, cures)
     return tuple(dict.fromkeys(stakes))
 
 
@@ -128,10 +132,7 @@ def _user_stakes(node: _Node, change: str, users: Sequence[Instances]) -> Iterat
         yield Risk(f"{change}: {effect}; to avoid that, keep it on standby ({standby})")
 
 
-def _command_stakes(
-    node: _Node, record: RunRecord, cures: Collection[CuredSymptom]
-) -> Iterator[Risk]:
-    command = record.undo
+def _command_stakes(node: _Node, command: Argv, cures: Collection[CuredSymptom]) -> Iterator[Risk]:
     # Of all stops of a unit, only that of a second copy cures no finding.
     if command[:2] == ("systemctl", "start") and not cures:
         yield Risk(

@@ -29,7 +29,7 @@ from hadoctor.repair.on_node.fallback import (
 )
 from hadoctor.repair.on_node.install import FileOrigin, InstallOrder, download_key, install_repair
 from hadoctor.repair.on_node.journal import EntryState, Journal, JournalEntry, Unreadable
-from hadoctor.repair.on_node.records import FileRecord, RunRecord
+from hadoctor.repair.on_node.records import AccessRecord, FileRecord, FolderRecord, RunRecord
 from hadoctor.repair.on_node.rollback import EntryInfo, list_entries, recover, undo
 from hadoctor.repair.on_node.saved_cibs import prepare_empty_cib, save_cib
 from hadoctor.repair.on_node.signals import StoppedError
@@ -173,8 +173,9 @@ class RepairRunner:
 
 
 def _redacted(entry: JournalEntry) -> JournalEntry:
-    """Returns an entry without its records, as a command may have a secret in its arguments."""
-    return entry._replace(records=(), why=_masked(entry.why))
+    """Returns an entry with only the records of modes and folders, as the others may reveal a secret."""
+    kept = (record for record in entry.records if isinstance(record, (AccessRecord, FolderRecord)))
+    return entry._replace(records=tuple(kept), why=_masked(entry.why))
 
 
 def _masked(text: str) -> str:

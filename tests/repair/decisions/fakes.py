@@ -174,6 +174,7 @@ class FakeCluster:
     losses: tuple[LiveLoss, ...] = ()
     """The losses that an undo or a resumed run causes."""
     status: ClusterStatus = field(default_factory=lambda: ClusterStatus({}, {}))
+    undo_commands: tuple = ()
     is_reacting: bool = False
     cautions: tuple = ()
     earlier_losses: tuple[str, ...] = ()
@@ -360,7 +361,7 @@ class FakeSession:
     def undo_commands(self, identity):
         if self._name in self._cluster.silent:
             raise ConnectionLostError(ConnectionFailure.LOST, "the connection has ended")
-        return (("undo", identity),)
+        return self._cluster.undo_commands or (("undo", identity),)
 
     def undo(self, identity):
         return Result(*self._cluster.finish(f"undo {self._name}:{identity}", Status.UNDONE))

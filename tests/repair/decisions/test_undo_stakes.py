@@ -1,7 +1,12 @@
 """Who may undo a repair that the resources of a node now need."""
 
+from types import SimpleNamespace
+
 import pytest
 
+from hadoctor.facts.serialize import dump, load
+from hadoctor.repair.on_node.agent import RepairRunner
+from hadoctor.repair.on_node.journal import JournalEntry
 from hadoctor.repair.on_node.records import AccessRecord, FolderRecord, RunRecord
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import CuredSymptom
@@ -13,7 +18,7 @@ from .fakes import FakeCluster
 from .test_undo import KEPT_OLD, OLD, undo
 
 ANYBODY, WITH_ID, PERSON = {"script", "id", "person"}, {"id", "person"}, {"person"}
-CIB_FOLDER = "/var/lib/pacemaker/cib"
+FOLDER = "/var/lib/pacemaker/some-folder"
 ON_N2 = APP._replace(on="2")
 DLM = Resource("dlm", "12", "ocf:pacemaker:controld", clone=True)
 
@@ -35,8 +40,16 @@ def running(*resources, fencing="true"):
 
 
 def repaired_on_n2(fields, state):
-    entry = KEPT_OLD._replace(entry=KEPT_OLD.entry._replace(**fields))
-    return FakeCluster(journals={"n2": [entry]}, status=state.status)
+    """The undo only learns what the node's real agent discloses of its journal."""
+    entry = KEPT_OLD.entry._replace(**fields)
+    agent = RepairRunner(SimpleNamespace(listing=lambda: [entry], get={OLD: entry}.get))
+    (listed,) = agent.listing()
+    sent = load(JournalEntry, dump(listed.entry))
+    return FakeCluster(
+        journals={"n2": [KEPT_OLD._replace(entry=sent)]},
+        undo_commands=tuple(agent.undo_commands(OLD)),
+        status=state.status,
+    )
 
 
 AGENT = chmod("/usr/lib/ocf/resource.d/heartbeat/Dummy", 0o644, 0o755)
@@ -54,11 +67,11 @@ STRAY = {**undone_by("systemctl start nginx"), "cures": ()}
     "Pacemaker is stopped there": (AGENT, running(APP).on("2", daemons="corosync"), ANYBODY, ""),
     "no resource has the agent": (AGENT, running(DLM), ANYBODY, ""),
     "a fence agent": (chmod("/usr/sbin/fence_dummy", 0o644, 0o755), running(POWER), WITH_ID, "cannot fence"),
-    "a new folder": ({"records": (FolderRecord(CIB_FOLDER, 0o750, 9, 9),)}, running(), WITH_ID, "write"),
+    "a new folder": ({"records": (FolderRecord(FOLDER, 0o750, 9, 9),)}, running(), WITH_ID, "write"),
     "another new folder": ({"records": (FolderRecord("/etc/x", 0o750, 0, 0),)}, running(), ANYBODY, ""),
     "a folder's owner":
-        ({"records": (AccessRecord(CIB_FOLDER, (0o750, 0, 0), (0o750, 9, 9)),)}, running(), WITH_ID, "write"),
-    "a folder that was too open": (chmod(CIB_FOLDER, 0o777, 0o775), running(ON_N2), ANYBODY, ""),
+        ({"records": (AccessRecord(FOLDER, (0o750, 0, 0), (0o750, 9, 9)),)}, running(), WITH_ID, "write"),
+    "a folder that was too open": (chmod(FOLDER, 0o777, 0o775), running(ON_N2), ANYBODY, ""),
     "shared memory": (chmod("/dev/shm", 0o755, 0o1777), running(ON_N2), PERSON, "fenced"),
     "a second copy": (STRAY, running(APP), WITH_ID, "nginx .* may run twice"),
     "a second time service": (undone_by("systemctl start ntpsec"), running(APP), ANYBODY, ""),
