@@ -271,6 +271,30 @@ def _possible_fencing(occasion: Occasion) -> Iterator[Risk]:
             " quorum, first stop Pacemaker on all nodes"
         )
         yield Risk(text, is_failover=True, needs_person=True)
+    elif _may_give_quorum_to_unread_nodes(occasion):
+        # No Pacemaker shows an unclean node here, so a script that names this repair may accept it.
+        text = (
+            f"if Pacemaker waits for quorum on {either(occasion.unread_nodes())}, it may now get it,"
+            " and fence the nodes that are still missing"
+        )
+        yield Risk(text, is_failover=True)
+
+
+def _may_give_quorum_to_unread_nodes(occasion: Occasion) -> bool:
+    """Returns whether this node's vote could let one unread node fence another."""
+    status, step = occasion.status, occasion.step
+    if len(occasion.unread_nodes()) < 2 or set(status.running(PACEMAKER)) - set(
+        occasion.restarting
+    ):
+        return False
+    is_start = isinstance(step, Start) or occasion.starts_pacemaker
+    if not (is_start or status.running(COROSYNC)):
+        return False
+    cibs = read_cibs(occasion.access, status, occasion.nodes)
+    if isinstance(cibs, Unknown):
+        return True
+    configurations = (cib.configuration(occasion.access) for cib in cibs if cib.resources)
+    return any(item is None or item.is_fencing_enabled is not False for item in configurations)
 
 
 def _nodes_that_may_stay_out(occasion: Occasion) -> set[str]:

@@ -7,8 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 
-from hadoctor.collect.inputs.node_subjects import pacemaker_of
-from hadoctor.collect.inputs.snapshot import NodeText
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
@@ -59,7 +57,7 @@ class UnseenJoin:
         if cib is None or not cib.resources:
             is_another_cib_unread = unread or self._status.nodes.keys() - self._nodes
             return self._without_configuration() if is_another_cib_unread else Prediction()
-        pacemaker = pacemaker_of(NodeText("cib.xml", cib.xml), self._access.targets[cib.nodes[0]])
+        pacemaker = cib.configuration(self._access)
         if pacemaker is None:
             return not_predicted(f"the CIB of {listed(cib.nodes)} cannot be read")
         if not pacemaker.services or cib_xml.in_maintenance(cib.xml):

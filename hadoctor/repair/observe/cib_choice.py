@@ -10,6 +10,8 @@ from functools import cached_property
 from itertools import pairwise
 from typing import NamedTuple
 
+from hadoctor.collect.inputs.node_subjects import pacemaker_of
+from hadoctor.collect.inputs.snapshot import NodeText
 from hadoctor.collect.probe.changes.cib import (
     DAEMONS,
     is_automatic,
@@ -24,6 +26,7 @@ from hadoctor.collect.probe.xml_output import parse_xml_output
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.logs.events import shorten_and_mask
 from hadoctor.host_name import short_name
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.versions.descriptions import describe_edit
 from hadoctor.model.versions.edits import changed_parts, split_into_edits
 from hadoctor.model.versions.parts import Objects, config_objects
@@ -79,6 +82,9 @@ class PartitionCib:
     @cached_property
     def xml(self) -> bytes:
         return render(self._root, 0).encode("utf-8", "replace")
+
+    def configuration(self, access: NodeAccess) -> Pacemaker | None:
+        return pacemaker_of(NodeText("cib.xml", self.xml), access.targets[self.nodes[0]])
 
     @property
     def schema(self) -> str:

@@ -150,6 +150,18 @@ def test_something_else_may_keep_the_other_nodes_apart(partitions, needs_person)
     )
 
 
+@table("cluster, asked, work, is_asked", {
+    "three nodes with fencing": (Cluster().running(POWER), "n2", START, True),
+    "the others were read": (Cluster().running(POWER), "n1 n2 n3", START, False),
+    "no fencing": (Cluster().running(APP), "n2", START, False),
+    "two nodes": (Cluster("12").running(POWER), "n2", START, False),
+    "corosync stays down": (Cluster().running(POWER), "n2", OPEN_FIREWALL, False),
+})  # fmt: skip
+def test_the_vote_of_a_node_that_starts_may_get_another_one_fenced(cluster, asked, work, is_asked):
+    gate = Gate(stopped_on(cluster, "2").access, asked.split())
+    assert ("fence" in gate.preconditions_of_steps("n2", work.steps).risk) is is_asked
+
+
 @table("cluster, asked, why", {
     "all nodes": (Cluster("13|2").running(APP), "n1 n2 n3", "cannot ask the scheduler"),
     "the node outside": (apart(WEB), "n2", "cannot ask the scheduler"),
