@@ -84,7 +84,7 @@ def _access_stakes(node: _Node, record: AccessRecord) -> Iterator[Risk]:
             yield _folder_stake(node, record.path)
     elif lost_bits & _EXECUTE_BITS and not old_mode & _EXECUTE_BITS:
         users = [resource for resource in node.resources if agent_path(resource) == record.path]
-        yield from _user_stakes(node, f"{record.path} is no longer executable", users)
+        yield from _user_stakes(node, f"{record.path} would no longer be executable", users)
 
 
 def _is_pacemakers(path: str) -> bool:
@@ -96,7 +96,7 @@ def _folder_stake(node: _Node, path: str) -> Risk:
     may_fence = path == SHARED_MEMORY and node.may_be_fenced
     effect = "the node may be fenced" if may_fence else "it or its resources may fail"
     return Risk(
-        f"Pacemaker runs on {node.name} and can no longer write to {path}, so {effect};"
+        f"Pacemaker runs on {node.name} and could no longer write to {path}, so {effect};"
         " to avoid that, first move the resources away and stop the cluster there",
         needs_person=may_fence,
     )
@@ -108,7 +108,7 @@ def _port_stakes(node: _Node, cures: Collection[CuredSymptom]) -> Iterator[Risk]
         ports = {port(traffic.protocol, traffic.port, out=out) for out in (False, True)}
         if ports & opened:
             users = [item for item in node.resources if item.first.agent.endswith(f":{agent}")]
-            yield from _user_stakes(node, f"the firewall blocks {traffic.name} again", users)
+            yield from _user_stakes(node, f"the firewall would block {traffic.name} again", users)
 
 
 def _user_stakes(node: _Node, change: str, users: Sequence[Instances]) -> Iterator[Risk]:
@@ -124,7 +124,7 @@ def _user_stakes(node: _Node, change: str, users: Sequence[Instances]) -> Iterat
         yield Risk(f"{change}: {node.name} cannot fence another node with {quoted(names)}")
     elif running:
         end = "a node may be fenced" if node.may_be_fenced else "may stay down"
-        effect = f"{quoted(running)} will fail on {node.name}, and {end}"
+        effect = f"{quoted(running)} would fail on {node.name}, and {end}"
         yield Risk(f"{change}: {effect}; {advice}", needs_person=node.may_be_fenced)
     elif users:
         end = ", and may be fenced if it tries" if node.may_be_fenced else ""
@@ -136,7 +136,7 @@ def _command_stakes(node: _Node, command: Argv, cures: Collection[CuredSymptom])
     # Of all stops of a unit, only that of a second copy cures no finding.
     if command[:2] == ("systemctl", "start") and not cures:
         yield Risk(
-            f"{command[-1]} starts on {node.name} outside the cluster's control, so it may run twice;"
+            f"{command[-1]} would start on {node.name} outside the cluster's control, so it may run twice;"
             " to avoid that, first stop its resource"
         )
     elif command[:1] == ("sysctl",) and command[-1] in _WITHOUT_SYSCTL:

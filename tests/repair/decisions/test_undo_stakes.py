@@ -76,7 +76,7 @@ STRAY = {**undone_by("systemctl start nginx"), "cures": ()}
     "a second copy": (STRAY, running(APP), WITH_ID, "nginx .* may run twice"),
     "a second time service": (undone_by("systemctl start ntpsec"), running(APP), ANYBODY, ""),
     "a kernel setting": (undone_by("sysctl -w net.ipv4.ip_nonlocal_bind=0"), running(APP), WITH_ID, "binds"),
-    "the port of DLM": (opened(21064), running(DLM), PERSON, "blocks dlm"),
+    "the port of DLM": (opened(21064), running(DLM), PERSON, "block dlm"),
     "the port of pcsd": (opened(2224), running(DLM), ANYBODY, ""),
 })  # fmt: skip
 def test_who_may_undo(repair, state, allowed, stake, who):
