@@ -198,10 +198,12 @@ class _UndoDialogue:
         print_text(printable(text), sys.stderr, flush=True)
 
     def tell_prediction(self, prediction: Prediction) -> None:
-        if prediction.lines:
+        if prediction.effect_lines:
             print_line(PREDICTION_HEADING)
-        for line in prediction.lines:
+        for line in prediction.effect_lines:
             print_line(f"  {line}")
+        if prediction.risk:
+            print_line(f"this needs your judgement: {prediction.risk}")
         for why in prediction.unknown_effects:
             print_line(f"not predicted: {why}")
 

@@ -259,8 +259,7 @@ def _node_job(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Proced
     unchecked = (item.text for item in prediction.unchecked)
     repair = repair._replace(
         disruption=max(repair.disruption, prediction.disruption),
-        preview=repair.preview
-        or tuple(line for line in prediction.lines if line not in prediction.risk),
+        preview=repair.preview or prediction.effect_lines,
         risk="; ".join(filter(None, (repair.risk or prediction.risk, *unchecked))),
         members_before=gate.members_before(node, repair),
     )

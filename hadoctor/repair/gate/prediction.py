@@ -117,6 +117,11 @@ class Prediction(NamedTuple):
         )
 
     @property
+    def effect_lines(self) -> tuple[str, ...]:
+        """Returns the lines without those of the risk, which has a question of its own."""
+        return tuple(line for line in self.lines if line not in self.risk)
+
+    @property
     def unknown_effects(self) -> tuple[str, ...]:
         """Returns why effects will still be unknown when the change is made."""
         return tuple(item.why for item in self.not_predicted if not item.is_postponed)
