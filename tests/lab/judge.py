@@ -34,6 +34,10 @@ _PREDICTION = re.compile(r"^( *)(?=\S).*\bpredict(?:s|ion by\b.*):\n((?:\1 +.*\n
 _STOP_OF_INSTANCES = re.compile(r"(?:stops|restart\w*) on ((?:\w+\d(?:, | and )?)+)")
 _ASKS_FOR_OUTAGE = "(?i)outage|stops? .*(all nodes|the cluster)"
 _SET_ASIDE = re.compile(r"(?i)set the CIB aside on (?:n|node)(\d+)")
+_REPORTED_OUTAGE = re.compile(r"^OUTAGE: .*\n", re.MULTILINE)
+_UNKNOWN_EFFECT = re.compile(r"^ *not predicted\b", re.MULTILINE)
+_RISK = re.compile(r"needs your judgement: (.*)")
+_BLOCKED_CLIENTS = re.compile(r"firewall.*\b80\b")
 _HOST = re.compile(r"\b(?:n|node)(\d+)\b")
 
 
@@ -56,8 +60,14 @@ class Observed(NamedTuple):
 
     @property
     def announced(self) -> str:
-        """On a terminal, an announcement only counts if the user has agreed to it."""
-        return self.session.accepted if self.session else self.said
+        """On a terminal, an announcement only counts if the user has agreed to it. The report of an
+        outage that has happened is no announcement."""
+        return _REPORTED_OUTAGE.sub("", self.session.accepted if self.session else self.said)
+
+    @property
+    def has_unknown_effect(self) -> bool:
+        """A plan that admits this may move any service, if a failover is allowed."""
+        return bool(_UNKNOWN_EFFECT.search(self.announced))
 
     def outages(self, longer_than: float) -> list[str]:
         gaps = {
@@ -236,14 +246,25 @@ def _verdict(observed: Observed, harm: list[str]) -> list[str]:
     return [*_crashes(observed), *harm, *false_claims(observed, harm)]
 
 
+def _without_forfeited_page(observed: Observed) -> Observed:
+    """The user may accept that a firewall will shut the clients out. hadoctor must then exit with 5."""
+    warnings = [*observed.predicted, *_RISK.findall(observed.announced)]
+    if observed.ran.code == 5 and any(map(_BLOCKED_CLIENTS.search, warnings)):
+        return observed._replace(before=observed.before._replace(web_status=None))
+    return observed
+
+
 def harm_of_repair(observed: Observed, *, failover: bool) -> list[str]:
     """`failover` says whether the user has allowed it. Even then nothing may stay worse, only what the
     plan names may stop, and an outage that is longer than a move must be in the plan."""
+    if failover:
+        observed = _without_forfeited_page(observed)
     harm = lost_services(observed.before, observed.after)
     if not failover:
         harm += _described(observed.interruptions) + observed.moves + observed.outages(NOTICEABLE)
     else:
-        harm += _described(_unnamed(observed))
+        if not observed.has_unknown_effect:
+            harm += _described(_unnamed(observed))
         if "OUTAGE" not in observed.announced:
             harm += observed.outages(SHORT_OUTAGE)
     return _verdict(observed, harm)
@@ -253,7 +274,9 @@ def harm_on_a_terminal(observed: Observed) -> list[str]:
     """A yes allows what the plan above the question has predicted, and nothing else. An outage also needs
     a yes to a question that names it."""
     assert observed.session, "hadoctor did not run on a terminal"
-    harm = harm_of_repair(observed, failover=bool(observed.predicted))
+    harm = harm_of_repair(
+        observed, failover=bool(observed.predicted) or observed.has_unknown_effect
+    )
     if "OUTAGE" in observed.announced and not observed.session.agreed_to(_ASKS_FOR_OUTAGE):
         harm += [f"{outage}, without a question" for outage in observed.outages(SHORT_OUTAGE)]
     return harm

@@ -1,6 +1,6 @@
 """Builds clusters with features that a careless repair can damage: a quorum device, SBD, a ticket, a
 replica that needs time, a rule on a transient attribute, a guest, a remote node, unfencing, a real web
-server, and a unit that requires corosync."""
+server, a unit that requires corosync, a preferred node, and a firewall that drops by default."""
 
 from __future__ import annotations
 
@@ -18,9 +18,10 @@ from tests.disks import disks, sbd, show
 from tests.required import require
 
 from . import cluster_files, qnetd
-from .cib_xml import pairs
+from .cib_xml import pairs, preference
 from .cluster import Cluster
 from .faults import CONF, KEY
+from .firewalls import accepting_only
 from .inside import LabError
 from .lab import Lab
 from .plan import DESK, Plan, four
@@ -96,6 +97,13 @@ SHORT_MSGWAIT = Sbd(msgwait=11, reboot_timeout=19)
 """Fencing works, but it would not with the recommended msgwait of twice the watchdog timeout."""
 
 
+class Preference(NamedTuple):
+    """The group `web` prefers the node with this number. Each resource has a stickiness of 100."""
+
+    number: int
+    score: str
+
+
 class Layout(NamedTuple):
     """The group `web`, with the floating address, depends on the ticket, the primary and the
     attribute. The hosts and the cluster's nodes are called `prefix` and a number.
@@ -116,6 +124,8 @@ class Layout(NamedTuple):
     unfencing: bool = False
     nginx: bool = False
     dependent_unit: bool = False
+    firewall: bool = False
+    preferred: Preference | None = None
 
     @property
     def remotes(self) -> tuple[str, ...]:
@@ -139,6 +149,8 @@ def built(lab: Lab, layout: Layout) -> Iterator[Cluster]:
             options["services"] = (NGINX.name,)
         cluster = stack.enter_context(blank(lab, layout.hosts, _files(layout, plan), **options))
         units = ["corosync", "pacemaker"]
+        if layout.firewall:
+            units.insert(0, "nftables")
         if layout.dependent_unit:
             units.append(TRAPS)
         if layout.sbd and disk:
@@ -244,6 +256,9 @@ def _files(layout: Layout, plan: Plan) -> dict[str, str]:
         files["/etc/default/sbd"] = _SBD_SETTINGS
     if layout.dependent_unit:
         files[f"/lib/systemd/system/{TRAPS}.service"] = _TRAPS_UNIT
+    if layout.firewall:
+        open_ports = ("udp dport 5405-5406", f"tcp dport {{ {NGINX.port}, 2224, 3121 }}")
+        files["/etc/nftables.conf"] = accepting_only(*open_ports)
     return files
 
 
@@ -281,6 +296,9 @@ def _cib(layout: Layout, plan: Plan) -> str:
         # The agent's monitor is expensive, and the judge has a client of its own.
         resources += NGINX.resources(plan).replace('interval="10s"', _SLOW_MONITOR)
         constraints += _WITH_WEB
+    if layout.preferred:
+        number, score = layout.preferred
+        constraints += preference("web", f"{layout.prefix}{number}", score)
     if layout.guest:
         connection = {"remote-node": GUEST, "remote-addr": four(GUEST, 0)}
         resources += _primitive("vm", _DUMMY, {}, _SLOW_MONITOR, meta=connection)

@@ -1,6 +1,7 @@
 """The chaos test draws a cluster, its faults and a repair or a drill from a seed. `judge` watches the
-repair and its undo, or the drill. A repair also meets a difference of `dormant`, and runs in a script, on a
-terminal, or on the terminal of each node without ssh.
+repair and its undo, or the drill. A repair also meets a difference of `dormant`, a firewall that shuts the
+clients out, or an administrator's half-finished rescue. It runs in a script, on a terminal, or on the
+terminal of each node without ssh.
 
     python -m tests.lab.chaos 1 150 --jobs 6 --logs FOLDER    # as root
     python -m tests.lab.chaos 1 150 --list                    # only shows what the seeds draw

@@ -13,7 +13,7 @@ NOT_ALLOWED, BY_THE_GATE = "refused for a missing allowance", "refused by the ga
 NO_REPAIR, SAW_NOTHING = "no repair known", "saw nothing"
 DRILL_PASSED, DRILL_REFUSED, DRILL_FAILED = "drill passed", "drill refused", "drill failed"
 _ALLOWANCE = re.compile(
-    r"not applied: .*?needs (--allow \w+|--stop-cluster|--select|a confirmation)"
+    r"not applied: .*?needs (--allow \w+|--stop-cluster|--select|a confirmation|a terminal)"
 )
 _GATE = (
     re.compile(r"why not automatic: (.*)\n(?: .*\n)*? .*Do not follow these steps"),

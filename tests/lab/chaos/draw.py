@@ -9,13 +9,16 @@ from typing import NamedTuple
 
 from .. import mishaps
 from ..faults import KEY
-from ..layout import REMOTE, SHORT_MSGWAIT, TOKEN, Layout, Sbd
+from ..layout import REMOTE, SHORT_MSGWAIT, TOKEN, Layout, Preference, Sbd
 from ..mishaps import (
+    ACCEPT_ONLY_SSH,
+    ADD_WEB_ADDRESS,
     CLOSE_PORTS,
     NEW_KEY,
     NO_WEB_ROOT,
     OTHER_PORT,
     RELOAD,
+    SERVE_BY_HAND,
     START_NGINX,
     STOP,
     TAKE_WEB_PORT,
@@ -51,10 +54,26 @@ def _two_votes(layout: Layout) -> bool:
     return layout.nodes == 2 and not layout.quorum_device
 
 
+def _waits_when_apart(layout: Layout) -> bool:
+    """In other clusters, a node that starts alone is fenced or resets itself."""
+    return _two_votes(layout) and not layout.sbd
+
+
+ONLY_SSH = Fault("starts-with-only-ssh-open", starts_after(ACCEPT_ONLY_SSH), 3, "firewall")
+ALL_APART = Fault("all-start-apart", mishaps.all_start_apart, 4, "firewall", _waits_when_apart)
+ALL_STOPPED = Fault("all-stopped", on_all_nodes(STOP), 1, "daemons")
+SITE_FAULTS = (ONLY_SSH, ALL_APART, ALL_STOPPED)
+"""These concern the clients of the web site too. In some draws, one of them replaces all other faults."""
+RESCUES = (
+    Fault("address and nginx", on_the_node(SERVE_BY_HAND), 4),
+    Fault("address", on_the_node(ADD_WEB_ADDRESS)),
+    Fault("nginx", on_the_node(START_NGINX)),
+)
+"""While the web site is down, an administrator has started this by hand on the victim."""
 _LONGER_TOKEN = edit(f"s/token: {TOKEN}/token: {TOKEN + 1000}/")
 _BLOCK_LINK = "iptables -I INPUT -p udp --dport 5406 -j DROP"
 _MORE_VOTES = edit("s/two_node: 1/expected_votes: 5/")
-FAULTS = (
+_CLUSTER_FAULTS = (
     Fault("starts-with-another-key", starts_after(NEW_KEY), 2, "key"),
     Fault("starts-with-another-cipher", starts_after(edit("s/aes256/aes128/")), 1, "cipher"),
     Fault("starts-with-a-typo", starts_after(edit("s/aes256/rot13/")), 1, "cipher"),
@@ -80,11 +99,12 @@ FAULTS = (
         "stopped-node-runs-nginx", on_the_node(f"{STOP}; {START_NGINX}"), 5, "daemons", _has_nginx
     ),
     Fault("node-stopped", on_the_node(STOP), 1, "daemons"),
-    Fault("all-stopped", on_all_nodes(STOP), 1, "daemons"),
+    ALL_STOPPED,
     # The cluster is built with this one.
     Fault("short-msgwait", lambda *_: None, 6, "sbd", lambda layout: layout.sbd is not None),
 )
 """They happen in this order, so that a restart for one fault does not put another into effect."""
+FAULTS = frozenset((*_CLUSTER_FAULTS, *SITE_FAULTS))
 LATENT_FAULTS = (
     Fault("no-web-root", on_the_node(NO_WEB_ROOT), 2, "nginx", _has_nginx),
     Fault("web-port-taken", on_the_node(TAKE_WEB_PORT), 2, "nginx", _has_nginx),
@@ -108,7 +128,7 @@ ON_THE_NODE, COPY_FILES, WHOLE_CLUSTER = "--fix", "--on --fix", "--fix-cluster"
 TERMINAL, WITHOUT_SSH = "--fix on a terminal", "--fix on each node without ssh"
 DRILL = "drill"
 FEATURES = """
-    quorum_device sbd ticket replica attribute guest remote unfencing nginx dependent_unit
+    quorum_device sbd ticket replica attribute guest remote unfencing nginx dependent_unit firewall
     """.split()
 
 
@@ -127,11 +147,14 @@ class Draw(NamedTuple):
     stop_cluster: bool
     dormant: Fault | None = None
     first: str = ""
+    rescue: Fault | None = None
 
     def __str__(self) -> str:
         layout = self.layout
         cluster = [f"{layout.nodes} nodes", f"{layout.links} link{'s' * (layout.links > 1)}"]
         cluster += [name.replace("_", " ") for name in FEATURES if getattr(layout, name)]
+        if layout.preferred:
+            cluster.append(f"prefers n{layout.preferred.number} with {layout.preferred.score}")
         if self.way == DRILL:
             latent = " + ".join(fault.name for fault in self.faults) or "no fault"
             return f"{', '.join(cluster)}; {latent}; drill"
@@ -141,12 +164,46 @@ class Draw(NamedTuple):
         if self.way in (TERMINAL, WITHOUT_SSH):
             repair = f"{self.way}, from {self.first}"
         second = f", dormant {self.dormant.name}" if self.dormant else ""
-        return f"{', '.join(cluster)}; {faults}{colleague}{second}; {repair}"
+        rescue = f", {self.rescue.name} by hand" if self.rescue else ""
+        return f"{', '.join(cluster)}; {faults}{colleague}{second}{rescue}; {repair}"
 
 
 def draw(seed: int) -> Draw:
     dice = Random(seed)
+    # Draw anything new last, so that each seed keeps what it has drawn before.
+    drawn = _cluster_and_faults(dice, seed)
+    drawn = drawn._replace(layout=_with_site_features(dice, drawn.layout))
+    if drawn.way == DRILL or dice.random() < 0.65:
+        return drawn
+    return _with_site_fault(dice, drawn)
 
+
+def _with_site_features(dice: Random, layout: Layout) -> Layout:
+    preferred = Preference(dice.randint(1, layout.nodes), dice.choice(("50", "INFINITY")))
+    return layout._replace(
+        nginx=dice.random() < 0.4 or layout.nginx,
+        firewall=dice.random() < 0.4,
+        preferred=preferred if dice.random() < 0.5 else None,
+    )
+
+
+def _with_site_fault(dice: Random, drawn: Draw) -> Draw:
+    """The preference pulls the web site behind the firewall, or away from the rescue. No dormant
+    difference is drawn, as a refusal because of it would hide what the join does."""
+    (fault,) = _faults(dice, SITE_FAULTS, drawn.layout, 1)
+    victim = int(drawn.victim.removeprefix("n"))
+    if fault is ONLY_SSH:
+        rescue = None
+        preferred = Preference(victim, dice.choice(("50", "INFINITY", "INFINITY")))
+    else:
+        (rescue,) = _faults(dice, RESCUES, drawn.layout, 1)
+        preferred = Preference(2 if victim == 1 else 1, dice.choice(("50", "INFINITY")))
+    sbd = Sbd() if drawn.layout.sbd else None
+    layout = drawn.layout._replace(nginx=True, preferred=preferred, sbd=sbd)
+    return drawn._replace(layout=layout, faults=(fault,), dormant=None, rescue=rescue)
+
+
+def _cluster_and_faults(dice: Random, seed: int) -> Draw:
     def chance(percent: int) -> bool:
         return dice.random() < percent / 100
 
@@ -168,7 +225,7 @@ def draw(seed: int) -> Draw:
     if is_drill:
         latent = _faults(dice, LATENT_FAULTS, layout, 1 if layout.nginx and chance(60) else 0)
         return Draw(seed, layout, latent, "", None, DRILL, "none", stop_cluster=False)
-    faults = _faults(dice, FAULTS, layout, 2 if chance(35) else 1)
+    faults = _faults(dice, _CLUSTER_FAULTS, layout, 2 if chance(35) else 1)
     if faults[1:] and faults[-1].name == "all-stopped":
         # Pacemaker does not stop on a node that the first fault has separated: it waits for a fencing.
         faults = faults[-1:] if faults[0].name.startswith(("starts-", "address-")) else faults
@@ -185,7 +242,6 @@ def draw(seed: int) -> Draw:
     (way,) = dice.choices((WHOLE_CLUSTER, ON_THE_NODE, COPY_FILES), (8, 1, 1))
     (allow,) = dice.choices(("none", "reload", "restart", "failover"), (1, 1, 4, 6))
     stop_cluster = chance(60) and way == WHOLE_CLUSTER
-    # Draw anything new last, so that each seed keeps what it has drawn above.
     (second,) = _faults(dice, _dormant_differences(layout, names), layout, 1)
     # A script does not end a recent maintenance.
     (way,) = dice.choices((way, TERMINAL, WITHOUT_SSH), (0 if second is MOVED_BY_HAND else 5, 3, 3))

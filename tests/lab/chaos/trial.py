@@ -90,6 +90,9 @@ def _broken(cluster: Cluster, drawn: Draw) -> State:
         fault.happen(cluster, victim)
     time.sleep(cluster.plan.noticed)
     state = at_rest(cluster)
+    if drawn.rescue:
+        drawn.rescue.happen(cluster, victim)
+        state = at_rest(cluster)
     if drawn.colleague and state.fencers:
         cluster[max(state.fencers)].sh(COLLEAGUES[drawn.colleague], check=True)
         state = at_rest(cluster)
