@@ -36,6 +36,7 @@ from hadoctor.report.text import Piece, plural, printable
 _NEEDS = {
     Need.REPAIR: "The repair needs the other nodes.",
     Need.CAUSE: "The other nodes may be involved.",
+    Need.JOIN: "Only the other nodes can show that the join is safe.",
 }
 
 

@@ -19,6 +19,7 @@ from hadoctor.repair.permit.needs import (
     Need,
     codes_of_outage,
     codes_repaired_with_others,
+    has_unchecked_join,
     need_for_other_nodes,
     other_nodes,
 )
@@ -96,6 +97,8 @@ class RepairCourse:
         with self.planner.access() as access:
             plan = self.planner.plan(access)
         need = self._need(plan) if self._is_root else None
+        if need is None and person and self._is_root and has_unchecked_join(plan):
+            need = Need.JOIN
         if need is None:
             if self._is_root and any(starts_corosync(job.work) for job in plan.jobs):
                 # As a share, the start may wait for nodes that are down too.

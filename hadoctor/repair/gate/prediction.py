@@ -32,6 +32,8 @@ class Unchecked(NamedTuple):
     """What only ssh could show about a join, which is allowed all the same."""
 
     text: str
+    is_grave: bool = False
+    """Whether a person is asked for ssh first."""
 
 
 class Risk(NamedTuple):

@@ -157,7 +157,7 @@ def _objections(
     why = f"{node} runs {names} outside the cluster's control, so a second copy could start"
     if PACEMAKER in status.nodes[node].running:
         way_forward: tuple[str, ...] = (
-            f"Let Pacemaker on {node} find that copy, which it may stop. Then repair again:",
+            f"Run this on {node}. Pacemaker then finds that copy, and may stop it until you repair again:",
             sh("  crm_resource --refresh --node {}", status.uname(node)),
         )
     else:

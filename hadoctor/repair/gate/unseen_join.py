@@ -14,7 +14,7 @@ from hadoctor.host_name import short_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed
 from hadoctor.repair.gate.handover import predict_takeover
-from hadoctor.repair.gate.prediction import Prediction, not_predicted
+from hadoctor.repair.gate.prediction import Prediction, Unchecked, not_predicted
 from hadoctor.repair.observe.cib_choice import read_cibs, right_cib, unread_nodes
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.health import (
@@ -67,7 +67,10 @@ class UnseenJoin:
         if not (unread or strays):
             return prediction
         idle = set(self._status.nodes)
-        if not unread:
+        if unread:
+            text = f"not checked: a service that was started by hand on {listed(unread)} could run twice"
+            prediction = prediction._replace(unchecked=(Unchecked(text, is_grave=True),))
+        else:
             idle -= {node for _, node in strays}
         try:
             moves = self._moves(scheduler, pacemaker, cib.schema, idle)

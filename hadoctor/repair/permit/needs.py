@@ -33,6 +33,8 @@ class Need(Enum):
     """A known repair changes them too."""
     CAUSE = auto()
     """This node cannot repair a problem, and its cause or its remedy may be on them."""
+    JOIN = auto()
+    """This node is about to join them, and cannot see what runs there."""
 
 
 def need_for_other_nodes(plan: RepairPlan, report: Report) -> Need | None:
@@ -47,6 +49,11 @@ def need_for_other_nodes(plan: RepairPlan, report: Report) -> Need | None:
         return Need.REPAIR
     is_doubtful = any(job.prediction.needs_person for job in plan.jobs)
     return Need.CAUSE if is_doubtful or any(map(_may_concern_other_nodes, left)) else None
+
+
+def has_unchecked_join(plan: RepairPlan) -> bool:
+    """Returns whether only the other nodes can show that a planned join starts no second copy."""
+    return any(item.is_grave for job in plan.jobs for item in job.prediction.unchecked)
 
 
 def codes_repaired_with_others(plan: RepairPlan, report: Report) -> tuple[str, ...]:

@@ -3,7 +3,7 @@
 import json
 from types import SimpleNamespace
 
-from hadoctor.repair.gate.prediction import Prediction, Risk, not_predicted
+from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked, not_predicted
 from hadoctor.repair.verify.outages import Outage
 from tests.repair.tables import table
 
@@ -77,3 +77,12 @@ def test_an_undo_ends_with_the_way_back(undo, change, monkeypatch):
     leave_an_outage(monkeypatch)
     done = undo(FakeCluster(**change), "--all --yes")
     assert done.stdout.splitlines()[-1] == "  bring db back"
+
+
+@table("is_grave", {"a service could run twice": True, "nothing could": False})
+def test_a_person_is_offered_ssh_before_a_join_that_one_node_cannot_check(diagnose, is_grave):
+    job = repair(prediction=Prediction(unchecked=(Unchecked("unread", is_grave),)))
+    assert ("ssh?" in diagnose(FakeCluster([job]), "--fix", "n\nn\n").stdout) is is_grave
+    cluster = FakeCluster([job])
+    diagnose(cluster, "--fix --yes")
+    assert cluster.orders == ["apply a", "keep a"]

@@ -229,3 +229,9 @@ def test_the_sum_of_two_predictions_keeps_every_field():
     examples = {tuple: ("x",), frozenset: frozenset("x"), str: "x"}
     full = Prediction(*(examples.get(type(default), not default) for default in Prediction()))
     assert Prediction().plus(full) == full.plus(Prediction()) == full
+
+
+@table("asked, is_grave", {"without ssh": ("n2", True), "with it": ("n1 n2", False)})
+def test_only_ssh_shows_what_was_started_by_hand_on_the_other_node(asked, is_grave):
+    prediction = Gate(stopped_on(apart(WEB), "2").access, asked.split()).repair("n2", START)
+    assert any(item.is_grave for item in prediction.unchecked) is is_grave
