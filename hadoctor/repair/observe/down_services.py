@@ -3,19 +3,24 @@ sake."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Sequence
+
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import Service, ServiceState, service_overview
 from hadoctor.diagnosis.stop.takeover import named_resources
-from hadoctor.finding import Severity
+from hadoctor.finding import Reported, Severity
 
 _CLIENTS_BLOCKED = "RUN432"
 
 
 def down_services(diagnosis: Diagnosis) -> frozenset[str]:
+    return down_among(service_overview(diagnosis.snapshots).services, diagnosis.report.findings)
+
+
+def down_among(services: Sequence[Service], findings: Iterable[Reported]) -> frozenset[str]:
     """Returns the services that were seen to be down, with the addresses and groups that have no other."""
-    services = service_overview(diagnosis.snapshots).services
     blocked: set[str] = set()
-    for reported in diagnosis.report.findings:
+    for reported in findings:
         if reported.code == _CLIENTS_BLOCKED and reported.severity is Severity.ERROR:
             blocked |= named_resources(reported)
     down = {service.name for service in services if _is_down(service, blocked)}

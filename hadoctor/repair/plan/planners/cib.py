@@ -10,14 +10,16 @@ from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.defect import KeptFromRunning, TransientNodeState
 from hadoctor.diagnosis.graph import causal_role
+from hadoctor.diagnosis.services import overview_of_status
 from hadoctor.diagnosis.urgency import may_be_deliberate
 from hadoctor.edit import apply
-from hadoctor.facts import Unknown
+from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.instances import by_resource
 from hadoctor.finding import Applicability, Reported, Severity
 from hadoctor.phrase import INTENTIONAL, PREDICTION_HEADING, listed
 from hadoctor.repair.observe.cluster_context import ClusterContext
+from hadoctor.repair.observe.down_services import down_among
 from hadoctor.repair.observe.status import why_busy
 from hadoctor.repair.plan.cib_prediction import CibPrediction, predict_cib
 from hadoctor.repair.plan.context import Context, Repairs, repairs, symptoms_of
@@ -85,7 +87,7 @@ def end_pauses(
 
 
 def _as_advice(repair: Repair) -> Repair:
-    return repair._replace(later_effect=_ACTS_LATER)
+    return repair._replace(later_effect=repair.later_effect or _ACTS_LATER)
 
 
 def least_disruption(reported: Reported) -> Disruption:
@@ -128,16 +130,24 @@ def plan_fix(
         return
     # These findings name the resources that the fix lets start, so their errors count too.
     named = _resource_names(reported) if reported.code in ("RES022", "FEN008") else frozenset()
-    if why := _objection(
-        context, reported, prediction._replace(touched=prediction.touched | named)
-    ):
+    prediction = prediction._replace(touched=prediction.touched | named)
+    if why := _objection(context, reported, prediction, state):
         yield _manual_procedure(context, reported, cluster, why)
     elif unpredicted_restart:
         yield _manual_procedure(
             context, reported, cluster, unpredicted_restart, condition=_IF_RESTART_IS_ACCEPTED
         )
     else:
-        yield _repair(context, reported, steps, prediction, min_disruption, risk)
+        repair = _repair(context, reported, steps, prediction, min_disruption, risk)
+        yield _despite_error(repair, find_error(context, reported, prediction.touched))
+
+
+def _despite_error(repair: Repair, error: Reported | None) -> Repair:
+    """Leaves it to a person to start a resource that is down, and has an error."""
+    if error is None:
+        return repair
+    effect = f"the start may fail, and a failed stop after it can get the node fenced: {error}"
+    return repair._replace(is_proposed=True, later_effect=effect)
 
 
 def _repair(
@@ -312,7 +322,11 @@ def end_transient_pauses(context: Context, state: ClusterState, cluster: Cluster
         after = without_attributes(cib, [node], name.__eq__)
         steps = tuple(_unset_steps(context, cib, after, node, name))
         prediction = why_busy(context.world, state) or predict_cib(cib, after, context.world)
-        why = prediction if isinstance(prediction, str) else _objection(context, cure, prediction)
+        why = (
+            prediction
+            if isinstance(prediction, str)
+            else _objection(context, cure, prediction, state)
+        )
         if not steps:
             continue
         if why or isinstance(prediction, str):
@@ -327,6 +341,7 @@ def end_transient_pauses(context: Context, state: ClusterState, cluster: Cluster
             )
         else:
             repair = _repair(context, cure, steps, prediction, least_disruption(cure), INTENTIONAL)
+            repair = _despite_error(repair, find_error(context, cure, prediction.touched))
             yield repair._replace(title=_TITLES[name].format(node), cures=symptoms_of((cure,)))
 
 
@@ -347,10 +362,13 @@ def clear_health_attributes(context: Context) -> Repairs:
         )
 
 
-def _objection(context: Context, reported: Reported, prediction: CibPrediction) -> str:
+def _objection(
+    context: Context, reported: Reported, prediction: CibPrediction, state: ClusterState
+) -> str:
     if prediction.disruption is Disruption.FENCE_RISK:
         return f"it would {prediction.lines[0]}"
-    other = find_error(context, reported, prediction.touched)
+    down = down_among(overview_of_status(state, Facts({})).services, context.related)
+    other = find_error(context, reported, prediction.touched - down)
     return f"fix this first: {other}" if other else ""
 
 
