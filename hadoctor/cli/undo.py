@@ -83,8 +83,9 @@ def undo(
             list_repairs(nodes)
         else:
             chosen: Sequence[str | None] = repair_ids or (None,)
-            for repair_id in chosen:
-                undo_repair(nodes, repair_id, stop_cluster, yes=yes)
+            for number, repair_id in enumerate(chosen, 1):
+                later = (repair_ids or [])[number:]
+                undo_repair(nodes, repair_id, stop_cluster, yes=yes, later=later)
                 extent = "nothing more"
     except UsageError as error:
         fail(str(error), Exit.USAGE)
@@ -114,10 +115,15 @@ def list_repairs(on: Sequence[str] | None) -> None:
 
 
 def undo_repair(
-    on: Sequence[str] | None, repair_id: str | None, cluster_to_stop: str | None, *, yes: bool
+    on: Sequence[str] | None,
+    repair_id: str | None,
+    cluster_to_stop: str | None,
+    *,
+    yes: bool,
+    later: Sequence[str] = (),
 ) -> None:
     """Undoes a repair, or raises RefusedError or UsageError. `cluster_to_stop` is the name of the cluster, if
-    it may be stopped on all nodes at once."""
+    it may be stopped on all nodes at once. `later` has the IDs that are to follow."""
     dialogue = _UndoDialogue(on)
     ask = must_ask(dialogue, yes=yes, all_nodes=on is not None)
     if on is None:
@@ -140,6 +146,8 @@ def undo_repair(
             repair_id, unreachable
         )
         _print_outcome(outcome)
+        if later and not outcome.succeeded:
+            print_line(f"not tried: {' '.join(later)}")
         if outcome.outages:
             for line in outage_lines(outcome.outages, dialogue.fix_command):
                 print_line(line)
@@ -202,6 +210,9 @@ class _UndoDialogue:
             print_line(PREDICTION_HEADING)
         for line in prediction.effect_lines:
             print_line(f"  {line}")
+        for item in prediction.unchecked:
+            if item.text not in prediction.lines:
+                print_line(item.text)
         if prediction.risk:
             print_line(f"this needs your judgement: {prediction.risk}")
         for why in prediction.unknown_effects:

@@ -19,6 +19,7 @@ from hadoctor.model.pacemaker.floating_addresses import floating_addresses_by_se
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.services import service_of
+from hadoctor.phrase import listed
 from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
 from hadoctor.repair.observe.health import ResourceHealth
 from hadoctor.scheduler.moves import ActiveNodes, find_moves
@@ -50,8 +51,13 @@ def predict_takeover(
 ) -> Prediction:
     """Gives each move between two states the checks of `plan --stop`, as far as the diagnosis goes."""
     pacemaker = before.pacemaker
-    if diagnosis is None or not find_moves(before.cluster, after.cluster, pacemaker):
+    moves = find_moves(before.cluster, after.cluster, pacemaker)
+    if not moves:
         return Prediction()
+    if diagnosis is None:
+        targets = listed(sorted({name for move in moves for name in move.to}))
+        text = f"not checked: whether {targets} can take over; to see that: hadoctor diagnose --all"
+        return Prediction(unchecked=(Unchecked(text),))
     handover = handover_between(before.cluster, after.cluster, pacemaker, ())
     judge = TakeoverJudge(_examined(before, diagnosis), (), handover, is_broken=True)
     doubts: list[str] = []

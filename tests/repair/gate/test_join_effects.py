@@ -185,6 +185,7 @@ def test_a_move_behind_a_firewall_is_a_risk(ports, is_blocked):
     before, after = (resource_health(cluster.access, cluster.status) for cluster in clusters)
     diagnosis = diagnosis_of(clusters[0].nodes["n2"], accepting(*ports))
     assert ("n2 blocks tcp/80" in predict_takeover(before, after, diagnosis).risk) is is_blocked
+    assert predict_takeover(before, after, None).unchecked
     assert predict_takeover(after, after, diagnosis) == Prediction()
 
 
