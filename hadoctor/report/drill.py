@@ -12,6 +12,7 @@ from hadoctor.command import sh
 from hadoctor.facts.node.requests import Outcome, RequestResult
 from hadoctor.phrase import listed, quoted
 from hadoctor.report.text import HANG, Lines, Piece, printable
+from hadoctor.scheduler.objection import Risk
 
 if TYPE_CHECKING:
     from hadoctor.collect.probe.outage.meter import DrillOutage
@@ -33,6 +34,14 @@ def preview_lines(plan: DrillPlan, notes: Iterable[str]) -> Lines:
         yield [HANG, ("plain", f"    {printable(text)}")]
     for down in handover.down:
         yield [("warning", "    down"), ("plain", ": "), HANG, ("plain", _format_down(down))]
+    for objection in answer.objections:
+        if objection.risk is Risk.REJOIN:
+            yield [
+                ("warning", "    down"),
+                ("plain", ": "),
+                HANG,
+                ("plain", printable(objection.text)),
+            ]
     if answer.handover is None:
         yield [("plain", "    none in this state")]
     elif not (answer.objections or answer.unknown or plan.examination.unexamined):

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
+from hadoctor.facts.node.replication import why_not_rejoining
 from hadoctor.repair.drill.drill_permission import DrillPlan
 from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.work.step import Argv
@@ -63,6 +64,8 @@ def still_down(plan: DrillPlan, before: ClusterState, now: ClusterState) -> Iter
         new_nodes = new.get(failure.resource, ActiveNodes()).nodes
         if failure.resource not in stopped and len(new_nodes) < len(old_nodes):
             why = f"its {failure.task} has failed on '{failure.node}', where it no longer runs"
+            if preparation := why_not_rejoining(pacemaker.resources[failure.resource]):
+                why += f"; before the command below can help, {preparation}"
             yield DownResource(failure.resource, why)
 
 
