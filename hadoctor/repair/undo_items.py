@@ -43,7 +43,7 @@ class UndoItem(NamedTuple):
     copied_file: FileRecord | None = None
     """The corosync.conf or the key that it has installed from another node."""
     records: tuple[Record, ...] = ()
-    """The records that its node discloses: those of modes and folders."""
+    """The records that its node discloses: those of modes, folders and files."""
 
     @property
     def name(self) -> str:

@@ -29,7 +29,13 @@ from hadoctor.repair.on_node.fallback import (
 )
 from hadoctor.repair.on_node.install import FileOrigin, InstallOrder, download_key, install_repair
 from hadoctor.repair.on_node.journal import EntryState, Journal, JournalEntry, Unreadable
-from hadoctor.repair.on_node.records import AccessRecord, FileRecord, FolderRecord, RunRecord
+from hadoctor.repair.on_node.records import (
+    AccessRecord,
+    FileRecord,
+    FolderRecord,
+    Record,
+    RunRecord,
+)
 from hadoctor.repair.on_node.rollback import EntryInfo, list_entries, recover, undo
 from hadoctor.repair.on_node.saved_cibs import prepare_empty_cib, save_cib
 from hadoctor.repair.on_node.signals import StoppedError
@@ -173,8 +179,14 @@ class RepairRunner:
 
 
 def _redacted(entry: JournalEntry) -> JournalEntry:
-    """Returns an entry with only the records of modes and folders, as the others may reveal a secret."""
-    kept = (record for record in entry.records if isinstance(record, (AccessRecord, FolderRecord)))
+    """Returns an entry without its commands and the digests of its files, which may reveal a secret."""
+    kept: list[Record] = []
+    for record in entry.records:
+        if isinstance(record, (AccessRecord, FolderRecord)):
+            kept.append(record)
+        elif isinstance(record, FileRecord):
+            before = record.before and record.before._replace(digest="", attributes={})
+            kept.append(FileRecord(record.path, before, record.after and ""))
     return entry._replace(records=tuple(kept), why=_masked(entry.why))
 
 

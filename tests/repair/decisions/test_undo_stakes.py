@@ -7,7 +7,14 @@ import pytest
 from hadoctor.facts.serialize import dump, load
 from hadoctor.repair.on_node.agent import RepairRunner
 from hadoctor.repair.on_node.journal import JournalEntry
-from hadoctor.repair.on_node.records import AccessRecord, FolderRecord, RunRecord
+from hadoctor.repair.on_node.records import (
+    AccessRecord,
+    FileRecord,
+    FolderRecord,
+    RunRecord,
+    SavedFile,
+)
+from hadoctor.repair.undo_items import undo_items
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import CuredSymptom
 from hadoctor.thing import port
@@ -102,3 +109,11 @@ def test_an_answer_does_not_cover_a_resource_that_has_arrived_meanwhile():
     with pytest.raises(RefusedError, match="changed since the question"):
         undo(cluster, answers=[answer_late])
     assert cluster.orders == []
+
+
+def test_a_node_discloses_which_file_was_copied_but_no_digest():
+    record = FileRecord("/key", SavedFile("old digest", 0o400, 0, 0, 0, {}, "0"), "new digest")
+    cluster = repaired_on_n2({"records": (record,), "cures": ()}, running())
+    (item,) = undo_items(cluster.journals, ())
+    assert item.copied_file.path == "/key"
+    assert (item.copied_file.before.digest, item.copied_file.after) == ("", "")
