@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from hadoctor.collect.probe import node, trouble
@@ -181,3 +183,17 @@ def test_ending_maintenance_may_start_or_move_resources(
     assert repair.preview[-1].startswith("resources may start or move")
     assert "nothing moves, starts or stops" not in repair.preview
     assert len(repair.cures) == 1
+
+
+@pytest.mark.parametrize("is_down", [True, False])
+def test_an_error_refuses_a_start_only_if_its_resource_is_not_down_already(is_down, monkeypatch):
+    down = frozenset(["vip"] if is_down else [])
+    monkeypatch.setattr("hadoctor.repair.plan.planners.cib.down_among", lambda *_: down)
+    bans = f"<constraints>{''.join(map(ban, ('n1', 'n2', 'n3')))}</constraints>"
+    made = planned(
+        cib=lambda cib: re.sub(r'(name="ip" value="[\d.]+)', r"\1/24", cib.replace(HERE, bans))
+    )
+    offered = [
+        (repair.is_proposed, "RES005" in repair.later_effect) for repair in of(made, "CON002")
+    ]
+    assert offered == ([(True, True)] * 3 if is_down else [])
