@@ -383,7 +383,7 @@ class TaskRunner:
         elif isinstance(action, Start):
             self._pass_gate(task)
             self._begin(task, f"starting {listed(action.units)} on {listed(action.nodes)}")
-            steps.start(monitor, action, {})
+            steps.start(monitor, action, steps.note_dependents(monitor, action, {}))
         elif isinstance(action, SetProperty):
             before = self.run.properties.get(action.name, "")
             value = before if self.is_undoing else action.value

@@ -22,6 +22,7 @@ from hadoctor.repair.choose.transfer import MAX_SSH_ADDRESSES
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.objections import (
     stop_objections,
+    waiting_nodes,
     why_not_joined,
     why_offline,
 )
@@ -30,6 +31,7 @@ from hadoctor.repair.observe.dependent_units import (
     confirmed_dependents,
     running_dependents,
     stopped_units,
+    waiting_dependents,
 )
 from hadoctor.repair.observe.file_source import find_source
 from hadoctor.repair.observe.health import LossKind, node_health, node_losses
@@ -117,16 +119,21 @@ def _fetch_key(
 
 
 def note_dependents(
-    monitor: RunMonitor, action: WhileStopped, earlier: UnitsByNode
+    monitor: RunMonitor, action: Start | WhileStopped, earlier: UnitsByNode
 ) -> dict[str, tuple[str, ...]]:
-    """Adds the units that this stop takes with it to the `earlier` ones, which may be down by now."""
+    """Adds the units that must start after this action to the `earlier` ones, which may be down by now."""
     noted = dict(earlier)
+    waiting = set(waiting_nodes(monitor.access, monitor.latest))
     for node in action.nodes:
-        running = _known_units(
-            monitor, node, running_dependents(monitor.access.world(node), action.units)
-        )
-        if units := tuple(sorted({*earlier.get(node, ()), *running})):
-            noted[node] = units
+        world = monitor.access.world(node)
+        units = set(earlier.get(node, ()))
+        if isinstance(action, WhileStopped):
+            units.update(_known_units(monitor, node, running_dependents(world, action.units)))
+        if PACEMAKER in action.units and node in waiting:
+            # This action replaces the fallback service that would have started them.
+            units.update(_known_units(monitor, node, waiting_dependents(world)))
+        if units:
+            noted[node] = tuple(sorted(units))
     return noted
 
 

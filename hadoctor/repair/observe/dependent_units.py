@@ -15,6 +15,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.model.pacemaker.services import UNIT_CLASSES, service_units
 from hadoctor.repair.observe.health import ResourceHealth
+from hadoctor.repair.on_node.fallback import START_UNIT
 from hadoctor.repair.work.actions import UNITS
 from hadoctor.repair.work.allowlist import is_unit_name
 
@@ -24,6 +25,7 @@ _STOPS_WITH = ("Requires", "Requisite", "BindsTo", "PartOf", "StopPropagatedFrom
 _STATE = ("Id", "ActiveState", "InvocationID", "RefuseManualStart", "DropInPaths")
 _PROPERTIES = (*_STATE, *_STOPS_THESE, *_STOPS_WITH)
 _STACK = frozenset(f"{unit}.service" for unit in UNITS)
+_FALLBACK_ARGUMENTS = re.compile(r"argv\[\]=/bin/sh \S+ \d+ ([^;]*)")
 _MANAGED = re.compile(r"/50-pacemaker\.conf(?: |$)")
 """The drop-in that Pacemaker adds to a unit while it runs that unit."""
 
@@ -50,6 +52,20 @@ def running_dependents(
         and unit.get("RefuseManualStart") != "yes"
         and bool(_MANAGED.search(unit.get("DropInPaths", ""))) == managed
     )
+
+
+def waiting_dependents(world: World) -> tuple[str, ...] | Unknown:
+    """Returns the units that an earlier run has stopped, and has left to the fallback service to start."""
+    shown = _show(world, [f"{START_UNIT}.service"], ("ActiveState", "ExecStart"))
+    if isinstance(shown, Unknown):
+        return shown
+    for service in shown.values():
+        arguments = _FALLBACK_ARGUMENTS.search(service.get("ExecStart", ""))
+        if arguments and service.get("ActiveState") == "active":
+            return tuple(
+                unit for unit in arguments[1].split() if unit not in UNITS and is_unit_name(unit)
+            )
+    return ()
 
 
 def confirmed_dependents(
@@ -111,11 +127,13 @@ def stopped_units(world: World, names: Collection[str]) -> tuple[str, ...] | Unk
     return tuple(name for name in names if shown.get(name, {}).get("ActiveState") != "active")
 
 
-def _show(world: World, names: Collection[str]) -> dict[str, dict[str, str]] | Unknown:
+def _show(
+    world: World, names: Collection[str], properties: Iterable[str] = _PROPERTIES
+) -> dict[str, dict[str, str]] | Unknown:
     """Returns the properties of each unit; nothing on a host without systemd."""
     if not names or not runs_systemd(world):
         return {}
-    units, wanted = sorted(names), f"--property={','.join(_PROPERTIES)}"
+    units, wanted = sorted(names), f"--property={','.join(properties)}"
     result = run_checked(world, "systemctl", "show", "--no-pager", wanted, *units, limit=30.0)
     if isinstance(result, Unknown):
         return result

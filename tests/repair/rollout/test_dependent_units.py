@@ -12,7 +12,7 @@ from hadoctor.repair.observe.health import Approval
 from hadoctor.repair.observe.run_record import RunState, encode_record, read_record
 from hadoctor.repair.plan.script import script
 from hadoctor.repair.verify.verification import Baseline
-from tests.repair.changes import edit, maintenance, restart, restart_corosync
+from tests.repair.changes import edit, maintenance, restart, restart_corosync, start
 from tests.repair.fake_clock import fake_clock  # noqa: F401 a fixture
 from tests.repair.fake_cluster import Node, corosync_only
 from tests.repair.fake_sessions import FakeSessions
@@ -83,6 +83,18 @@ def test_a_rollout_and_its_undo_start_them_again():
     assert sessions.made(f"n1: arm_start corosync {NOTIFYD} traps.service")
     assert undo(stopping_them(sessions)).state is RunState.UNDONE
     assert node.daemons.split() == ["corosync", NOTIFYD, "traps.service"]
+
+
+@pytest.mark.parametrize("action", [restart("1"), start("1")])
+def test_a_second_run_starts_the_units_that_still_waited_after_the_first(action, monkeypatch):
+    command = f"/bin/sh /run/hadoctor-start-again.sh 3 pacemaker {NOTIFYD}"
+    waiting = f"ExecStart={{ path=/bin/sh ; argv[]={command} ; ignore_errors=no }}"
+    monkeypatch.setitem(UNITS, "hadoctor-start-again.service", waiting)
+    sessions, node = with_units()
+    node.daemons = "corosync hadoctor-start-again.service"
+    node.answers["systemctl is-active hadoctor-start-again"] = "active"
+    run(sessions, action)
+    assert node.runs(NOTIFYD)
 
 
 def interrupted() -> tuple[FakeSessions, Node]:
