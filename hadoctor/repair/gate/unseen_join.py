@@ -72,6 +72,7 @@ class UnseenJoin:
             prediction = prediction._replace(unchecked=(Unchecked(text, is_grave=True),))
         else:
             idle -= {node for _, node in strays}
+            prediction = prediction.plus(_second_placement(pacemaker, prediction.affected))
         try:
             moves = self._moves(scheduler, pacemaker, cib.schema, idle)
         except (SchedulerError, SyntaxError) as error:
@@ -141,6 +142,15 @@ class UnseenJoin:
             if name in unames:
                 return name
         return next((uname for uname in unames if short_name(uname) == short_name(node)), "")
+
+
+def _second_placement(pacemaker: Pacemaker, strays: Collection[str]) -> Prediction:
+    """Pacemaker starts services while it still probes, and places them anew once it has found a stray."""
+    others = [service.id for service in pacemaker.services if service.id not in strays]
+    if not others:
+        return Prediction()
+    line = f"{listed(others, len(others))} may then move once more, right after the start"
+    return Prediction((line,), affected=frozenset(others))
 
 
 def _restarts(strays: Iterable[tuple[str, str]]) -> Prediction:

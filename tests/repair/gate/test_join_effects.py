@@ -236,3 +236,9 @@ def test_the_sum_of_two_predictions_keeps_every_field():
 def test_only_ssh_shows_what_was_started_by_hand_on_the_other_node(asked, is_grave):
     prediction = Gate(stopped_on(apart(WEB), "2").access, asked.split()).repair("n2", START)
     assert any(item.is_grave for item in prediction.unchecked) is is_grave
+
+
+@table("also, expected", {"beside a stray": ("nginx", {"web", "app"}), "without one": ("", set())})
+def test_the_other_services_of_a_starting_cluster_may_be_placed_twice(also, expected):
+    gate = stopped_on(apart(WEB, APP), "12").on("1", also=also).gate
+    assert gate.rollout(rollout(start("12"), nodes="12")).affected == expected
