@@ -97,10 +97,7 @@ class OutageFinder:
             for failure in cluster.failures
             if without_instance_number(failure.resource) == resource
         }
-        outage = Outage(resource, text)
-        for node in sorted(failed_on - origins):
-            outage = self._kept_off(outage, node)
-        commands = [_TOOLS.cleanup(resource, node) for node in sorted(failed_on)]
+        commands = []
         for owner in family:
             role = owner.own_meta.get("target-role")
             if role and (role.value or "").lower() == "stopped":
@@ -112,7 +109,12 @@ class OutageFinder:
         for member in cluster.nodes:
             if member.standby and member.name in origins:
                 commands.append(self._end_of_standby(member.name))
-        return outage._replace(way_back=(*outage.way_back, *commands))
+        # The old node must be able to take the service before any other is closed to it.
+        outage = Outage(resource, text, tuple(commands))
+        for node in sorted(failed_on - origins):
+            outage = self._kept_off(outage, node)
+        cleanups = (_TOOLS.cleanup(resource, node) for node in sorted(failed_on))
+        return outage._replace(way_back=(*outage.way_back, *cleanups))
 
     def _end_of_standby(self, node: str) -> Command:
         if cib_xml.STANDBY in cib_xml.attributes(self._state.cib, node):
