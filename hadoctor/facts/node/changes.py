@@ -121,6 +121,10 @@ class Onset(NamedTuple):
     """When the affected part last started working, in seconds since the epoch; 0 if that is not known."""
 
 
+FORGOTTEN_AFTER = 24 * 3600.0
+"""Seconds after which a deliberate setting or stop, such as a standby, is assumed to have been forgotten."""
+
+
 @stored_as(is_exact="exact")
 class Origin(NamedTuple):
     """When a deliberate setting or stop (an `Intent`), such as a standby, began, and who made it."""
@@ -150,3 +154,9 @@ class Changes(NamedTuple):
 
     def origin(self, intent: Intent) -> Origin | None:
         return next((origin for origin in self.origins if origin.key == intent.key), None)
+
+    def is_forgotten(self, intent: Intent) -> bool:
+        """Returns whether the intent is known to be older than a day, so that somebody has probably
+        forgotten to end it. Only site rules use this: a repair asks, however old the intent is."""
+        origin = self.origin(intent)
+        return origin is not None and self.now - origin.time > FORGOTTEN_AFTER

@@ -14,7 +14,7 @@ from hadoctor.collect.probe.changes.cib import DAEMONS, CibVersion, version_numb
 from hadoctor.collect.probe.changes.logged import unit_name
 from hadoctor.defect import STOP_INTENTS
 from hadoctor.facts.logs.events import SAME_EVENT_SECONDS, Event
-from hadoctor.facts.node.changes import Origin
+from hadoctor.facts.node.changes import FORGOTTEN_AFTER, Origin
 from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.services import Services
 from hadoctor.model.pacemaker.values import boolean
@@ -23,7 +23,6 @@ from hadoctor.syntax.element import Element
 
 STOP_SECONDS_MAX = 600.0
 """Seconds from a command to the stop of a daemon, which may first wait for the resources."""
-_ATTRIBUTE_LINE_SECONDS_MAX = 24 * 3600.0
 _SWITCHES = ("maintenance-mode", "stop-all-resources", "standby", "maintenance")
 _DAEMON_EVENTS = {
     "corosync": ("ring-members", "stopped"),
@@ -123,7 +122,7 @@ def attribute_origins(events: Sequence[Event], now: float) -> Iterator[Origin]:
         if event.kind == "set-aside" and name in event.values
     }
     for key, (time, value) in latest.items():
-        if boolean(value) and now - time < _ATTRIBUTE_LINE_SECONDS_MAX:
+        if boolean(value) and now - time < FORGOTTEN_AFTER:
             yield Origin(key, time)
 
 
