@@ -66,6 +66,17 @@ def test_a_cluster_that_runs_gets_no_step() -> None:
     assert len(only(planned(NOTHING, clock, Stack())).steps) == 1
 
 
+@pytest.mark.parametrize(
+    ("agent", "enabled", "needs_approval"),
+    [("qemu-ga", False, False), ("vmtoolsd", True, False), ("vmtoolsd", False, True)],
+)
+def test_beside_a_guest_agent(agent: str, enabled: bool, needs_approval: bool) -> None:
+    clock = Clock((TimeDaemon("chrony", "chrony", False, enabled),), other_setters=(agent,))
+    repair = only(planned(NOTHING, clock, Stack()))
+    assert repair.steps[-1] == start("chrony", FINDS_TIME)
+    assert repair.is_proposed is needs_approval
+
+
 def test_one_that_was_given_up() -> None:
     clock = Clock((TimeDaemon("chrony", "chrony", False, False),))
     repair = only(planned(units("chrony", chrony="failed start-limit-hit"), clock, Stack()))

@@ -10,7 +10,8 @@ and fence devices are rejected.
 
 ## When to ignore it
 
-If another program sets the clock, such as the guest tools of the hypervisor or an unusual PTP client.
+If another program sets the clock, such as an unusual PTP client. A running guest agent is not enough: qemu-ga sets the
+clock only when its host asks, and vmtoolsd keeps it right only if `vmware-toolbox-cmd timesync status` prints "Enabled".
 
 ## Bad
 
@@ -41,6 +42,8 @@ from hadoctor.rule import Condition, Findings, When, rule
 WHY = (
     "the clocks drift apart: logs don't match, and failures and certificates expire at wrong times"
 )
+GUEST_AGENTS = ("qemu-ga", "vmtoolsd")
+"""These run on most virtual machines, and by default do not keep the clock right."""
 
 
 @rule(
@@ -57,8 +60,9 @@ def time_service_down(clock: Clock) -> Findings:
     startable = [
         item for item in clock.daemons if not (clock.container and item.kind == "timesyncd")
     ]
-    if clock.other_setters:
-        setters = listed(clock.other_setters)
+    others = [name for name in clock.other_setters if name not in GUEST_AGENTS]
+    if others:
+        setters = listed(others)
         yield Unchecked(f"whether {setters} sets the clock", evidence("/proc", setters))
     elif masked and not startable:
         yield Finding(

@@ -41,6 +41,7 @@ from hadoctor.repair.work.step import (
 _PREFERENCE = ("chrony", "ntp", "openntpd", "timesyncd")
 _ONLY_STARTED = "diagnose again in a minute, to see whether it has found a source"
 _JUMP_RISK = "if the clock is wrong, it may jump when the service starts"
+_VMWARE_RISK = "it may have been disabled so that VMware Tools can set the clock"
 SLEW_RISK = "if the clock is wrong, it is corrected slowly because the cluster is running"
 NO_STEP = Run(
     ("chronyc", "makestep", "1", "0"), NO_EVENT, ("chronyc", "--version"), undo_is_harmless=True
@@ -98,7 +99,10 @@ def start_time_service(
         )
     elif usable:
         if not _is_skipped_on_this_host(usable[0]):
-            yield _start_repair(context, usable[0], cluster_runs=cluster_runs)
+            started = _start_repair(context, usable[0], cluster_runs=cluster_runs)
+            if "vmtoolsd" in clock.other_setters and not usable[0].enabled:
+                started = started._replace(risk=f"{_VMWARE_RISK}; {started.risk}", is_proposed=True)
+            yield started
     elif clock.masked_units:
         masked = clock.masked_units[0]
         yield _unmask_repair(context, masked, cluster_runs=cluster_runs)
