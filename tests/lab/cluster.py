@@ -19,7 +19,7 @@ from typing import Any
 from tests.stacks.stack import CACHE
 
 from . import places, services, soundness
-from .inside import DROP, ENVIRONMENT, LabError
+from .inside import DROP, ENVIRONMENT, LabError, peek
 from .node import Node, ask
 from .plan import DESK, Plan
 from .priority import favour_corosync
@@ -79,9 +79,12 @@ class Cluster:
         self.close()
 
     def __getitem__(self, name: str) -> Node:
-        """A node by its name."""
+        """A node by its name in the lab, or by its host name."""
         for node in self.nodes:
             if node.name == name:
+                return node
+        for node in self.nodes:
+            if peek(node.pid, "root/etc/hostname").strip() == name:
                 return node
         raise LabError(f"no node {name!r}; there are {', '.join(self.plan.names)}")
 
