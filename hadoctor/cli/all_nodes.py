@@ -9,11 +9,16 @@ from functools import cache
 
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.progress import counting_progress, progress_paused, showing_progress
+from hadoctor.collect.remote.askpass import run_askpass
 from hadoctor.collect.remote.route import is_destination
 from hadoctor.collect.remote.survey import NodeCollector, NodeResult, Survey, survey
 from hadoctor.facts.unreachable import Unreachable
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
+
+_SUDO_PROMPT = "Password for sudo on the nodes: "
+_sudo_accepted: dict[str, bool] = {}
+"""Whether sudo has accepted the password of this run, by host."""
 
 
 class NoNodeAnswers(SystemExit):
@@ -51,7 +56,9 @@ def poll_all_nodes(
             0, ""
         )  # This machine was polled without ssh, and stays among the nodes.
     with showing_progress("waiting for the nodes"), counting_progress() as advance:
-        node_survey = survey(destinations, _ask_sudo_password, advance, meanwhile, poll, earlier)
+        node_survey = survey(
+            destinations, _ask_sudo_password, advance, meanwhile, poll, earlier, _sudo_accepted
+        )
     if not node_survey.node_results:
         if not quiet:
             say_unreachable(node_survey.unreachable)
@@ -69,12 +76,17 @@ def say_unreachable(nodes: Sequence[Unreachable]) -> None:
 @cache
 @progress_paused()
 def _ask_sudo_password() -> str | None:
-    """Asks for the sudo password, once per run and only on a terminal."""
+    """Asks for the sudo password once per run: the program in SUDO_ASKPASS, or else the terminal."""
     from getpass import getpass
 
+    if program := os.environ.get("SUDO_ASKPASS"):
+        password = run_askpass(program, _SUDO_PROMPT)
+        if isinstance(password, str):
+            return password
+        say(f"SUDO_ASKPASS: {password.why}")
     if not sys.stdin.isatty():
         return None
     try:
-        return getpass("Password for sudo on the nodes: ") or None
+        return getpass(_SUDO_PROMPT) or None
     except EOFError:
         return None

@@ -176,7 +176,7 @@ class Collector:
         from hadoctor.collect.remote.survey import run_all_probes
 
         def poll(world: RemoteWorld) -> NodeSnapshot:
-            node = run_all_probes(world, thorough=thorough)
+            node = run_all_probes(world, thorough=thorough, is_repeated=bool(earlier))
             return self._with_account(world, node) if self.account else node
 
         survey = poll_all_nodes(on, self._preload, poll, earlier, quiet=self.for_planned_work)

@@ -20,6 +20,7 @@ from hadoctor.cli.repair_ending import print_ending, print_left_out, print_undo
 from hadoctor.cli.report_options import parse_outputs
 from hadoctor.cli.targets import parse_targets
 from hadoctor.collect.remote.errors import ConnectionLostError, RemoteCallError
+from hadoctor.collect.remote.kept_agents import KEPT_AGENTS
 from hadoctor.phrase import listed
 from hadoctor.repair.course import RepairCourse
 from hadoctor.repair.loop import RepairOutcome
@@ -35,6 +36,7 @@ from hadoctor.report import DIAGNOSIS_FORMATS, JSON_SUMMARY, SAVED_PLAN
 _FORMATS = ("human", "json", JSON_SUMMARY)
 
 
+@KEPT_AGENTS.keeping()
 def run_repairs(
     options: Options, scope: Scope, on: Sequence[str], consent: Consent, approve: str | None
 ) -> NoReturn:

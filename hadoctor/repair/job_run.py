@@ -24,7 +24,7 @@ from hadoctor.repair.verify.client_requests import reports_refusal
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.verify.verification import added_errors, unit_losses, why_unresolved
 from hadoctor.repair.verify.waiting_nodes import awaited_nodes, is_due_to_waiting
-from hadoctor.repair.work.actions import Rollout
+from hadoctor.repair.work.actions import Execute, Rollout, flatten
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import ClusterEvent, Repair, Run
 
@@ -144,6 +144,10 @@ class JobRun:
     def _objection(self) -> str:
         """Returns why the change must be rolled back, or an empty string."""
         work = self._job.work
+        self._tell("verifying")
+        if _may_affect_logins(work):
+            # An open connection survives a change that locks new logins out.
+            self._operations.log_out()
         if isinstance(work, Transfer):
             self._planner.diagnose_again()
             return why_unverified(work, self._planner.hosts())
@@ -227,6 +231,7 @@ class JobRun:
         # A node that waits was alone or down before, and the stop of its services was predicted.
         if self._losses is None and self._baseline and not self._awaited():
             job = self._job
+            self._tell("comparing the cluster with before")
             self._losses = self._measure_losses(job.prediction.final_approval(job.disruption))
         return self._losses or []
 
@@ -269,3 +274,10 @@ class JobRun:
         except RefusedError as error:
             regressions.append(str(error))
         return result._replace(worse=tuple(regressions))
+
+
+def _may_affect_logins(work: Transfer | Repair | Rollout) -> bool:
+    """Returns whether the work does more than copy the cluster's files and restart its daemons."""
+    if isinstance(work, Rollout):
+        return any(isinstance(action, Execute) for action in flatten(work.actions))
+    return isinstance(work, Repair)

@@ -152,7 +152,9 @@ class RepairLoop:
             ]
         if not why_no_changes and (to_lock or scope.is_local):
             here = access if scope.is_local else None
-            with self._operations.lock(to_lock, here) as sessions:
+            with self._operator.progress("locking the nodes"):
+                locked = self._operations.lock(to_lock, here)
+            with locked as sessions:
                 self._run_jobs(sessions, access if scope is Scope.FILES else sessions.access)
         with suppress(RefusedError):
             for text in self._operations.losses_after_waiting(access):

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from hadoctor.collect.probe.world import World
 from hadoctor.collect.remote.connection import Connection
+from hadoctor.collect.remote.kept_agents import KEPT_AGENTS
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.facts import Facts
 from hadoctor.repair.apply import run, sessions
@@ -49,6 +50,7 @@ class Operations(NamedTuple):
     find_cautions: Callable[[Job, NodeAccess], Iterable[Caution]]
     probe_again: Callable[[Sessions, frozenset[str], Notify], None]
     losses_after_waiting: Callable[[NodeAccess], Iterable[str]]
+    log_out: Callable[[], None]
 
 
 def _read_local_runs() -> Sequence[RolloutRun]:
@@ -73,4 +75,5 @@ REAL_OPERATIONS = Operations(
     find_cautions=find_cautions,
     probe_again=probe_again,
     losses_after_waiting=losses_after_waiting,
+    log_out=KEPT_AGENTS.log_out,
 )

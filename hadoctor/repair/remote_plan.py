@@ -8,7 +8,7 @@ from contextlib import suppress
 
 from hadoctor.collect.probe.world import is_absent
 from hadoctor.collect.remote.agent_source import PROBE_AGENT
-from hadoctor.collect.remote.connection import connect
+from hadoctor.collect.remote.connection import connect_to_read
 from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.collect.remote.world import RemoteWorld
@@ -109,14 +109,17 @@ def _plan_remotely(
     lowest: Certainty,
 ) -> Plan:
     """Plans through a connection. Raises ConnectionLostError if an answer was missing because it ended."""
-    with connect(result.route, PROBE_AGENT) as connection:
+    with connect_to_read(result.route, PROBE_AGENT) as connection:
         world = RemoteWorld(connection)
         planned = plan_node(
             report, facts, world, targets, lambda finding: finding.code in codes, lowest
         )
         if planned.repairs and not is_absent(world, Journal().folder):
             # As on the node itself, a journal that cannot be read prevents no plan.
-            with suppress(ConnectionLostError), connect(result.route, sessions.AGENT) as agent:
+            with (
+                suppress(ConnectionLostError),
+                connect_to_read(result.route, sessions.AGENT) as agent,
+            ):
                 planned = defer_failed(planned, sessions.read_journal(agent), world)
         if connection.lost is not None:
             raise connection.lost

@@ -32,6 +32,12 @@ _COMPRESSED = {"gz": "gzip", "bz2": "bz2", "xz": "lzma"}
 _user_entry, _group_entry = lru_cache(64)(pwd.getpwuid), lru_cache(64)(grp.getgrgid)
 
 
+def forget_accounts() -> None:
+    """Drops the cached names of users and groups."""
+    _user_entry.cache_clear()
+    _group_entry.cache_clear()
+
+
 class System(DirectWorld):
     """The part of a `World` that needs only the standard library."""
 

@@ -24,6 +24,7 @@ from hadoctor.collect.remote.errors import (
     invalid_data_error,
     printable_last_line,
 )
+from hadoctor.collect.remote.kept_agents import KEPT_AGENTS
 from hadoctor.collect.remote.route import PROMPT, READY, START_TIMEOUT, SshRoute
 from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.facts.wire import HEARTBEAT_SECONDS, LINE_MAX, decode, encode
@@ -34,7 +35,7 @@ LOGIN_TIMEOUT = 12.0
 HEARTBEAT_TIMEOUT = 6.0
 """Seconds without a heartbeat until the connection counts as lost."""
 MAX_ANSWER_BYTES = 192 * 1024 * 1024
-"""The maximum number of bytes in all answers together."""
+"""The maximum number of bytes in all answers of one use; see `Connection.renew`."""
 MAX_OTHER_OUTPUT = 256 * 1024
 """The maximum number of bytes in greetings, error messages and heartbeats."""
 
@@ -46,6 +47,15 @@ def connect(route: SshRoute, program: str) -> Connection:
     return connection
 
 
+def connect_to_read(route: SshRoute, program: str) -> Connection:
+    """Like `connect`, for a caller that changes nothing, and so can share a kept agent."""
+    connection = KEPT_AGENTS.find(route, program)
+    if connection is None:
+        connection = connect(route, program)
+        KEPT_AGENTS.keep(connection, program)
+    return connection
+
+
 class Connection:
     """An ssh process, with one thread that writes its requests and one that reads its answers."""
 
@@ -53,6 +63,9 @@ class Connection:
         self.route = route
         self.lost: ConnectionLostError | None = None
         """Why the connection has ended; None while it is open."""
+        self.is_kept = False
+        """Whether it belongs to `KeptAgents`, so that `close` leaves it open."""
+        self._received_bytes = 0
         self._program = agent_source(program)
         self._numbers = itertools.count()
         self._waiting: dict[int, SimpleQueue[tuple[bool, Any] | ConnectionLostError]] = {}
@@ -92,6 +105,10 @@ class Connection:
     def __exit__(self, *_: object) -> None:
         self.close()
 
+    @property
+    def has_open_calls(self) -> bool:
+        return bool(self._waiting)
+
     def wait_ready(self) -> None:
         self._ready.wait()
         if self.lost is not None:
@@ -121,9 +138,22 @@ class Connection:
             raise RemoteCallError(printable_last_line(str(value)))
         return value
 
+    def renew(self) -> bool:
+        """Begins another use, for which nothing is cached and the limits on data count anew. Returns
+        whether the agent still answers."""
+        self._received_bytes = 0
+        self._printed.clear()
+        try:
+            self.ask("forget")
+        except (ConnectionLostError, RemoteCallError) as error:
+            self.end(ConnectionLostError(ConnectionFailure.LOST, str(error)))
+        return self.lost is None
+
     def close(self) -> None:
         """Closes the connection, and gives the agent a moment to finish. If ssh is ended before that, the
         agent still finishes, because its input or its heartbeats stop."""
+        if self.is_kept:
+            return
         self.end(
             ConnectionLostError(ConnectionFailure.LOST, "the connection is closed"),
             1.0 if self._ready.is_set() else 0.0,
@@ -183,11 +213,11 @@ class Connection:
         self._exited.set()
 
     def _lines(self) -> Iterator[bytes]:
-        pending, total = bytearray(), 0
+        pending = bytearray()
         for data in self._output():
             pending += data
-            total += len(data)
-            if len(pending) > LINE_MAX or total > MAX_ANSWER_BYTES:
+            self._received_bytes += len(data)
+            if len(pending) > LINE_MAX or self._received_bytes > MAX_ANSWER_BYTES:
                 raise invalid_data_error("too much data")
             if b"\n" in data:
                 *lines, pending = pending.split(b"\n")

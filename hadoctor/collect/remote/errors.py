@@ -56,7 +56,7 @@ _KNOWN_FAILURES = (
         r"sudo(-rs)?: .{0,40}(password|authentication) is required",
         ConnectionFailure.SUDO_PASSWORD,
         "sudo needs a password",
-        "run hadoctor on a terminal, or log in as root",
+        "run hadoctor on a terminal, or set SUDO_ASKPASS to a program that prints it",
     ),
     (
         "sudo: (command )?not found",

@@ -11,6 +11,7 @@ from queue import SimpleQueue
 
 from hadoctor.collect.remote.connection import Connection
 from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.collect.remote.kept_agents import KEPT_AGENTS
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.facts.unreachable import ConnectionFailure
 
@@ -31,34 +32,54 @@ login."""
 
 
 class Connections:
-    """All connections of one survey. `password` returns the password for sudo, or None."""
+    """All connections of one survey. `password` returns the password for sudo, or None.
 
-    def __init__(self, program: str, password: Callable[[], str | None]) -> None:
+    `accepted` says for each host that has tried the password whether sudo accepted it. The surveys of one
+    command share it, so that a wrong password is tried only once."""
+
+    def __init__(
+        self, program: str, password: Callable[[], str | None], accepted: dict[str, bool]
+    ) -> None:
         self._program = program
         self._password = password
-        self._accepted: bool | None = None
-        """Whether sudo accepted the password on the first node that tried it; None until then."""
+        self._accepted = accepted
         self._trying = threading.Lock()
         self._all: list[Connection] = []
 
     def reach(self, routes: Sequence[SshRoute]) -> Connection:
         """Returns a connection by the first route that works. Raises the ConnectionLostError of the route
         that got furthest."""
-        route, outcome = self._race(routes)
-        if (
-            isinstance(outcome, ConnectionLostError)
-            and outcome.kind is ConnectionFailure.SUDO_PASSWORD
-        ):
-            password = self._password()
-            if password is not None:
-                outcome = self._with_password(route._replace(password=password))
+        for route in routes:
+            if kept := KEPT_AGENTS.find(route, self._program):
+                return kept
+        outcome = self._log_in(routes)
         if isinstance(outcome, ConnectionLostError):
             raise outcome
+        KEPT_AGENTS.keep(outcome, self._program)
         return outcome
 
     def close(self) -> None:
         for connection in self._all:
-            connection.end(ConnectionLostError(ConnectionFailure.LOST, "the connection is closed"))
+            if not connection.is_kept:
+                connection.end(
+                    ConnectionLostError(ConnectionFailure.LOST, "the connection is closed")
+                )
+
+    def _log_in(self, routes: Sequence[SshRoute]) -> Connection | ConnectionLostError:
+        first, *others = routes
+        if self._accepted.get(first.host) is False:
+            return ConnectionLostError(
+                ConnectionFailure.SUDO_PASSWORD, "sudo rejected the password"
+            )
+        if self._accepted.get(first.host):
+            # This saves the login that only shows that sudo needs the password.
+            first = first._replace(password=self._password())
+        route, outcome = self._race([first, *others])
+        if route.password is not None:
+            return self._noted(route, outcome)
+        if _needs_password(outcome) and (password := self._password()) is not None:
+            return self._with_password(route._replace(password=password))
+        return outcome
 
     def _race(
         self, routes: Sequence[SshRoute]
@@ -145,19 +166,29 @@ class Connections:
         """Connects with the password for sudo. One node tries it first: a typo on all nodes at once could
         lock the account."""
         with self._trying:
-            if self._accepted is None:
-                _, outcome = self._race([route])
-                if (
-                    isinstance(outcome, Connection)
-                    or outcome.kind is ConnectionFailure.SUDO_PASSWORD
-                ):
-                    self._accepted = isinstance(outcome, Connection)
-                return outcome
-        if not self._accepted:
+            if not self._accepted:
+                return self._noted(*self._race([route]))
+        if True not in self._accepted.values():
             return ConnectionLostError(
                 ConnectionFailure.SUDO_PASSWORD, "sudo rejected the password on another node"
             )
-        return self._race([route])[1]
+        return self._noted(*self._race([route]))
+
+    def _noted(
+        self, route: SshRoute, outcome: Connection | ConnectionLostError
+    ) -> Connection | ConnectionLostError:
+        """Notes what a login with the password has shown about it, and returns its outcome."""
+        if isinstance(outcome, Connection):
+            self._accepted[route.host] = True
+        elif _needs_password(outcome):
+            self._accepted[route.host] = False
+        return outcome
+
+
+def _needs_password(outcome: Connection | ConnectionLostError) -> bool:
+    return (
+        isinstance(outcome, ConnectionLostError) and outcome.kind is ConnectionFailure.SUDO_PASSWORD
+    )
 
 
 def _host_key_variants(route: SshRoute) -> Iterator[SshRoute]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import threading
 
-from hadoctor.collect.remote.connection import Connection, connect
+from hadoctor.collect.remote.connection import Connection, connect_to_read
 from hadoctor.collect.remote.errors import (
     ConnectionLostError,
     RemoteCallError,
@@ -45,12 +45,17 @@ class Simulator:
 
     def close(self) -> None:
         if isinstance(self._connection, Connection):
+            if self._connection.has_open_calls:
+                # Only the end of the agent ends a simulation that was interrupted or is overdue.
+                self._connection.is_kept = False
             self._connection.close()
 
     def _connected(self) -> Connection:
         with self._connecting:
             try:
-                self._connection = self._connection or connect(self._route, SIMULATION_AGENT)
+                self._connection = self._connection or connect_to_read(
+                    self._route, SIMULATION_AGENT
+                )
             except ConnectionLostError as error:
                 self._connection = error
         if isinstance(self._connection, ConnectionLostError):

@@ -67,6 +67,7 @@ def survey(
     meanwhile: Callable[[], object] = lambda: None,
     collect_node: NodeCollector | None = None,
     earlier: Sequence[NodeResult] = (),
+    accepted: dict[str, bool] | None = None,
 ) -> Survey:
     """Collects the facts of all nodes. Starts with the destinations `on`, or with this machine; their
     nodelists name the others.
@@ -76,22 +77,30 @@ def survey(
     the caller's thread.
 
     `collect_node` collects the facts of a node, by default with all probes. The nodes of an `earlier`
-    survey are only tried by the route that worked then."""
+    survey are only tried by the route that worked then. For `accepted`, see `Connections`."""
     routes = [SshRoute(destination) for destination in dict.fromkeys(on or [""])]
     known = {result.name: result.route for result in earlier}
-    return _Surveyor(routes, known, password, progress, collect_node or run_all_probes).run(
-        meanwhile
+    if accepted is None:
+        accepted = {}
+    surveyor = _Surveyor(
+        routes, known, password, accepted, progress, collect_node or run_all_probes
     )
+    return surveyor.run(meanwhile)
 
 
-def run_all_probes(world: RemoteWorld, *, thorough: bool = False) -> NodeSnapshot:
-    """Runs all probes on a node. With `thorough`, also collects the inventory if nothing is wrong."""
+def run_all_probes(
+    world: RemoteWorld, *, thorough: bool = False, is_repeated: bool = False
+) -> NodeSnapshot:
+    """Runs all probes on a node. With `thorough`, also collects the inventory if nothing is wrong. A
+    repeated diagnosis needs none, as the inventory only gives hints to a person."""
     from hadoctor.collect.probe.inventory import with_inventory
     from hadoctor.collect.probe.node import probe_node
     from hadoctor.collect.probe.trouble import shows_trouble
 
     node = probe_node(world, intrusive=True).node
-    return with_inventory(world, node) if thorough or shows_trouble(node.facts) else node
+    if thorough or (not is_repeated and shows_trouble(node.facts)):
+        return with_inventory(world, node)
+    return node
 
 
 class _Surveyor:
@@ -107,6 +116,7 @@ class _Surveyor:
         start_routes: list[SshRoute],
         known_routes: dict[str, SshRoute],
         password: Callable[[], str | None],
+        accepted: dict[str, bool],
         progress: Callable[[str, int], None],
         collect: NodeCollector,
     ) -> None:
@@ -116,7 +126,7 @@ class _Surveyor:
         """The routes that worked in an earlier survey, by node name."""
         self._progress = progress
         self._calls: SimpleQueue[Callable[[], None]] = SimpleQueue()
-        self._connections = Connections(PROBE_AGENT, partial(self._call, cache(password)))
+        self._connections = Connections(PROBE_AGENT, partial(self._call, cache(password)), accepted)
         self._probing = threading.Semaphore(MAX_PARALLEL_NODES)
         self._naming = threading.Lock()
         self._reference = os.urandom(8).hex()

@@ -75,6 +75,7 @@ class RemoteWorld:
     def __init__(self, connection: Connection, *, prefetch: bool = True) -> None:
         self.connection = connection
         self.route = connection.route
+        self._process_call = "processes" if prefetch else "current_processes"
         self._common: dict[str, Any] = {}
         """The answers that `_prefetch` has fetched, by the `repr` of their requests."""
         # The agent does not mask these words even if a password equals one of them, because log messages are
@@ -134,7 +135,7 @@ class RemoteWorld:
         return self._ask(tuple[str, ...], "resolve", name)
 
     def processes(self, names: Collection[str]) -> tuple[ProcessInfo, ...] | Unknown:
-        return self._ask(tuple[ProcessInfo, ...], "processes", sorted(names))
+        return self._ask(tuple[ProcessInfo, ...], self._process_call, sorted(names))
 
     def measure(self, kind: type[T]) -> T | Unknown:
         return self._ask(kind, "measure", kind.__name__)

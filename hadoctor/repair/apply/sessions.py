@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from hadoctor.collect.inputs.snapshot import installed_targets
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.collect.remote.agent_source import PROBE_AGENT, standalone_script
-from hadoctor.collect.remote.connection import Connection, connect
+from hadoctor.collect.remote.connection import Connection, connect, connect_to_read
 from hadoctor.collect.remote.errors import (
     ConnectionLostError,
     RemoteCallError,
@@ -196,9 +196,9 @@ def read_only_access(results: Sequence[NodeResult]) -> Iterator[NodeAccess]:
 
         def world(name: str) -> RemoteWorld:
             try:
-                if name not in worlds:
+                if name not in worlds or worlds[name].connection.lost:
                     worlds[name] = RemoteWorld(
-                        stack.enter_context(connect(routes[name], PROBE_AGENT))
+                        stack.enter_context(connect_to_read(routes[name], PROBE_AGENT))
                     )
             except (ConnectionLostError, KeyError) as error:
                 raise RefusedError(f"{name} cannot be reached") from error
@@ -230,7 +230,7 @@ def read_history(results: Sequence[NodeResult]) -> RepairHistory:
 
     def read(name: str) -> str:
         try:
-            with connect(routes[name], AGENT) as connection:
+            with connect_to_read(routes[name], AGENT) as connection:
                 journals[name] = read_journal(connection)
                 answer = connection.ask("rollout records")
             why, copies = load(tuple[str, dict[str, bytes] | None], answer, "the answer")

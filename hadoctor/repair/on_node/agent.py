@@ -13,8 +13,6 @@ from functools import wraps
 from queue import Queue
 from typing import Any
 
-from hadoctor.collect.probe.process_list import ProcessList
-from hadoctor.collect.probe.procfs import add_process_details
 from hadoctor.collect.probe.programs import find_program, run_program
 from hadoctor.collect.remote.agent import questions
 from hadoctor.facts import Unknown
@@ -245,11 +243,6 @@ def check(identity: str, number: int, command: list[str], placeholder: str) -> N
     execute([word.replace(placeholder, staged_path(identity, number)) for word in command], TIMEOUT)
 
 
-def processes(names: list[str]) -> Any:
-    """Lists these processes, bypassing the probes' cache. The daemons' arguments contain no secrets."""
-    return ProcessList(add_process_details).named(names)
-
-
 def finish() -> None:
     # Never released: no file is changed while the process ends.
     _writing.acquire()
@@ -290,6 +283,6 @@ _REPAIRS += [_runner.decide, _runner.undo_commands, _runner.undo]
 # The remote calls, by name. `sessions.py` makes them.
 QUESTIONS: dict[str, Any] = {
     **questions.QUESTIONS,
-    **{function.__name__: function for function in (*_REPAIRS, processes)},
+    **{function.__name__: function for function in _REPAIRS},
     **{f"rollout {function.__name__}": _with_refusal(function) for function in _STEPS},
 }

@@ -16,7 +16,7 @@ from hadoctor.collect.probe.packets import send
 from hadoctor.collect.probe.process_list import ProcessList
 from hadoctor.collect.probe.procfs import add_process_details, measure
 from hadoctor.collect.probe.programs import end_running_programs
-from hadoctor.collect.probe.system import System
+from hadoctor.collect.probe.system import System, forget_accounts
 from hadoctor.collect.probe.tasks import SERVICE_TASKS, TAKEOVER_TASKS, TASKS
 from hadoctor.collect.probe.tasks.action_logs import read_failed_actions
 from hadoctor.collect.probe.tasks.changed_files import diff_with_copy
@@ -47,11 +47,16 @@ class Node:
         """The IDs of the threads that are running a command."""
         self._finished = False
 
+    def forget(self) -> None:
+        """Drops what was cached, as the node may have changed since the agent was last used."""
+        self._processes = ProcessList(add_process_details)
+        forget_accounts()
+
     def start(self, vocabulary: bytes) -> tuple[bool, tuple[int, int]]:
         """Collects the passwords to mask. Returns whether the agent runs as root, and the version of
         Python.
 
-        This is the first remote call. `vocabulary` has the words by which log messages are recognised,
+        Each use begins with this call. `vocabulary` has the words by which log messages are recognised,
         separated by blanks; see `Masks`."""
         versions = []
         with suppress(OSError):
@@ -104,6 +109,10 @@ class Node:
         return [
             process._replace(arguments=self._arguments(process.arguments)) for process in matches
         ]
+
+    def current_processes(self, names: list[str]) -> list[ProcessInfo] | Unknown:
+        self.forget()
+        return self.processes(names)
 
     def _arguments(self, words: tuple[str, ...]) -> tuple[str, ...]:
         """Masks the arguments of a process as one line, because an option and its value can be two words.
@@ -184,10 +193,12 @@ _node = Node()
 finish = _node.finish
 QUESTIONS = {
     "start": _node.start,
+    "forget": _node.forget,
     "reads": _node.reads,
     "tail": _node.tail,
     "run": _node.run,
     "processes": _node.processes,
+    "current_processes": _node.current_processes,
     "task": _node.task,
     "measure": measure,
     "send": send,

@@ -136,5 +136,5 @@ def finish() -> None:
     end_running_programs()
 
 
-QUESTIONS = {"run": _run}
+QUESTIONS = {"run": _run, "forget": _secrets.cache_clear}
 """The remote calls that `agent.server` serves, by name. It calls `finish` when the connection ends."""
