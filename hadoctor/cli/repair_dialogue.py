@@ -15,11 +15,8 @@ from hadoctor.command import Command, sh
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.diagnosis.services import service_overview
 from hadoctor.phrase import listed
-from hadoctor.repair.choose.copies import ManualTransfer
-from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.run_record import RolloutRun
-from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.on_node.journal import EntryState, JournalEntry
 from hadoctor.repair.permit import events
 from hadoctor.repair.permit.consent import Consent
@@ -28,7 +25,6 @@ from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.report import jobs, short_plan
 from hadoctor.report.diagnosis import short_causes
-from hadoctor.report.distribution import manual_lines
 from hadoctor.report.job_result import result_lines
 from hadoctor.report.services import services_line
 from hadoctor.report.text import Piece, plural, printable
@@ -271,14 +267,6 @@ class RepairDialogue(Dialogue):
             self.say(f"{f'change {self.number(result.job)}:' if self.human else ' '} {first}")
             for line in more:
                 self.say(f"  {line}")
-            self._show_manual_copy(result)
-
-    def _show_manual_copy(self, result: JobResult) -> None:
-        """Tells how to copy the authkey, if the node could not fetch it."""
-        work = result.job.work
-        if isinstance(work, Transfer) and result.state is Status.NO_ROUTE:
-            self.say("")
-            self.show(manual_lines(ManualTransfer(work, "hadoctor does not carry the key")))
 
     def _say_recovered(self, node: str, entry: JournalEntry) -> None:
         where = "" if self._scope.is_local else f" on {node}"

@@ -13,7 +13,7 @@ from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.observe.health import Approval, LiveLoss, LossKind, describe_losses
 from hadoctor.repair.observe.run_record import RolloutRun, RunState
-from hadoctor.repair.on_node.agent_result import Status
+from hadoctor.repair.on_node.agent_result import Result, Status
 from hadoctor.repair.on_node.signals import DeferSignals, StoppedError
 from hadoctor.repair.operations import Operations
 from hadoctor.repair.permit.operator import RepairOperator
@@ -109,7 +109,7 @@ class JobRun:
         with DeferSignals() as signals:
             try:
                 with signals.deferring():
-                    result = session.begin(work, self._job.prediction)
+                    result = self._begin(work)
                 why = self._objection() if result.status is Status.WAITING else result.why
                 failed = bool(why)
                 may_cut_connection = (
@@ -140,6 +140,15 @@ class JobRun:
         return JobResult(
             self._job, result.entry, result.status, why, (), result.backup, interrupted
         )
+
+    def _begin(self, work: Repair | Transfer) -> Result:
+        if isinstance(work, Transfer) and work.is_key:
+            nodes = self._planner.diagnosis.snapshots.ssh_results
+            try:
+                self._operations.relay_key(work, self._sessions, nodes)
+            except RefusedError as error:
+                return Result(Status.UNCHANGED, str(error))
+        return self._sessions[self._job.node].begin(work, self._job.prediction)
 
     def _objection(self) -> str:
         """Returns why the change must be rolled back, or an empty string."""

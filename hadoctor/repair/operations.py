@@ -12,8 +12,10 @@ from hadoctor.collect.remote.kept_agents import KEPT_AGENTS
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.facts import Facts
 from hadoctor.repair.apply import run, sessions
+from hadoctor.repair.apply.key_relay import relay_for_transfer
 from hadoctor.repair.apply.precautions import losses_after_waiting, probe_again
 from hadoctor.repair.apply.sessions import RepairHistory, Sessions
+from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.jobs import Job
 from hadoctor.repair.gate.prediction import Prediction
@@ -50,6 +52,7 @@ class Operations(NamedTuple):
     find_cautions: Callable[[Job, NodeAccess], Iterable[Caution]]
     probe_again: Callable[[Sessions, frozenset[str], Notify], None]
     losses_after_waiting: Callable[[NodeAccess], Iterable[str]]
+    relay_key: Callable[[Transfer, Sessions, Sequence[NodeResult]], None]
     log_out: Callable[[], None]
 
 
@@ -75,5 +78,6 @@ REAL_OPERATIONS = Operations(
     find_cautions=find_cautions,
     probe_again=probe_again,
     losses_after_waiting=losses_after_waiting,
+    relay_key=relay_for_transfer,
     log_out=KEPT_AGENTS.log_out,
 )

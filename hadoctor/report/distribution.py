@@ -66,10 +66,6 @@ def transfer_details(transfer: Transfer) -> Lines:
     """Yields the lines below the title of a transfer, which copies a file from one node to another."""
     node = transfer.node
     yield from _colored_changes(transfer)
-    if transfer.is_key:
-        yield indented_line(
-            "dim", f"{node} fetches the key with its own ssh; hadoctor sees only a digest"
-        )
     if transfer.why_confirm:
         yield indented_line(
             "warning",

@@ -14,7 +14,6 @@ from hadoctor.repair.verify.outages import Outage
 
 _FAILURE_TEXTS: dict[Status | RunState, str] = {
     Status.UNCHANGED: "FAILED, nothing was changed",
-    Status.NO_ROUTE: "not installed, because the node cannot fetch the key",
     Status.UNDONE: "FAILED and rolled back",
     Status.STUCK: "FAILED, and rollback failed too",
     Status.LOST: "FAILED; the node rolls the change back unless the confirmation has reached it",

@@ -52,6 +52,7 @@ def job_lines(job: Job, number: int) -> Lines:
         yield from _rollout_lines(job, job.work)
     else:
         yield from transfer_details(job.work)
+    yield from key_lines(job)
     yield from evidence_lines(job)
     for item in job.prediction.not_predicted:
         yield indented_line("warning", f"not predicted: {item.why}")
@@ -59,6 +60,13 @@ def job_lines(job: Job, number: int) -> Lines:
         limit = "does not apply it" if job.prediction.needs_person else "needs --select"
         yield indented_line("warning", f"note: {job.intent}, so --yes {limit}")
     yield []
+
+
+def key_lines(job: Job) -> Lines:
+    if job.copies_key:
+        yield indented_line(
+            "dim", "the key travels sealed, in memory, through hadoctor's own connections"
+        )
 
 
 def evidence_lines(job: Job) -> Lines:

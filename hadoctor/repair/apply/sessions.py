@@ -150,17 +150,7 @@ class Sessions(Mapping[str, NodeSession]):
 
     def ask(self, name: str, call: str, *arguments: Any, limit: float = CALL_LIMIT) -> Any:
         """Calls a rollout step on a node, and returns its unvalidated result. Raises RefusedError."""
-        connection = self._connection(name)
-        try:
-            answer = connection.ask(f"rollout {call}", *arguments, limit=limit + EXTRA_TIMEOUT)
-            why, result = load(tuple[str, Any], answer, "the answer")
-        except ConnectionLostError as error:
-            raise RefusedError(f"{name} cannot be reached: {error}") from error
-        except (RemoteCallError, LoadError) as error:
-            raise RefusedError(f"{name}: {error}") from error
-        if why:
-            raise RefusedError(f"{name}: {printable_last_line(why)}")
-        return result
+        return ask_node(self._connection(name), name, call, *arguments, limit=limit)
 
     def ask_all(self, names: Iterable[str], call: str, *arguments: Any) -> None:
         in_parallel(lambda name: self.ask(name, call, *arguments), names)
@@ -180,6 +170,22 @@ class Sessions(Mapping[str, NodeSession]):
         except ConnectionLostError as error:
             raise RefusedError(f"{name} cannot be reached: {error}") from error
         return self._worlds[name]
+
+
+def ask_node(
+    connection: Connection, name: str, call: str, *arguments: Any, limit: float = CALL_LIMIT
+) -> Any:
+    """Does the work of `Sessions.ask` through a connection to the node `name`."""
+    try:
+        answer = connection.ask(f"rollout {call}", *arguments, limit=limit + EXTRA_TIMEOUT)
+        why, result = load(tuple[str, Any], answer, "the answer")
+    except ConnectionLostError as error:
+        raise RefusedError(f"{name} cannot be reached: {error}") from error
+    except (RemoteCallError, LoadError) as error:
+        raise RefusedError(f"{name}: {error}") from error
+    if why:
+        raise RefusedError(f"{name}: {printable_last_line(why)}")
+    return result
 
 
 def local_access(name: str, targets: Targets) -> NodeAccess:

@@ -11,14 +11,13 @@ from collections.abc import Iterator
 from contextlib import suppress
 from functools import partial
 
-from hadoctor.collect.probe.corosync import running_map
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.tasks.digests import key_summary
 from hadoctor.facts import Unknown
 from hadoctor.phrase import listed
+from hadoctor.repair.apply.key_relay import relay_key
 from hadoctor.repair.apply.monitor import RunMonitor
 from hadoctor.repair.apply.precautions import probe_again
-from hadoctor.repair.choose.transfer import MAX_SSH_ADDRESSES
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.gate.objections import (
     stop_objections,
@@ -75,11 +74,11 @@ def stage_file(monitor: RunMonitor, identity: str, number: int, action: Install)
                 raise RefusedError(f"{origin} sent an invalid answer")
             sessions.ask_all(action.nodes, "stage", identity, number, text)
         else:
-            _fetch_key(monitor, action.nodes, (identity, number), origin, action.path)
+            _stage_key(monitor, action.nodes, (identity, number), origin, action.path)
     else:
         sessions.ask(content.maker, "make_key", identity, number)
         others = tuple(node for node in action.nodes if node != content.maker)
-        _fetch_key(
+        _stage_key(
             monitor, others, (identity, number), content.maker, staged_path(identity, number)
         )
 
@@ -103,19 +102,17 @@ def restore_file(monitor: RunMonitor, identity: str, number: int, action: Instal
         monitor.sessions.ask_all(action.nodes, call, identity, number, action.path)
 
 
-def _fetch_key(
+def _stage_key(
     monitor: RunMonitor, nodes: tuple[str, ...], task: tuple[str, int], origin: str, path: str
 ) -> None:
-    """Lets each node fetch the key from `origin` over its own ssh. `task` is the run ID and task number."""
-    world = monitor.access.world(origin)
-    key, settings = world.on_node(key_summary, path), running_map(world)
+    """Stages the key of `origin` on each node. `task` is the run ID and task number."""
+    key = monitor.access.world(origin).on_node(key_summary, path)
     if isinstance(key, Unknown) or not key.digest:
         raise RefusedError(f"{origin} has no usable key in {path}")
-    addresses: list[str] = []
-    if not isinstance(settings, Unknown) and settings.local_node:
-        addresses += settings.addresses(settings.local_node).values()
-    place = (origin, path, addresses[:MAX_SSH_ADDRESSES])
-    monitor.sessions.ask_all(nodes, "fetch_key", *task, place, key.digest)
+    ask = monitor.sessions.ask
+    for node in nodes:
+        relay_key(partial(ask, origin), partial(ask, node), path, key.digest)
+        ask(node, "stage_key", *task, key.digest)
 
 
 def note_dependents(

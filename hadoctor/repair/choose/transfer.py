@@ -22,7 +22,7 @@ from hadoctor.repair.work.remote_shell import fail_fast, fetch
 from hadoctor.repair.work.step import FILE_ARG, Disruption, check_command
 from hadoctor.util.masks import KEY_MIN, Masks
 
-MAX_SSH_ADDRESSES = 2
+_MAX_ADDRESSES = 2
 _MAYBE_ON_PURPOSE = "somebody may have changed this file on purpose"
 _PER_NODE_KEYS = re.compile(
     r"totem\.(?:keyfile|interface\.\d+\.bindnetaddr)|(?:system|uidgid|resources)\..*"
@@ -99,7 +99,7 @@ def key_transfer(source: LiveHost, target: LiveHost) -> Transfer | Excluded:
         path,
         _key_fingerprint(old) if old else None,
         _key_fingerprint(good),
-        FileOrigin(source.name, good.path, tuple(addresses[:MAX_SSH_ADDRESSES])),
+        FileOrigin(source.name, good.path, tuple(addresses[:_MAX_ADDRESSES])),
         0o400,
     )
     return Transfer(target.name, order, _MAYBE_ON_PURPOSE if old and old.size >= KEY_MIN else "")

@@ -22,6 +22,7 @@ from hadoctor.repair.work.actions import (
     CONF,
     COROSYNC,
     PACEMAKER,
+    TEXT_FILES,
     Install,
     Rollout,
     Start,
@@ -96,6 +97,17 @@ class Job(NamedTuple):
     def edits_conf(self) -> bool:
         actions = flatten(self.work.actions) if isinstance(self.work, Rollout) else ()
         return any(isinstance(action, Install) and action.path == CONF for action in actions)
+
+    @property
+    def copies_key(self) -> bool:
+        if isinstance(self.work, Transfer):
+            return self.work.is_key
+        if isinstance(self.work, Repair) or len(self.work.nodes) < 2:
+            return False
+        actions = flatten(self.work.actions)
+        return any(
+            isinstance(action, Install) and action.path not in TEXT_FILES for action in actions
+        )
 
     @property
     def stops_cluster(self) -> bool:

@@ -25,7 +25,7 @@ from hadoctor.repair.on_node.fallback import (
     arm_start,
     disarm,
 )
-from hadoctor.repair.on_node.install import FileOrigin, InstallOrder, download_key, install_repair
+from hadoctor.repair.on_node.install import InstallOrder, install_repair
 from hadoctor.repair.on_node.journal import EntryState, Journal, JournalEntry, Unreadable
 from hadoctor.repair.on_node.records import (
     AccessRecord,
@@ -36,6 +36,7 @@ from hadoctor.repair.on_node.records import (
 )
 from hadoctor.repair.on_node.rollback import EntryInfo, list_entries, recover, undo
 from hadoctor.repair.on_node.saved_cibs import prepare_empty_cib, save_cib
+from hadoctor.repair.on_node.sealed_key import KeyReceiver, SealedKey, seal
 from hadoctor.repair.on_node.signals import StoppedError
 from hadoctor.repair.on_node.store import Store, staged_path
 from hadoctor.repair.on_node.unmask import unmask_step
@@ -90,12 +91,10 @@ class RepairRunner:
         return self.run(repair._replace(steps=steps), *timer)
 
     def install(self, raw_order: Any, data: bytes | None) -> Result:
-        """Installs the file of another node. `data` is None for a key, which this node fetches itself."""
+        """Installs the file of another node. `data` is None for a key, which has arrived sealed."""
         order: InstallOrder = load(InstallOrder, raw_order)
-        try:
-            data = download_key(order.origin) if data is None else data
-        except RefusedError as error:
-            return Result(Status.NO_ROUTE, str(error))
+        if data is None:
+            data = _key_receiver.take()
         try:
             return self.run(install_repair(order, data))
         except RefusedError as error:
@@ -194,6 +193,7 @@ def _masked(text: str) -> str:
 
 _runner = RepairRunner(Journal())
 _store = Store()
+_key_receiver = KeyReceiver()
 _writing = threading.Lock()
 
 
@@ -231,11 +231,22 @@ def make_key(identity: str, number: int) -> None:
         _store.stage(identity, number, os.urandom(KEY_SIZE))
 
 
-def fetch_key(identity: str, number: int, origin: list[Any], digest: str) -> None:
-    data = download_key(FileOrigin(*origin))
+def seal_key(path: str, digest: str, receiver: bytes) -> SealedKey:
+    """Returns a key for the node with the public number `receiver`."""
+    # Like corosync, this follows a symbolic link.
+    file = disk.read_file(os.path.realpath(path))
+    return seal(_checked_key(file.data if file else b"", digest), receiver)
+
+
+def stage_key(identity: str, number: int, digest: str) -> None:
+    """Stages the key that has arrived, for task `number` of the run `identity`."""
+    _store.stage(identity, number, _checked_key(_key_receiver.take(), digest))
+
+
+def _checked_key(data: bytes, digest: str) -> bytes:
     if len(data) < KEY_MIN or not disk.digest(data).startswith(digest):
-        raise RefusedError(f"the key from {origin[0]} is not the one that was compared")
-    _store.stage(identity, number, data)
+        raise RefusedError("the key is not the one that was compared")
+    return data
 
 
 def check(identity: str, number: int, command: list[str], placeholder: str) -> None:
@@ -274,9 +285,10 @@ def _uninterrupted(function: Callable[..., None]) -> Callable[..., None]:
     return write
 
 
-_WRITE_STEPS: list[Callable[..., None]] = [arm_start, arm, make_key, prepare_empty_cib]
+_WRITE_STEPS: list[Callable[..., None]] = [arm_start, arm, make_key, stage_key, prepare_empty_cib]
 _WRITE_STEPS += [_store.save, _store.stage, _store.put, _store.put_back]
-_STEPS: list[Callable[..., Any]] = [execute, disarm, holds, text, fetch_key, check, save_cib]
+_STEPS: list[Callable[..., Any]] = [execute, disarm, holds, text, check, save_cib]
+_STEPS += [seal_key, _key_receiver.expect_key, _key_receiver.receive_key]
 _STEPS += [_store.records, _store.untouched, *map(_uninterrupted, _WRITE_STEPS)]
 _REPAIRS: list[Callable[..., Any]] = [_runner.lock, _runner.listing, _runner.begin, _runner.install]
 _REPAIRS += [_runner.decide, _runner.undo_commands, _runner.undo]

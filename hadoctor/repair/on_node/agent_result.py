@@ -12,8 +12,6 @@ class Status(Enum):
     """The repair is applied, but not yet confirmed."""
     KEPT = "kept"
     UNCHANGED = "unchanged"
-    NO_ROUTE = "no route"
-    """Nothing was changed, because the node could not fetch the authkey from another node."""
     UNDONE = "undone"
     STUCK = "stuck"  # the rollback or the undo has failed
     LOST = "lost"

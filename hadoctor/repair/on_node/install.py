@@ -1,32 +1,15 @@
-"""Builds the repair that installs the file of another node, and fetches a key from there. It also runs
-on the nodes, under Python 3.6."""
+"""Builds the repair that installs the file of another node. It also runs on the nodes, under
+Python 3.6."""
 
 from __future__ import annotations
 
-import base64
 import os
-import shlex
 import stat
 from typing import NamedTuple
 
-from hadoctor.collect.probe.programs import find_program, run_program
-from hadoctor.command import is_host
-from hadoctor.facts import Unknown
 from hadoctor.repair.on_node import disk
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import Access, Argv, Repair, SetAccess, WriteFile
-
-SSH_OPTIONS = (
-    "-T",
-    "-oBatchMode=yes",
-    "-oConnectTimeout=3",
-    # Leave nothing behind: no master process, no additional host keys.
-    "-oControlPath=none",
-    "-oUpdateHostKeys=no",
-    "-lroot",
-)
-FETCH_TIMEOUT = 8.0
-"""Seconds for each address of the node that has the key."""
 
 
 class Fingerprint(NamedTuple):
@@ -41,11 +24,11 @@ class FileOrigin(NamedTuple):
     node: str
     path: str
     addresses: tuple[str, ...] = ()
-    """The addresses to try if ssh does not reach the node by its name."""
+    """Its ring addresses. They are part of the digest by which a saved plan names the copy of a key."""
 
 
 class InstallOrder(NamedTuple):
-    """A request to install the file of another node. A node fetches a key itself, never through hadoctor."""
+    """A request to install the file of another node."""
 
     title: str
     path: str
@@ -81,27 +64,3 @@ def _matches(data: bytes | None, content: Fingerprint | None) -> bool:
     if data is None or content is None:
         return data is None and content is None
     return len(data) == content.size and disk.digest(data).startswith(content.digest)
-
-
-def download_key(origin: FileOrigin) -> bytes:
-    """Fetches a key with this node's own ssh. No error message contains ssh's standard output."""
-    ssh = find_program("ssh", frozenset(("ssh",)))
-    if isinstance(ssh, Unknown):
-        raise RefusedError(ssh.why)
-    # On a line of its own, as the login shell may print a greeting.
-    command = f"echo; base64 -w0 -- {shlex.quote(origin.path)}"
-    alias = f"-oHostKeyAlias={origin.node}"
-    by_address = ((alias, "--", address) for address in origin.addresses if is_host(address))
-    failures = []
-    for destination in (("--", origin.node), *by_address):
-        proc = run_program((ssh, *SSH_OPTIONS, *destination, command), FETCH_TIMEOUT)
-        if isinstance(proc, Unknown):
-            failures.append(proc.why)
-        elif not proc.ok:
-            failures.append(proc.err.strip().rpartition("\n")[2][:200] or f"exit code {proc.code}")
-        else:
-            try:
-                return base64.b64decode(proc.out.rpartition("\n")[2], validate=True)
-            except ValueError:
-                failures.append("the answer is not a key")
-    raise RefusedError(failures[0])

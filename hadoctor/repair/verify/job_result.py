@@ -46,4 +46,4 @@ class JobResult(NamedTuple):
     @property
     def has_changed(self) -> bool:
         """Returns whether the job has touched a node, even if it was then rolled back."""
-        return self.state not in (Status.UNCHANGED, Status.NO_ROUTE, RunState.REFUSED)
+        return self.state not in (Status.UNCHANGED, RunState.REFUSED)

@@ -53,7 +53,7 @@ class PeerCopy(NamedTuple):
 
 
 class NewKey(NamedTuple):
-    """A random key, which is made on one node and only travels from node to node."""
+    """A random key, which is made on one node and passed to the others."""
 
     maker: str
 
