@@ -52,6 +52,7 @@ from hadoctor.repair.work.actions import (
     Start,
     WhileStopped,
     flatten,
+    nodes_of,
 )
 from hadoctor.repair.work.refusal import RefusedError, refuse_any
 from hadoctor.repair.work.step import EDITS_CIB, Argv
@@ -59,6 +60,11 @@ from hadoctor.repair.work.tasks import Task, all_tasks, tasks_of
 from hadoctor.scheduler.cib_xml import MAINTENANCE
 
 _RUN_ERRORS = (RefusedError, StoppedError)
+_LOGGED_RESULTS = {
+    RunState.DONE: "done",
+    RunState.UNDONE: "undone",
+    RunState.STUCK: "could not be rolled back",
+}
 
 
 def read_runs(sessions: Sessions) -> list[RolloutRun]:
@@ -250,7 +256,12 @@ def _lacks_node(runner: TaskRunner) -> bool:
 
 def _end(runner: TaskRunner, state: RunState, why: str) -> RunOutcome:
     runner.monitor.lenient = True
+    result = _LOGGED_RESULTS.get(state, "interrupted")
+    if state is RunState.UNDONE and runner.run.why:
+        result = "rolled back"
     runner.save(state=state, why=why)
+    with suppress(RefusedError):
+        runner.sessions.ask_all(runner.run.rollout.nodes, "log_result", result)
     return RunOutcome(runner.run.identity, state, why)
 
 
@@ -311,12 +322,24 @@ class TaskRunner:
 
     def _begin(self, task: Task, message: str) -> None:
         self._mark(task, "begun")
+        self._note_change(task)
         self.notify(message)
 
     def _hold(self, task: Task, message: str, **changes: Any) -> None:
         """Begins a task whose stop, standby or maintenance mode stays in effect until `_leave`."""
         self._mark(task, "begun", held=tuple({*self.run.held, task.number}), **changes)
+        self._note_change(task)
         self.notify(message)
+
+    def _note_change(self, task: Task) -> None:
+        """Tells the nodes that a task changes what to write to their system logs when the run ends."""
+        action = task.action
+        if isinstance(action, Install) and action.keeps_text:
+            return
+        is_for_all = isinstance(action, (Reload, SetProperty, InMaintenance))
+        nodes = self.run.rollout.nodes if is_for_all else nodes_of(action)
+        with suppress(RefusedError):
+            self.sessions.ask_all(nodes, "note_change", self.run.identity, self.run.title)
 
     def _prepare(self, task: Task) -> None:
         """Puts a task's new files on the nodes before anything stops. Only the first is checked now, as the
@@ -440,6 +463,7 @@ class TaskRunner:
         return task.number in self.run.held and any(inner.number in begun for inner in task.inner)
 
     def _leave(self, task: Task) -> None:
+        self._note_change(task)
         action = task.action
         if isinstance(action, WhileStopped):
             self.notify(f"starting {listed(action.units)} on {listed(action.nodes)}")

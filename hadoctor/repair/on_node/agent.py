@@ -39,6 +39,7 @@ from hadoctor.repair.on_node.saved_cibs import prepare_empty_cib, save_cib
 from hadoctor.repair.on_node.sealed_key import KeyReceiver, SealedKey, seal
 from hadoctor.repair.on_node.signals import StoppedError
 from hadoctor.repair.on_node.store import Store, staged_path
+from hadoctor.repair.on_node.system_log import RolloutLog
 from hadoctor.repair.on_node.unmask import unmask_step
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import Argv, Repair
@@ -193,6 +194,7 @@ def _masked(text: str) -> str:
 
 _runner = RepairRunner(Journal())
 _store = Store()
+_rollout_log = RolloutLog()
 _key_receiver = KeyReceiver()
 _writing = threading.Lock()
 
@@ -257,6 +259,7 @@ def check(identity: str, number: int, command: list[str], placeholder: str) -> N
 def finish() -> None:
     # Never released: no file is changed while the process ends.
     _writing.acquire()
+    _rollout_log.log_result("interrupted")
     questions.finish()
     _runner.finish()
 
@@ -288,6 +291,7 @@ def _uninterrupted(function: Callable[..., None]) -> Callable[..., None]:
 _WRITE_STEPS: list[Callable[..., None]] = [arm_start, arm, make_key, stage_key, prepare_empty_cib]
 _WRITE_STEPS += [_store.save, _store.stage, _store.put, _store.put_back]
 _STEPS: list[Callable[..., Any]] = [execute, disarm, holds, text, check, save_cib]
+_STEPS += [_rollout_log.note_change, _rollout_log.log_result]
 _STEPS += [seal_key, _key_receiver.expect_key, _key_receiver.receive_key]
 _STEPS += [_store.records, _store.untouched, *map(_uninterrupted, _WRITE_STEPS)]
 _REPAIRS: list[Callable[..., Any]] = [_runner.lock, _runner.listing, _runner.begin, _runner.install]

@@ -10,6 +10,7 @@ from hadoctor.repair.on_node.journal import EntryState, Journal, JournalEntry
 from hadoctor.repair.on_node.rollback import undo_or_stuck
 from hadoctor.repair.on_node.rollback_timer import RollbackTimer
 from hadoctor.repair.on_node.signals import DeferSignals, StoppedError
+from hadoctor.repair.on_node.system_log import log_change
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import Repair
 
@@ -55,7 +56,9 @@ def apply(
                 with signals.deferring():
                     entry = journal.get(entry.identity) or entry
                     if not why and entry.state is EntryState.APPLIED:
-                        return ApplyResult(journal.save(entry._replace(state=EntryState.KEPT)))
+                        entry = journal.save(entry._replace(state=EntryState.KEPT))
+                        log_change(entry.identity, entry.title, "done")
+                        return ApplyResult(entry)
             except (RefusedError, StoppedError) as error:
                 why, failed = str(error), isinstance(error, RefusedError)
             with signals.deferring(check=False):

@@ -14,6 +14,7 @@ from hadoctor.repair.on_node.executor import Executor
 from hadoctor.repair.on_node.journal import EntryState, Journal, JournalEntry, Unreadable
 from hadoctor.repair.on_node.records import Record
 from hadoctor.repair.on_node.reversibility import Reversibility, current_reversibility
+from hadoctor.repair.on_node.system_log import log_change
 from hadoctor.repair.work.refusal import RefusedError
 
 _QUERY_TIMEOUT = 5.0
@@ -60,8 +61,18 @@ def undo(journal: Journal, entry: JournalEntry, why: str = "") -> JournalEntry:
     reversibility = current_reversibility(entry.records)
     leftovers = "; ".join((*(text for _, text in failed), *reversibility.lasting_effects))
     state = EntryState.STUCK if failed or not reversibility.is_possible else EntryState.UNDONE
+    result = "rolled back" if why else "undone"
+    if state is EntryState.STUCK:
+        result = f"could not be {result}"
     why = "; ".join(text for text in (why, leftovers) if text)
-    return _try_save(journal, entry._replace(state=state, why=why))
+    return _end(journal, entry._replace(state=state, why=why), result)
+
+
+def _end(journal: Journal, entry: JournalEntry, result: str) -> JournalEntry:
+    # Without records, it was refused before its first step.
+    if entry.records:
+        log_change(entry.identity, entry.title, result)
+    return _try_save(journal, entry)
 
 
 def _try_undo(executor: Executor, records: Iterable[Record]) -> list[tuple[Record, str]]:
@@ -87,11 +98,14 @@ def undo_or_stuck(journal: Journal, entry: JournalEntry, why: str) -> JournalEnt
     """Undoes a repair when nobody can read an error message: a refusal is saved in the entry."""
     if entry.state is not EntryState.UNDOING and _has_gained_members(entry):
         why = f"{why}; not rolled back, as that would cut the node off"
-        return _try_save(journal, entry._replace(state=EntryState.KEPT, why=why))
+        return _end(
+            journal, entry._replace(state=EntryState.KEPT, why=why), "done, but not verified"
+        )
     try:
         return undo(journal, entry, why)
     except RefusedError as error:
-        return _try_save(journal, entry._replace(state=EntryState.STUCK, why=f"{why}; {error}"))
+        stuck = entry._replace(state=EntryState.STUCK, why=f"{why}; {error}")
+        return _end(journal, stuck, "could not be rolled back")
 
 
 def _has_gained_members(entry: JournalEntry) -> bool:

@@ -15,6 +15,7 @@ from hadoctor.collect.probe.world import ENVIRONMENT
 from hadoctor.facts import Unknown
 from hadoctor.repair.on_node.journal import EntryState, Journal
 from hadoctor.repair.on_node.rollback import undo_or_stuck
+from hadoctor.repair.on_node.system_log import acting_user
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.util.processes import end_programs
 
@@ -38,6 +39,7 @@ class RollbackTimer:
         self.identity, self.journal, self._script = identity, journal, script
         self._process: subprocess.Popen[bytes] | None = None
         self._started = False
+        self._variables = {**_UTF8_LOCALE, "SUDO_USER": acting_user()}
 
     def start(self, seconds: int) -> None:
         """Starts a process that watches this one, and a timer of systemd in case both are killed.
@@ -53,7 +55,7 @@ class RollbackTimer:
                 stdin=subprocess.PIPE,
                 stdout=subprocess.DEVNULL,
                 stderr=subprocess.DEVNULL,
-                env={**ENVIRONMENT, **_UTF8_LOCALE},
+                env={**ENVIRONMENT, **self._variables},
                 cwd="/",
                 start_new_session=True,
             )
@@ -62,7 +64,7 @@ class RollbackTimer:
 
     def _start_systemd_timer(self, seconds: int) -> None:
         options = (f"--on-active={seconds}", f"--unit={_UNIT.format(self.identity)}", "--collect")
-        variables = (f"--setenv={name}={value}" for name, value in _UTF8_LOCALE.items())
+        variables = (f"--setenv={name}={value}" for name, value in self._variables.items())
         settings = (*variables, "--quiet", "--timer-property=AccuracySec=1s")
         _try_run("systemd-run", *options, *settings, *self._command(0))
 
