@@ -42,13 +42,7 @@ def poll_all_nodes(
     `on` has the values of --on, and is empty for --all. `meanwhile` is called once, while ssh connects.
     `poll` collects the facts of one node, by default with all probes. `earlier` has the results of a previous
     poll; a node among them is only tried by the ssh route that worked then."""
-    destinations = [word.strip() for words in on for word in words.split(",")]
-    for destination in destinations:
-        if not is_destination(destination):
-            fail(
-                f"--on takes NODE or USER@NODE, separated by commas, not {destination!r}",
-                Exit.USAGE,
-            )
+    destinations = parse_destinations(on)
     if not destinations and not any(map(os.path.exists, ("/etc/corosync", "/usr/sbin/corosync"))):
         fail("this computer is not a cluster node: name one with --on NODE", Exit.USAGE)
     if destinations and any(not result.route.destination for result in earlier):
@@ -64,6 +58,18 @@ def poll_all_nodes(
             say_unreachable(node_survey.unreachable)
         raise NoNodeAnswers(node_survey.unreachable)
     return node_survey
+
+
+def parse_destinations(on: Sequence[str]) -> list[str]:
+    """Returns the destinations in the values of --on. Ends the program if one is invalid."""
+    destinations = [word.strip() for words in on for word in words.split(",")]
+    for destination in destinations:
+        if not is_destination(destination):
+            fail(
+                f"--on takes NODE or USER@NODE, separated by commas, not {destination!r}",
+                Exit.USAGE,
+            )
+    return destinations
 
 
 def say_unreachable(nodes: Sequence[Unreachable]) -> None:

@@ -14,6 +14,7 @@ from hadoctor.cli.options import Options
 from hadoctor.cli.output import print_gaps, write_outputs, write_report
 from hadoctor.cli.progress import showing_progress
 from hadoctor.cli.report_options import parse_outputs
+from hadoctor.collect.remote.kept_agents import KEPT_AGENTS
 from hadoctor.diagnosis.run import Diagnosis, KnownRemedy
 from hadoctor.finding import Severity
 from hadoctor.report import DIAGNOSIS_FORMATS, JSON_SUMMARY
@@ -22,6 +23,7 @@ if TYPE_CHECKING:
     from hadoctor.engine import Report
 
 
+@KEPT_AGENTS.keeping()
 def run_diagnose(
     options: Options,
     on: Sequence[str] | None = None,

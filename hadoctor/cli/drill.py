@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import TYPE_CHECKING, Annotated, Any, NoReturn
 
 import typer
@@ -21,11 +21,13 @@ from hadoctor.cli.options import (
     Yes,
     format_option,
 )
+from hadoctor.collect.remote.kept_agents import KEPT_AGENTS
 from hadoctor.phrase import quoted
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
+    from hadoctor.collect.probe.world import World
     from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.repair.drill.drill_outcome import DrillOutcome
     from hadoctor.repair.drill.drill_permission import DrillPlan, Objections
@@ -44,6 +46,15 @@ def drill(
             metavar="[NODE]", help="Node to put on standby (default: the one with the floating IP)."
         ),
     ] = None,
+    on: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--on",
+            metavar="[USER@]NODE,...",
+            help="Run the drill from any computer, over ssh. One node is enough: its nodelist names the"
+            " others.",
+        ),
+    ] = None,
     dry_run: Annotated[
         bool,
         typer.Option(
@@ -54,8 +65,8 @@ def drill(
         bool,
         typer.Option(
             "--keep-standby",
-            help="Empty the node (default: this one) for planned work: it stays on standby if the services"
-            " work on the other nodes.",
+            help="Empty the node (default: this one, or that of --on) for planned work: it stays on standby"
+            " if the services work on the other nodes.",
         ),
     ] = False,
     yes: Yes = False,
@@ -93,23 +104,25 @@ def drill(
         ignore=tuple(ignore or ()),
         color=color,
         config=config,
-        is_for_this_node=True,
+        is_for_this_node=not on,
     )
+    from hadoctor.cli.all_nodes import parse_destinations
     from hadoctor.repair.drill.drill_start import DrillRequest
 
-    _run(options, DrillRequest(node, limit, dry_run, yes, allow_down, options.ignore, keep_standby))
+    request = DrillRequest(node, limit, dry_run, yes, allow_down, options.ignore, keep_standby)
+    _run(options, request._replace(on=tuple(parse_destinations(on or ()))))
 
 
+@KEPT_AGENTS.keeping()
 def _run(options: Options, request: DrillRequest) -> NoReturn:
-    from hadoctor.collect.probe.machine import Machine
     from hadoctor.repair.drill.drill_permission import Objections
-    from hadoctor.repair.drill.drill_start import NotReadyError, prepare_drill, start_drill
+    from hadoctor.repair.drill.drill_start import NotReadyError, start_drill
     from hadoctor.repair.permit.operator import UsageError
 
-    dialogue, world = _DrillDialogue(options), Machine()
-    diagnose = _diagnoser(options)
+    dialogue = _DrillDialogue(options)
+    prepare = _prepare_remotely if request.on else _prepare_here
     try:
-        plan, objections = prepare_drill(world, diagnose, request)
+        world, plan, objections = prepare(options, request)
         dialogue.show_preview(plan)
         result = start_drill(world, plan, objections, request, dialogue, is_root=os.geteuid() == 0)
     except NotReadyError as error:
@@ -123,10 +136,37 @@ def _run(options: Options, request: DrillRequest) -> NoReturn:
     sys.exit(_exit_code(result))
 
 
-def _diagnoser(options: Options) -> Callable[[], Diagnosis]:
-    """Returns a function that examines all nodes as --all does, or else this node alone."""
+def _prepare_remotely(
+    options: Options, request: DrillRequest
+) -> tuple[World, DrillPlan, Objections]:
+    from hadoctor.cli.all_nodes import NoNodeAnswers, say_unreachable
+    from hadoctor.cli.collector import Collector
+    from hadoctor.facts import Unknown
+    from hadoctor.repair.drill.drill_start import connect_for_drill, prepare_drill
+
+    collector = Collector(options, request.on, account=True, for_planned_work=True)
+
+    def diagnose() -> Diagnosis | Unknown:
+        try:
+            return collector.poll()
+        except NoNodeAnswers:
+            return Unknown("no node answers")
+
+    try:
+        first = collector.poll()
+    except NoNodeAnswers as error:
+        say_unreachable(error.unreachable)
+        raise
+    world = connect_for_drill(first.snapshots, request)
+    return world, *prepare_drill(world, diagnose, request, first)
+
+
+def _prepare_here(options: Options, request: DrillRequest) -> tuple[World, DrillPlan, Objections]:
+    """Examines all nodes as --all does, or else this node alone."""
     from hadoctor.cli.all_nodes import NoNodeAnswers
     from hadoctor.cli.collector import Collector
+    from hadoctor.collect.probe.machine import Machine
+    from hadoctor.repair.drill.drill_start import prepare_drill
 
     collector = Collector(options, (), account=True, for_planned_work=True)
 
@@ -136,7 +176,8 @@ def _diagnoser(options: Options) -> Callable[[], Diagnosis]:
                 return diagnosis
         return Collector(options, account=True, for_planned_work=True).poll(progress=True)
 
-    return diagnose
+    world = Machine()
+    return world, *prepare_drill(world, diagnose, request)
 
 
 class _DrillDialogue(Dialogue):
@@ -202,7 +243,8 @@ def _preview_notes(plan: DrillPlan) -> Iterator[str]:
 
     cluster = plan.examination.cluster
     if on_standby(cluster.state, [plan.node]):
-        yield f"'{plan.node}' is on standby already; to end that: {cluster.end_of_standby(plan.node)}"
+        command = cluster.typed(cluster.end_of_standby(plan.node))
+        yield f"'{plan.node}' is on standby already; to end that: {command}"
         return
     quorum = cluster.facts.get(QuorumState)
     if isinstance(quorum, QuorumState):
@@ -215,6 +257,8 @@ def _preview_notes(plan: DrillPlan) -> Iterator[str]:
         yield "if a service does not work on its new node, a temporary constraint moves it back"
     if plan.kind is StopKind.DRAIN:
         yield f"if the services work, '{plan.node}' stays on standby until Pacemaker stops there"
+    if cluster.route:
+        yield f"if this computer is cut off during the test, '{plan.runs_on}' ends the standby by itself"
     if plan.runs_on != plan.node:
         yield (
             f"if '{plan.runs_on}' fails during the test, '{plan.node}' stays on standby until you end that;"

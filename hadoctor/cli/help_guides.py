@@ -145,7 +145,7 @@ GUIDES = {
     ),
     "drill": Guide(
         {
-            "The test": "--dry-run --keep-standby --yes --limit --config",
+            "The test": "--on --dry-run --keep-standby --yes --limit --config",
             "Overriding a refusal": "--allow-down --ignore",
             "Report": "--format --color",
         },
@@ -153,6 +153,7 @@ GUIDES = {
             "Predict the failover. This changes nothing": "hadoctor drill --dry-run",
             "Move everything off node1, after confirmation": "hadoctor drill node1",
             "Empty this node before you patch it": "hadoctor drill --keep-standby",
+            "The same from a workstation": "hadoctor drill --keep-standby --on admin@node1",
         },
     ),
     "generate": Guide(

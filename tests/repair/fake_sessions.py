@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Iterator
 
 from hadoctor.repair.apply.sessions import CALL_LIMIT, Sessions
@@ -10,8 +11,19 @@ from hadoctor.repair.work.actions import CONF, COROSYNC, PACEMAKER
 from hadoctor.repair.work.refusal import RefusedError
 from tests.repair.fake_cluster import OTHER_KEY, Cluster, Node
 
-_READ_ONLY = ("records", "save", "stage", "holds", "check", "untouched", "text")
-_PREPARING = ("arm", "disarm", "make_key", "fetch_key", "systemctl reset-failed", "save_cib")
+_READ_ONLY = (
+    "records",
+    "save",
+    "stage",
+    "holds",
+    "check",
+    "untouched",
+    "text",
+    "expect_key",
+    "seal_key",
+    "receive_key",
+)
+_PREPARING = ("arm", "disarm", "make_key", "stage_key", "systemctl reset-failed", "save_cib")
 
 
 class FakeSessions(Sessions):
@@ -26,6 +38,10 @@ class FakeSessions(Sessions):
         """How long the slow commands take."""
         self._nodes = dict(cluster.nodes)
         self._errors: list[tuple[str, Exception]] = []
+        self.system_logs: dict[str, list[str]] = defaultdict(list)
+        """The results that each node has logged."""
+        self._changing: set[str] = set()
+        self._received: dict[int, bytes] = {}
         self._ignored: list[str] = []
         self._effects: list[tuple[str, Callable[[], object]]] = []
 
@@ -60,6 +76,8 @@ class FakeSessions(Sessions):
         node = self._nodes[name]
         if not node.reachable:
             raise RefusedError(f"{name} cannot be reached")
+        if call in ("note_change", "log_result"):
+            return self._log_change(name, call, arguments[0])
         words = arguments[0] if call == "execute" else (call, *_words(arguments))
         line = f"{name}: {' '.join(words)}"
         if error := _take(self._errors, line):
@@ -87,6 +105,13 @@ class FakeSessions(Sessions):
             raise RefusedError(f"{command[0]} timed out")
         self.ask_all(names, "execute", command, limit)
 
+    def _log_change(self, name: str, call: str, result: str) -> None:
+        if call == "note_change":
+            self._changing.add(name)
+        elif name in self._changing:
+            self._changing.remove(name)
+            self.system_logs[name].append(result)
+
     def _carry_out(self, node: Node, call: str, *arguments):
         files, records = node.files, self.records[f"n{node.nodeid}"]
         match call, *arguments:
@@ -98,8 +123,14 @@ class FakeSessions(Sessions):
                 files[staged_path(identity, number)] = data
             case "make_key", identity, number:
                 files[staged_path(identity, number)] = OTHER_KEY
-            case "fetch_key", identity, number, (origin, path, _), _:
-                files[staged_path(identity, number)] = self._nodes[origin].files[path]
+            case ["expect_key"]:
+                return b"public number"
+            case "seal_key", path, _, _:
+                return {"sender": b"public number", "data": files[path]}
+            case "receive_key", _, data:
+                self._received[node.nodeid] = data
+            case "stage_key", identity, number, _:
+                files[staged_path(identity, number)] = self._received.pop(node.nodeid)
             case ["save_cib"]:
                 return "/saved.xml"
             case "text", path:

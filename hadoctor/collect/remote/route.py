@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import os
 import re
 import shlex
 import sys
 from typing import NamedTuple
 
-from hadoctor.command import HOST_PATTERN
+from hadoctor.command import HOST_PATTERN, Command, as_word, sh
 
 READY = "hadoctor-is-ready"
 """Printed by the node's Python. Anything before it is a greeting of the login shell."""
@@ -89,6 +90,19 @@ class SshRoute(NamedTuple):
             options.append(f"ProxyJump={self.jump}")
         script = f"exec /bin/sh -c '{self._script(PYTHONS)}'"
         return ["ssh", "-T", *(f"-o{option}" for option in options), "--", self.destination, script]
+
+    def typed(self, command: Command) -> Command:
+        """Returns what a person types on this computer to run one program as root on the node."""
+        options = ["-J", self.jump] if self.jump else []
+        if self.address:
+            options += [f"-oHostName={self.address}", f"-oHostKeyAlias={self.host}"]
+        if self.password is not None:
+            options.append("-t")
+        user = self.destination.rpartition("@")[0]
+        is_root = user == "root" if user else os.geteuid() == 0
+        if not is_root:
+            command = sh("sudo {}", command)
+        return sh("ssh {} {}", [*options, self.destination], as_word(command))
 
     def _script(self, pythons: str) -> str:
         """Returns the shell script that starts Python as root.

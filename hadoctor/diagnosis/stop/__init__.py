@@ -16,6 +16,7 @@ from enum import IntEnum
 from typing import NamedTuple
 
 from hadoctor.collect.probe.pacemaker import IDLE
+from hadoctor.collect.remote.route import SshRoute
 from hadoctor.command import Command
 from hadoctor.diagnosis.examined_nodes import ExaminedNode
 from hadoctor.diagnosis.reboot import Reboot
@@ -158,6 +159,17 @@ class ExaminedCluster(NamedTuple):
     """Why files that may have requests of the site were not loaded."""
     config_options: tuple[str, ...] = ()
     """The options that name the user's settings, and so the site's requests."""
+    route: SshRoute | None = None
+    """For a drill with --on, the route to the node that runs it."""
+
+    @property
+    def on_options(self) -> tuple[str, ...]:
+        """Returns --on with its value; nothing if hadoctor runs on a node."""
+        return self.source_options if "--on" in self.source_options else ()
+
+    def typed(self, command: Command) -> Command:
+        """Returns a command for a node as the user types it, who may be on another computer."""
+        return self.route.typed(command) if self.route else command
 
     def service_faults(self) -> list[Unmet]:
         # The configuration is whole here, so even a pasted status shows what is missing.

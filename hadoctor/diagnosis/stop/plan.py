@@ -95,9 +95,13 @@ def _with_commands(plan: StopPlan, cluster: ExaminedCluster) -> StopPlan:
 
 def _drills(plan: StopPlan, cluster: ExaminedCluster, *options: str) -> list[StopCommand]:
     """Returns the commands that empty the nodes; none if nothing has to move."""
-    drill = sh("hadoctor drill {}", ("--keep-standby", *options, *cluster.config_options))
-    names = _nodes_to_empty(plan, cluster)
-    return [StopCommand(sh("{} -- {}", drill, name), name) for name in names]
+    words = ("--keep-standby", *options, *cluster.on_options, *cluster.config_options)
+    drill = sh("hadoctor drill {}", words)
+    commands = []
+    for name in _nodes_to_empty(plan, cluster):
+        place = "" if cluster.on_options else name
+        commands.append(StopCommand(sh("{} -- {}", drill, name), place))
+    return commands
 
 
 def _nodes_to_empty(plan: StopPlan, cluster: ExaminedCluster) -> list[str]:

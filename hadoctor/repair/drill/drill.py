@@ -7,6 +7,7 @@ from __future__ import annotations
 import contextlib
 import time
 from collections.abc import Collection, Iterator
+from functools import partial
 from typing import NamedTuple
 
 from hadoctor.collect.probe.commands import run_checked
@@ -54,6 +55,7 @@ from hadoctor.repair.drill.drill_return import (
     with_addresses,
 )
 from hadoctor.repair.drill.drill_wait import SettledState, wait_settled
+from hadoctor.repair.drill.remote_poller import RemotePoller
 from hadoctor.repair.gate.gate import Gate
 from hadoctor.repair.observe.health import Approval, ResourceHealth, resource_health
 from hadoctor.repair.observe.status import NodeAccess, pacemaker_status, poll
@@ -63,7 +65,7 @@ from hadoctor.repair.on_node.signals import DeferSignals, StoppedError
 from hadoctor.repair.verify.client_requests import ask_services, drill_faults
 from hadoctor.repair.verify.recorded_actions import ActionRecord
 from hadoctor.repair.work.refusal import RefusedError
-from hadoctor.repair.work.standby import online_command, standby_repair
+from hadoctor.repair.work.standby import standby_repair
 from hadoctor.repair.work.step import Disruption, Repair
 from hadoctor.scheduler import cib_xml
 from hadoctor.scheduler.moves import active_nodes, find_moves
@@ -108,7 +110,8 @@ def run_drill(world: World, session: NodeSession, plan: DrillPlan, notify: Notif
     with DeferSignals() as signals, contextlib.ExitStack() as stack:
         run = _Drill(world, session, plan, before, notify, stack)
         try:
-            run.meter = OutageMeter(plan.addresses, stack)
+            start_remotely = partial(RemotePoller, session.connection) if world.route else None
+            run.meter = OutageMeter(plan.addresses, stack, start_remotely)
             run.outcome = run.run(signals)
             run.outcome = run.check_new_nodes(signals)
         except StoppedError as error:
@@ -144,7 +147,7 @@ def _start_state(world: World, plan: DrillPlan) -> _InitialState | str:
     if refusals or outages:
         return (*refusals, *outages)[0]
     if cib_xml.STANDBY in cib_xml.attributes(cib, plan.node):
-        removal = sh("{}", online_command(plan.node))
+        removal = plan.end_of_standby
         return f"'{plan.node}' already has a transient attribute 'standby'; to remove it: {removal}"
     if current.answer.handover != plan.handover:
         return "the prediction has changed since the preview"
@@ -164,14 +167,16 @@ class _Drill:
         self.world, self.session, self.plan = world, session, plan
         self.before, self.notify = before, notify
         self.meter = OutageMeter((), stack)
-        self.outcome = DrillOutcome(plan.node, unexamined=plan.examination.unexamined)
+        self.outcome = DrillOutcome(
+            plan.node, unexamined=plan.examination.unexamined, on_options=plan.on_options
+        )
         self._began_at = 0.0
         self._changed_at = 0.0
         """The start of the last change, by time.monotonic()."""
         self._spans: list[tuple[float, float]] = []  # start and end of each phase
         self._away: SettledState | None = None
         self._access = NodeAccess(
-            lambda _: world, {plan.runs_on: None}, {plan.runs_on: plan.examination.targets}
+            lambda _: world, {plan.runs_on: world.route}, {plan.runs_on: plan.examination.targets}
         )
         self._record: ActionRecord | None = None
         self._unpredicted: list[str] = []
@@ -205,7 +210,7 @@ class _Drill:
             if not abort:
                 self.notify(f"bringing '{node}' back online")
             self._changed_at = time.monotonic()
-            by_hand = sh("{}", online_command(node))
+            by_hand = self.plan.end_of_standby
             if stuck := self._roll_back(result, abort or END_REASON, by_hand):
                 return self.outcome._replace(stuck=stuck)
         if abort:
@@ -298,7 +303,8 @@ class _Drill:
                 DownResource(id_, f"it runs on {quoted(nodes)}, but clients are not served")
             )
             # Unlike a move, a drill never promotes a stale replica.
-            commands += (sh("hadoctor drill --allow-down -- {}", node) for node in nodes)
+            drill = sh("hadoctor drill {}", [*plan.on_options, "--allow-down"])
+            commands += (sh("{} -- {}", drill, node) for node in nodes)
         return self.outcome._replace(
             cleared=tuple(failure for failure in self._tried if failure not in failures),
             not_cleared=failures,
@@ -309,10 +315,11 @@ class _Drill:
     def _start_commands(self, failures: Collection[OwnFailure]) -> list[str]:
         commands: list[str] = []
         if self.outcome.stuck or self.outcome.end_of_standby:
-            commands.append(sh("{}", online_command(self.plan.node)))
+            commands.append(self.plan.end_of_standby)
         if failures:
-            commands += restart_commands(self.plan, failures)
-        return commands or [sh("crm_resource --wait"), sh("hadoctor diagnose --fix")]
+            commands += map(self.plan.typed, restart_commands(self.plan, failures))
+        fix = sh("hadoctor diagnose {}", [*self.plan.on_options, "--fix"])
+        return commands or [self.plan.typed(sh("crm_resource --wait")), fix]
 
     def _note_problem(self, text: str) -> None:
         if text not in self.outcome.problems:
@@ -398,7 +405,8 @@ class _Drill:
         except (RefusedError, StoppedError) as error:
             why = str(error)
         if result.status is not Status.UNCHANGED:
-            by_hand = joined("; ", (sh("{}", unpin_command(resource)) for resource in pins))
+            unpins = [sh("{}", unpin_command(resource)) for resource in pins]
+            by_hand = joined("; ", map(self.plan.typed, unpins))
             with signals.deferring(check=False):
                 if stuck := self._roll_back(result, why or END_REASON, by_hand):
                     return f"the temporary constraint is still there: {stuck}"
@@ -511,7 +519,7 @@ class _Drill:
         self.outcome = self.outcome._replace(
             gaps=tuple(self._gaps()),
             elsewhere=tuple(away.move_times) if away else (),
-            end_of_standby=sh("{}", online_command(plan.node)),
+            end_of_standby=plan.end_of_standby,
             doubts=open_doubts(plan.examination, plan.expected.answer),
         )
         return self.outcome
@@ -525,6 +533,9 @@ class _Drill:
             self.notify(f"trying again to undo the change: {result.why}")
             time.sleep(RETRY_PAUSE)
             result = self.session.undo(result.entry)
+        if result.status is Status.LOST and self.world.route:
+            node = self.plan.runs_on
+            return f"{node} is out of reach ({result.why}), and ends the drill by itself; if not: {by_hand}"
         return "" if result.status is Status.UNDONE else f"{result.why}; by hand: {by_hand}"
 
     def _run_return(self, limit: float, *, aborted: bool) -> None:
@@ -619,4 +630,4 @@ class _Drill:
         if cib_xml.was_edited(self.before.cib, cib, agent_attributes(self.plan.pacemaker)):
             yield "somebody changed the configuration during the test"
         if cib_xml.STANDBY in cib_xml.attributes(cib, self.plan.node):
-            yield f"'{self.plan.node}' still has the attribute: {sh('{}', online_command(self.plan.node))}"
+            yield f"'{self.plan.node}' still has the attribute: {self.plan.end_of_standby}"

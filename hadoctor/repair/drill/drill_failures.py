@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
-from hadoctor.command import sh
+from hadoctor.command import Command, sh
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.replication import why_not_rejoining
 from hadoctor.repair.drill.drill_permission import DrillPlan
@@ -69,7 +69,7 @@ def still_down(plan: DrillPlan, before: ClusterState, now: ClusterState) -> Iter
             yield DownResource(failure.resource, why)
 
 
-def restart_commands(plan: DrillPlan, failures: Collection[OwnFailure]) -> list[str]:
+def restart_commands(plan: DrillPlan, failures: Collection[OwnFailure]) -> list[Command]:
     """Returns the commands with which a person starts failed resources again. A ban keeps each from the new
     node on which it has failed, until it runs."""
     banned = dict.fromkeys(

@@ -64,6 +64,8 @@ class DrillOutcome(NamedTuple):
     """What served before the drill, and does not at its very end."""
     bring_back: tuple[str, ...] = ()
     """The commands that bring it back, in their order."""
+    on_options: tuple[str, ...] = ()
+    """--on with its value, for the commands that the report suggests."""
 
     @property
     def brought_back(self) -> tuple[Move, ...]:
@@ -75,10 +77,13 @@ class DrillOutcome(NamedTuple):
         if not (self.passed and self.away and (self.untried or self.end_of_standby)):
             return ""
         hosts = sorted({node for move in self.elsewhere for node in move.to} - {self.node})
-        ending = (
-            [self.end_of_standby, "hadoctor diagnose --wait 600"] if self.end_of_standby else []
-        )
-        return " && ".join((*ending, *(sh("hadoctor drill -- {}", node) for node in hosts)))
+        commands = []
+        if self.end_of_standby:
+            commands.append(self.end_of_standby)
+            commands.append(sh("hadoctor diagnose {}", [*self.on_options, "--wait", "600"]))
+        drill = sh("hadoctor {}", ["drill", *self.on_options])
+        commands += (sh("{} -- {}", drill, node) for node in hosts)
+        return " && ".join(commands)
 
     @property
     def has_tried_requests(self) -> bool:

@@ -7,6 +7,8 @@ from functools import partial
 from typing import NamedTuple
 
 from hadoctor.collect.probe.outage.meter import ProbedAddress
+from hadoctor.collect.remote.route import SshRoute
+from hadoctor.command import Command, sh
 from hadoctor.diagnosis.examined_nodes import examined_nodes
 from hadoctor.diagnosis.run import Diagnosis, diagnose
 from hadoctor.diagnosis.stop import ExaminedCluster, StopPlan
@@ -26,6 +28,7 @@ from hadoctor.facts.node.shell import shell_of
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair.observe.status import PacemakerStatus
+from hadoctor.repair.work.standby import online_command
 from hadoctor.scheduler.objection import RISKS_OF_LEAVING, Objection, Risk, StopKind
 from hadoctor.scheduler.plan.stop import Handover, predict_handover, with_stopped_offline
 from hadoctor.scheduler.preview import BusyError, require_idle
@@ -120,6 +123,18 @@ class DrillPlan(NamedTuple):
         return self.examination.cluster.situation.pacemaker
 
     @property
+    def end_of_standby(self) -> Command:
+        """Returns the command with which the user ends the drill's standby."""
+        return self.typed(sh("{}", online_command(self.node)))
+
+    @property
+    def on_options(self) -> tuple[str, ...]:
+        return self.examination.cluster.on_options
+
+    def typed(self, command: Command) -> Command:
+        return self.examination.cluster.typed(command)
+
+    @property
     def handover(self) -> Handover:
         return self.expected.answer.handover or Handover({}, {})
 
@@ -138,11 +153,15 @@ def read_examination(
     cib: bytes,
     ignore: Sequence[str],
     ask: Callable[[Pacemaker], Requests],
+    route: SshRoute | None = None,
 ) -> Examination | Unknown:
     """Returns the cluster as this node sees it. `diagnosis` has the user's rules and settings, and `ignore`
-    the values of --ignore. `ask` makes the requests, which needs no other node."""
+    the values of --ignore. `ask` makes the requests, which needs no other node. With --on, `route` leads to
+    the node that runs the drill."""
     snapshots, shown = diagnosis.snapshots, diagnosis.report.findings
-    local = (node for node in snapshots.members if node.name == snapshots.local_member_name)
+    names = {result.route: result.name for result in snapshots.ssh_results}
+    own_name = names.get(route) if route else snapshots.local_member_name
+    local = (node for node in snapshots.members if node.name == own_name)
     member = next(local, snapshots.members[0])
     facts = member.facts.with_(
         {ReplicaReports: snapshots.replica_reports, ClusterState: status.cluster}
@@ -165,6 +184,8 @@ def read_examination(
         controller=status.controller,
         findings=shown,
     )
+    if route:
+        cluster = cluster._replace(route=route, source_options=diagnosis.node_options)
     unloaded = tuple(unloaded_requests(diagnosis))
     return Examination(cluster, member.targets, ignored, requests, unloaded)
 
@@ -193,7 +214,7 @@ def preview_standby(
 ) -> DrillPreview:
     """Predicts a standby of the node. Raises SchedulerError if the scheduler gives no answer."""
     cluster = cluster._replace(state=with_stopped_offline(cluster.state, cluster.situation.cib))
-    with Scheduler(PREVIEW_TIMEOUT) as scheduler:
+    with Scheduler(PREVIEW_TIMEOUT, cluster.route) as scheduler:
         program = f"{CRM_SIMULATE} {scheduler.version()}".strip()
         try:
             before = require_idle(scheduler, cluster.situation.cib)

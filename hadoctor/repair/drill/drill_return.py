@@ -114,7 +114,7 @@ def predict_return(
     """Simulates the pins, the cleanup of `failures`, and the removal of the pins. Raises SchedulerError,
     also if the cluster is busy."""
     pacemaker, cib = cluster.situation.pacemaker, cluster.situation.cib
-    with Scheduler(PREVIEW_TIMEOUT) as scheduler:
+    with Scheduler(PREVIEW_TIMEOUT, cluster.route) as scheduler:
         before = require_idle(scheduler, cib)
         for resource in by_resource(cluster.state):
             if nodes := [failure.node for failure in failures if failure.resource == resource.id]:

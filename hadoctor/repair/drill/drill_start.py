@@ -3,18 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from functools import partial
 from typing import NamedTuple, Protocol, TypeVar
 
 from hadoctor.collect.probe.local_cluster import LocalCluster
 from hadoctor.collect.probe.outage.meter import address_holders, floating_ips, service_ports
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import World
+from hadoctor.collect.remote.agent_source import PROBE_AGENT
+from hadoctor.collect.remote.connection import connect_to_read
 from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.collect.remote.route import SshRoute
+from hadoctor.collect.remote.world import RemoteWorld
+from hadoctor.collect.snapshots import Snapshots
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.running_services import RunningServices
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair.apply.sessions import NodeSession
 from hadoctor.repair.drill import drill
 from hadoctor.repair.drill.drill_aftermath import open_doubts
@@ -53,6 +58,8 @@ class DrillRequest(NamedTuple):
     allow_down: bool = False
     ignore: tuple[str, ...] = ()
     keep_standby: bool = False
+    on: tuple[str, ...] = ()
+    """The destinations that --on names."""
 
 
 class DrillOperator(Protocol):
@@ -69,20 +76,64 @@ class DrillOperator(Protocol):
         """Reports a step of the drill."""
 
 
+def connect_for_drill(snapshots: Snapshots, request: DrillRequest) -> RemoteWorld:
+    """Connects to the node that runs a drill with --on. Raises NotReadyError or UsageError."""
+    route = drill_route(snapshots, request)
+    try:
+        return RemoteWorld(connect_to_read(route, PROBE_AGENT), prefetch=False)
+    except ConnectionLostError as error:
+        raise NotReadyError(f"{route.host} cannot be reached: {error}") from error
+
+
+def drill_route(snapshots: Snapshots, request: DrillRequest) -> SshRoute:
+    """Prefers the node that goes on standby: if that node fails, its standby ends with it."""
+    if request.keep_standby and not request.node and len(request.on) > 1:
+        raise UsageError("--on names several nodes; name the one to empty")
+    routes = {result.name: result.route for result in snapshots.ssh_results}
+    named = [route for route in routes.values() if route.destination in request.on]
+    node = request.node
+    if not node and not request.keep_standby:
+        node = _address_holder(snapshots)
+    if node and node in routes:
+        return routes[node]
+    return (named or list(routes.values()))[0]
+
+
+def _address_holder(snapshots: Snapshots) -> str | None:
+    for member in snapshots.members:
+        pacemaker = member.facts.get(Pacemaker)
+        state = member.facts.get(ClusterState)
+        if isinstance(pacemaker, Pacemaker) and isinstance(state, ClusterState):
+            return _floating_ip_node(address_holders(floating_ips(pacemaker), state))
+    return None
+
+
 def prepare_drill(
-    world: World, diagnose: Callable[[], Diagnosis], request: DrillRequest
+    world: World,
+    diagnose: Callable[[], Diagnosis | Unknown],
+    request: DrillRequest,
+    first: Diagnosis | None = None,
 ) -> tuple[DrillPlan, Objections]:
-    """Predicts a drill without changing anything. `diagnose` examines all nodes that it reaches. Raises
-    NotReadyError or UsageError."""
+    """Predicts a drill without changing anything. `diagnose` examines all nodes that it reaches, and
+    `first` is a diagnosis that the caller has just made. Raises NotReadyError or UsageError."""
     status = pacemaker_status(world)
     if isinstance(status, Unknown):
-        raise NotReadyError(f"no running cluster found: {status.why}")
+        if world.route:
+            raise NotReadyError(f"no running cluster found on {world.route.host}: {status.why}")
+        raise NotReadyError(
+            f"no running cluster found: {status.why}; with ssh and sudo, use --on USER@NODE"
+        )
     members = [node.name for node in status.cluster.nodes if node.type == "member"]
     if request.node and request.node not in members:
         raise UsageError(f"unknown node '{request.node}'; the cluster has {', '.join(members)}")
     local_node = _known(drill.local_node_name(world))
-    examine = partial(_examine, world, local_node, diagnose, request)
-    plan = _plan(world, local_node, _known(examine()), examine, request)
+
+    def examine() -> Examination | Unknown:
+        return _examine(world, local_node, diagnose(), request)
+
+    examination = _known(_examine(world, local_node, first or diagnose(), request))
+    _check_destinations(world, examination.cluster.situation.pacemaker, request)
+    plan = _plan(world, local_node, examination, examine, request)
     if plan.node not in members:
         raise UsageError(f"the floating IPs are on '{plan.node}', which is a remote or guest node")
     allow_down = request.allow_down
@@ -101,7 +152,7 @@ def start_drill(
     is_root: bool,
 ) -> DrillOutcome | Objections:
     """Runs the drill if nothing speaks against it and the user agrees. Raises NotReadyError or UsageError."""
-    if not request.dry_run and not is_root:
+    if not request.dry_run and not is_root and not world.route:
         return objections._replace(refusals=(*objections.refusals, "a drill needs root"))
     if objections.refusals or objections.outages or request.dry_run:
         return objections
@@ -111,7 +162,7 @@ def start_drill(
             plan.node,
             unexamined=plan.examination.unexamined,
             untried=answer.untried,
-            end_of_standby=cluster.end_of_standby(plan.node),
+            end_of_standby=cluster.typed(cluster.end_of_standby(plan.node)),
             doubts=open_doubts(plan.examination, answer),
         )
     if not request.yes and not operator.can_be_asked():
@@ -126,7 +177,7 @@ def start_drill(
             examination=_known(plan.examine()), confirm_working=operator.confirm_working
         )
     try:
-        session = NodeSession(SshRoute())
+        session = NodeSession(world.route or SshRoute())
     except (RefusedError, ConnectionLostError) as error:
         raise NotReadyError(f"nothing was changed: {error}") from error
     with session:
@@ -138,10 +189,23 @@ def start_drill(
         return drill.run_drill(world, session, plan, operator.tell_step)
 
 
+def _check_destinations(world: World, pacemaker: Pacemaker, request: DrillRequest) -> None:
+    """Raises UsageError if the drill would cut its own connection."""
+    floating = {str(ip.address) for ip in floating_ips(pacemaker)}
+    for destination in request.on:
+        host = SshRoute(destination).host
+        addresses = world.resolve(host)
+        if isinstance(addresses, Unknown):
+            addresses = (host,)
+        if floating.intersection(addresses):
+            raise UsageError(f"{host} is a floating IP, which the drill moves; give --on a node")
+
+
 def _examine(
-    world: World, local_node: str, diagnose: Callable[[], Diagnosis], request: DrillRequest
+    world: World, local_node: str, diagnosis: Diagnosis | Unknown, request: DrillRequest
 ) -> Examination | Unknown:
-    diagnosis = diagnose()
+    if isinstance(diagnosis, Unknown):
+        return diagnosis
     status, cib = pacemaker_status(world), live_cib(world)
     if isinstance(status, Unknown):
         return status
@@ -153,6 +217,7 @@ def _examine(
         cib,
         request.ignore,
         lambda pacemaker: ask_services(world, LocalCluster(pacemaker, status.cluster, local_node)),
+        world.route,
     )
 
 

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import World
+from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.model.pacemaker.constraint_graphs import is_promoted
@@ -65,6 +66,8 @@ def wait_settled(
     def obstacle() -> str:
         nonlocal settled
         polled = pacemaker_status(world)
+        if isinstance(world, RemoteWorld) and world.connection.lost:
+            raise RefusedError(f"{world.route.host} cannot be reached: {world.connection.lost}")
         if isinstance(polled, Unknown):
             return polled.why
         elapsed = time.monotonic() - start
@@ -122,7 +125,7 @@ def _idle_state(world: World) -> ClusterState | str:
     if isinstance(cib, Unknown):
         return cib.why
     try:
-        with Scheduler(30.0) as scheduler:
+        with Scheduler(30.0, world.route) as scheduler:
             return require_idle(scheduler, cib)
     except SchedulerError as error:
         return str(error)

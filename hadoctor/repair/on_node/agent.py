@@ -13,6 +13,7 @@ from functools import wraps
 from queue import Queue
 from typing import Any
 
+from hadoctor.collect.probe.outage.pollers import poll_for_drill
 from hadoctor.collect.probe.programs import find_program, run_program
 from hadoctor.collect.remote.agent import questions
 from hadoctor.facts import Unknown
@@ -299,6 +300,6 @@ _REPAIRS += [_runner.decide, _runner.undo_commands, _runner.undo]
 # The remote calls, by name. `sessions.py` makes them.
 QUESTIONS: dict[str, Any] = {
     **questions.QUESTIONS,
-    **{function.__name__: function for function in _REPAIRS},
+    **{function.__name__: function for function in (*_REPAIRS, poll_for_drill)},
     **{f"rollout {function.__name__}": _with_refusal(function) for function in _STEPS},
 }

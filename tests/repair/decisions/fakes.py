@@ -214,6 +214,8 @@ class FakeCluster:
             find_cautions=lambda _job, _access: self.cautions,
             probe_again=self._probe_again,
             losses_after_waiting=lambda _: self.earlier_losses,
+            relay_key=self.relay_key,
+            log_out=self.log_out,
         )
 
     def open_jobs(self):
@@ -327,6 +329,12 @@ class FakeCluster:
         notify("restarting")
         self.approvals.append(accepted)
         return RunOutcome(run.identity, *self.finish(f"undo {run.identity}", RunState.UNDONE))
+
+    def relay_key(self, transfer, _sessions, _nodes):
+        pass
+
+    def log_out(self):
+        pass
 
     def finish(self, order, usual):
         self.orders.append(order)

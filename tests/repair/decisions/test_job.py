@@ -232,7 +232,7 @@ def test_a_node_that_stops_answering_causes_a_rollback(job):
         "a step is refused": (Fault(repair(), answers={"apply": Status.UNCHANGED}), ["apply a"]),
         "a step fails": (Fault(repair(), answers={"apply": Status.UNDONE}), ["apply a"]),
         "the node is lost": (Fault(repair(), answers={"apply": Status.LOST}), ["apply a"]),
-        "no key": (Fault(transfer("a"), answers={"apply": Status.NO_ROUTE}), ["apply a"]),
+        "no key": (Fault(transfer("a"), answers={"apply": Status.UNCHANGED}), ["apply a"]),
         "the confirmation is lost": (Fault(repair(), answers={"keep": Status.LOST}), KEPT),
         "the rollback fails": (Fault(repair(), False, {"roll back": Status.STUCK}), ROLLED_BACK),
         "the rollback is lost": (Fault(repair(), False, {"roll back": Status.LOST}), ROLLED_BACK),
@@ -269,7 +269,7 @@ def test_a_failed_rollback_reports_all_that_remains():
     "job, state, is_blamed",
     {
         "a refused repair": (repair(), Status.UNCHANGED, False),
-        "a key that was not fetched": (transfer(), Status.NO_ROUTE, False),
+        "a key that has not arrived": (transfer(), Status.UNCHANGED, False),
         "a refused rollout": (rollout(), RunState.REFUSED, False),
         "a repair that was begun": (repair(), Status.UNDONE, True),
     },

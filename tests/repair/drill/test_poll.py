@@ -89,7 +89,7 @@ def test_the_kernel_answers(text: str) -> None:
     assert isinstance(address, IpLiteral)
     if address.family == 6 and not os.path.exists("/proc/net/if_inet6"):
         pytest.skip("no IPv6 here")
-    with Poller(address) as poller:
+    with Poller(str(address)) as poller:
         deadline = time.monotonic() + 10
         while len(poller.reply_times) < 5 and time.monotonic() < deadline:
             time.sleep(REQUEST_INTERVAL)
@@ -103,14 +103,14 @@ def test_no_raw_sockets(monkeypatch: pytest.MonkeyPatch) -> None:
         raise PermissionError(1, "Operation not permitted")
 
     monkeypatch.setattr(socket, "socket", refused)
-    with Poller(IpLiteral(4, 0x7F000001)) as poller:
+    with Poller("127.0.0.1") as poller:
         assert "operation not permitted" in poller.why
 
 
 def test_a_port_is_measured_without_a_connection() -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
         server.setblocking(False)
-        with PortPoller(IpLiteral(4, 0x7F000001), server.getsockname()[1]) as poller:
+        with PortPoller("127.0.0.1", server.getsockname()[1]) as poller:
             deadline = time.monotonic() + 10
             while len(poller.reply_times) < 3 and time.monotonic() < deadline:
                 time.sleep(REQUEST_INTERVAL)

@@ -311,7 +311,7 @@ def test_nothing_is_changed(cluster, action, state, why):
     "a node cannot stage the file": ("n3: stage", INSTALL),
     "a node rejects the file": ("n3: check", CHECKED),
     "a node rejects it before a stop": ("n3: check", restart("123", CHECKED)),
-    "a node cannot fetch the key": ("n3: fetch_key", restart("123", new_key("123"))),
+    "a node does not get the key": ("n3: stage_key", restart("123", new_key("123"))),
     "the fallback of a stop fails": ("arm_start", restart("1")),
     "the fallback of a standby fails": (f"n1: arm {ONLINE_UNIT}", standby("1")),
 })  # fmt: skip

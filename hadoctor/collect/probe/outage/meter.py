@@ -5,11 +5,15 @@ from __future__ import annotations
 import contextlib
 import re
 import time
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from fnmatch import fnmatchcase
-from typing import NamedTuple
+from typing import NamedTuple, Protocol
 
-from hadoctor.collect.probe.outage.pollers import REQUEST_INTERVAL, Poller, PortPoller, Silence
+from hadoctor.collect.probe.outage.pollers import (
+    REQUEST_INTERVAL,
+    Silence,
+    poller_for,
+)
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -127,16 +131,34 @@ def configured_ports(world: World, entry: ServiceEntry) -> list[int]:
     return sorted({int(port) for text in texts for port in _LISTEN_SETTING.findall(text)})
 
 
-class OutageMeter:
-    """Polls addresses and ports until `stack` is closed."""
+class Measurement(Protocol):
+    """What the meter needs of a `Poller`, which may run on another machine."""
 
-    def __init__(self, targets: Iterable[ProbedAddress], stack: contextlib.ExitStack) -> None:
-        self._pollers = {
-            target: stack.enter_context(
-                PortPoller(target.address, target.port) if target.port else Poller(target.address)
-            )
-            for target in targets
-        }
+    why: str
+
+    @property
+    def reply_times(self) -> list[float]: ...
+
+    def silence(self, start: float, end: float) -> Silence | None: ...
+
+
+class OutageMeter:
+    """Polls addresses and ports until `stack` is closed. `start_remotely` starts a poller on a node, for
+    a drill that does not run on one."""
+
+    def __init__(
+        self,
+        targets: Iterable[ProbedAddress],
+        stack: contextlib.ExitStack,
+        start_remotely: Callable[[str, int], Measurement] | None = None,
+    ) -> None:
+        self._pollers: dict[ProbedAddress, Measurement] = {}
+        for target in targets:
+            address = str(target.address)
+            if start_remotely:
+                self._pollers[target] = start_remotely(address, target.port)
+            else:
+                self._pollers[target] = stack.enter_context(poller_for(address, target.port))
         time.sleep(WARM_UP if self._pollers else 0)
 
     def wait_for_ports(self, down: Collection[str] = ()) -> float:
@@ -194,7 +216,7 @@ class OutageMeter:
                     if target.port
                     else "it does not answer echo requests (ICMP)"
                 )
-                why = "" if away or back else mute
+                why = "" if away or back else poller.why or mute
                 gap = gap._replace(
                     away=away, back=back, seen_from=_describe_sender(local, *holders), why=why
                 )

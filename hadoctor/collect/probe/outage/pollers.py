@@ -2,7 +2,7 @@
 longest silence between replies.
 
 Counting the replies to single requests would be wrong: while no host has the address, the kernel queues
-requests, and all of them are answered late."""
+requests, and all of them are answered late. This module also runs under Python 3.6."""
 
 from __future__ import annotations
 
@@ -14,11 +14,9 @@ import struct
 import threading
 import time
 from collections.abc import Sequence
-from itertools import pairwise
 from typing import NamedTuple
 
 from hadoctor.collect.probe.icmp import SMALL_PING, echo_request, open_icmp_socket, reply_number
-from hadoctor.model.address import IpLiteral
 
 REQUEST_INTERVAL = 0.05
 """Seconds between requests."""
@@ -45,9 +43,9 @@ class Poller:
     """Sends echo requests to one address within a `with` block. If that is impossible, `why` has the
     reason."""
 
-    def __init__(self, address: IpLiteral) -> None:
-        self._ipv6 = address.family == 6
-        self.target = (str(address), 0)
+    def __init__(self, address: str) -> None:
+        self._ipv6 = ":" in address
+        self.target = (address, 0)
         self.request_times: list[float] = []
         """The time of each request, from time.monotonic."""
         self.reply_times: list[float] = []
@@ -119,9 +117,9 @@ class PortPoller(Poller):
     The service must not notice: MariaDB blocks a host after 100 connections that send nothing. So the last
     packet of the handshake is delayed, and replaced by a reset, as in HAProxy's health checks."""
 
-    def __init__(self, address: IpLiteral, port: int) -> None:
+    def __init__(self, address: str, port: int) -> None:
         super().__init__(address)
-        self.target = (str(address), port)
+        self.target = (address, port)
 
     def __enter__(self) -> Poller:
         self._thread.start()
@@ -161,6 +159,37 @@ class PortPoller(Poller):
         return attempt
 
 
+def poller_for(address: str, port: int) -> Poller:
+    return PortPoller(address, port) if port else Poller(address)
+
+
+class PollerState(NamedTuple):
+    """What a poller on a node has measured, by that node's time.monotonic."""
+
+    now: float
+    why: str
+    request_times: tuple[float, ...]
+    reply_times: tuple[float, ...]
+
+
+_started: dict[tuple[str, int], Poller] = {}
+
+
+def poll_for_drill(address: str, port: int, known_requests: int, known_replies: int) -> PollerState:
+    """Returns the times that the caller does not have yet. The first call starts the poller, which ends
+    with the node's agent."""
+    if (address, port) not in _started:
+        _started[address, port] = poller_for(address, port).__enter__()
+    poller = _started[address, port]
+    requests = poller.request_times[known_requests:]
+    replies = poller.reply_times[known_replies:]
+    return PollerState(time.monotonic(), poller.why, tuple(requests), tuple(replies))
+
+
+def _gaps(times: Sequence[float]) -> list[float]:
+    return [times[number] - times[number - 1] for number in range(1, len(times))]
+
+
 def longest_silence(
     asked: Sequence[float], answered: Sequence[float], start: float, end: float
 ) -> Silence | None:
@@ -170,10 +199,10 @@ def longest_silence(
     if not before:
         return None
     times = [before[-1], *(moment for moment in answered if start < moment <= end)]
-    reply_gaps = [later - earlier for earlier, later in pairwise(times)]
+    reply_gaps = _gaps(times)
     final_gap = end - times[-1]
     requests = [moment for moment in asked if start - REQUEST_INTERVAL <= moment <= end]
-    request_gaps = [later - earlier for earlier, later in pairwise(requests)]
+    request_gaps = _gaps(requests)
     longest = max([*reply_gaps, final_gap])
     # The last silence is not an outage that continues if an earlier one was longer, or if it is so short
     # that the reply may still be on its way.
