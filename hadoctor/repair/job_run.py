@@ -7,6 +7,7 @@ from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
 from hadoctor.facts.node.requests import Requests, combined_requests
 from hadoctor.facts.node.votequorum import QuorumState
+from hadoctor.finding import Severity
 from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.choose.copies import why_unverified
 from hadoctor.repair.choose.transfer import Transfer
@@ -230,10 +231,22 @@ class JobRun:
         if isinstance(work, Transfer):
             return ""
         commands = [step.undo for step in reversed(work.steps) if isinstance(step, Run)]
-        prediction = self._operations.gate(self._sessions.access, self._nodes).undo(
-            self._job.node, work.cures, commands
-        )
-        return "; ".join(prediction.objections)
+        gate = self._operations.gate(self._sessions.access, self._nodes)
+        returning = work.cures
+        if self._is_locked_out() and not self._cures_error():
+            members = gate.members_before(self._job.node, work)
+            if members and members == work.members_before:
+                # The old rules have let corosync pass until a moment ago, and the new ones keep ssh out.
+                returning = ()
+        return "; ".join(gate.undo(self._job.node, returning, commands).objections)
+
+    def _is_locked_out(self) -> bool:
+        members = self._planner.diagnosis.snapshots.members
+        return all(node.name != self._job.node for node in members)
+
+    def _cures_error(self) -> bool:
+        errors = {item.code for item in self._before.findings if item.severity is Severity.ERROR}
+        return any(symptom.code in errors for symptom in self._job.cures)
 
     def _unaccepted_losses(self) -> list[LiveLoss]:
         """Returns the losses beyond those that the user has accepted. They are measured only once."""

@@ -331,10 +331,13 @@ class FakeCluster:
         return RunOutcome(run.identity, *self.finish(f"undo {run.identity}", RunState.UNDONE))
 
     def relay_key(self, transfer, _sessions, _nodes):
-        pass
+        if transfer.order.origin.node in self.silent:
+            raise RefusedError("its origin cannot be reached")
+
+    logouts = 0
 
     def log_out(self):
-        pass
+        self.logouts += 1
 
     def finish(self, order, usual):
         self.orders.append(order)

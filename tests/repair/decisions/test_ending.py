@@ -312,10 +312,12 @@ def test_a_failed_fencing_ends_with_its_way_out(diagnose, monkeypatch, fails):
     assert ("next, on n2" in said) != fails
 
 
-def test_the_copy_of_a_key_shows_no_lines():
+def test_the_copy_of_a_key_shows_only_its_way():
     job = transfer()
     key = job._replace(work=job.work._replace(old=None, new=None))
-    assert text_of(job_lines(key, 1, with_node=True)) == ["1. copy"]
+    title, way = text_of(job_lines(key, 1, with_node=True))
+    assert title == "1. copy"
+    assert "through hadoctor's own connections" in way
     assert len(text_of(job_lines(job, 1, with_node=True))) == 3
 
 

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import signal
+from types import SimpleNamespace
 
 import pytest
 
 from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
+from hadoctor.finding import Severity
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.job_run import SETTLE_SECONDS, JobRun
 from hadoctor.repair.observe.health import Approval, LiveLoss, LossKind
@@ -15,6 +17,7 @@ from hadoctor.repair.on_node.agent_result import Status
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.verify.client_requests import reports_refusal
 from hadoctor.repair.verify.job_result import JobResult
+from hadoctor.repair.work.actions import Execute
 from hadoctor.repair.work.step import (
     NO_EVENT,
     Disruption,
@@ -409,3 +412,43 @@ def test_a_resumed_run_must_reach_its_own_goal(direction, answer, losses, verifi
     assert result.worse == tuple(loss.text for loss in losses)
     # Its findings were not checked.
     assert "verified" not in next(result_lines(result))
+
+
+def with_work(job, **fields):
+    return job._replace(work=job.work._replace(**fields))
+
+
+@table("job, logouts", {
+    "a repair": (repair(), 1),
+    "a command": (with_work(rollout(), actions=(Execute(("n1",), ("ip",)),)), 1),
+    "a restart": (rollout(), 0),
+    "a copy": (transfer("a"), 0),
+})  # fmt: skip
+def test_what_is_verified_with_new_logins(job, logouts):
+    cluster, _ = carry_out(Fault(job))
+    assert cluster.logouts == logouts
+
+
+def test_a_key_that_does_not_arrive_changes_nothing():
+    key = with_work(transfer("a"), old=None, new=None)
+    cluster, result = carry_out(Fault(key), silent=("n1",))
+    assert (result.state, cluster.orders) == (Status.UNCHANGED, [])
+
+
+@table("severity, members, is_locked_out, is_kept", {
+    "corosync has passed before": (Severity.WARNING, 2, True, False),
+    "it was blocked": (Severity.ERROR, 2, True, True),
+    "a node has joined": (Severity.WARNING, 3, True, True),
+    "ssh still works": (Severity.WARNING, 2, False, True),
+})  # fmt: skip
+def test_the_rollback_of_an_opened_firewall(severity, members, is_locked_out, is_kept):
+    job = with_work(repair(code="FW001"), members_before=2)
+    run = job_run(FakeCluster([Fault(job)]), job)
+    gate = SimpleNamespace(
+        members_before=lambda *_: members,
+        undo=lambda _node, cures, _commands: HARMFUL_ROLLBACK if cures else Prediction(),
+    )
+    run._operations = run._operations._replace(gate=lambda *_: gate)
+    run._before = run._before._replace(findings=(finding("FW001", severity),))
+    run._is_locked_out = lambda: is_locked_out
+    assert bool(run._rollback_harm(job.work)) is is_kept
