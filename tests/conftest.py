@@ -13,6 +13,7 @@ from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 
 from hadoctor.model.pacemaker.services import set_site_services
+from hadoctor.repair.on_node import system_log
 from tests.generated import EXPLORE, rounds
 from tests.no_idling import no_idling  # noqa: F401 pytest finds fixtures by name
 from tests.no_old_names import without_earlier_old_names  # noqa: F401 pytest finds fixtures by name
@@ -46,6 +47,9 @@ os.environ["HADOCTOR_WIDTH"] = "0"
 
 # The cluster's programs are there, and ordinary users do not have these folders in their PATH.
 os.environ["PATH"] += ":/usr/sbin:/sbin"
+
+# The repairs of tests do not belong in this machine's log.
+system_log.LOG_SOCKET = os.devnull
 
 # pip would compile thousands of files in each new environment, of which a test needs few.
 os.environ["PIP_COMPILE"] = "0"

@@ -14,7 +14,6 @@ from hadoctor.cli.options import Options
 from hadoctor.cli.output import print_gaps, write_outputs, write_report
 from hadoctor.cli.progress import showing_progress
 from hadoctor.cli.report_options import parse_outputs
-from hadoctor.collect.remote.kept_agents import KEPT_AGENTS
 from hadoctor.diagnosis.run import Diagnosis, KnownRemedy
 from hadoctor.finding import Severity
 from hadoctor.report import DIAGNOSIS_FORMATS, JSON_SUMMARY
@@ -23,12 +22,22 @@ if TYPE_CHECKING:
     from hadoctor.engine import Report
 
 
-@KEPT_AGENTS.keeping()
 def run_diagnose(
     options: Options,
     on: Sequence[str] | None = None,
     bundles: Sequence[str] = (),
     compare: str | None = None,
+) -> NoReturn:
+    if on is None:
+        _diagnose(options, on, bundles, compare)
+    from hadoctor.collect.remote.kept_agents import KEPT_AGENTS
+
+    with KEPT_AGENTS.keeping():
+        _diagnose(options, on, bundles, compare)
+
+
+def _diagnose(
+    options: Options, on: Sequence[str] | None, bundles: Sequence[str], compare: str | None
 ) -> NoReturn:
     destinations = parse_outputs(options, DIAGNOSIS_FORMATS)
     collector = Collector(options, on, bundles, account=True)

@@ -21,7 +21,6 @@ from hadoctor.cli.options import (
     Yes,
     format_option,
 )
-from hadoctor.collect.remote.kept_agents import KEPT_AGENTS
 from hadoctor.phrase import quoted
 from hadoctor.report.terminal import print_text
 from hadoctor.report.text import printable
@@ -107,13 +106,14 @@ def drill(
         is_for_this_node=not on,
     )
     from hadoctor.cli.all_nodes import parse_destinations
+    from hadoctor.collect.remote.kept_agents import KEPT_AGENTS
     from hadoctor.repair.drill.drill_start import DrillRequest
 
     request = DrillRequest(node, limit, dry_run, yes, allow_down, options.ignore, keep_standby)
-    _run(options, request._replace(on=tuple(parse_destinations(on or ()))))
+    with KEPT_AGENTS.keeping():
+        _run(options, request._replace(on=tuple(parse_destinations(on or ()))))
 
 
-@KEPT_AGENTS.keeping()
 def _run(options: Options, request: DrillRequest) -> NoReturn:
     from hadoctor.repair.drill.drill_permission import Objections
     from hadoctor.repair.drill.drill_start import NotReadyError, start_drill
@@ -258,7 +258,7 @@ def _preview_notes(plan: DrillPlan) -> Iterator[str]:
     if plan.kind is StopKind.DRAIN:
         yield f"if the services work, '{plan.node}' stays on standby until Pacemaker stops there"
     if cluster.route:
-        yield f"if this computer is cut off during the test, '{plan.runs_on}' ends the standby by itself"
+        yield f"if this computer is cut off during the test, '{plan.runs_on}' ends the standby on its own"
     if plan.runs_on != plan.node:
         yield (
             f"if '{plan.runs_on}' fails during the test, '{plan.node}' stays on standby until you end that;"

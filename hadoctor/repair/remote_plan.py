@@ -8,8 +8,8 @@ from contextlib import suppress
 
 from hadoctor.collect.probe.world import is_absent
 from hadoctor.collect.remote.agent_source import PROBE_AGENT
-from hadoctor.collect.remote.connection import connect_to_read
 from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.collect.remote.kept_agents import connect_to_read
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.collect.snapshots import local_snapshots

@@ -5,5 +5,6 @@
 * `world` presents a node as a `World`: the probes run here, and make remote calls. `simulator` runs a
   node's crm_simulate for `scheduler`.
 * `connection` starts an agent and calls its functions, and `errors` explains why that failed.
+* `kept_agents` saves further logins, and `askpass` gets the password for sudo.
 * `route` builds the ssh command line, and `agent_source` assembles the source code that is sent.
 * `agent` is the code that runs on the node."""

@@ -24,7 +24,6 @@ from hadoctor.collect.remote.errors import (
     invalid_data_error,
     printable_last_line,
 )
-from hadoctor.collect.remote.kept_agents import KEPT_AGENTS
 from hadoctor.collect.remote.route import PROMPT, READY, START_TIMEOUT, SshRoute
 from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.facts.wire import HEARTBEAT_SECONDS, LINE_MAX, decode, encode
@@ -44,15 +43,6 @@ def connect(route: SshRoute, program: str) -> Connection:
     """Starts an agent (see `agent.server`) by the name of its module. Raises ConnectionLostError."""
     connection = Connection(route, program)
     connection.wait_ready()
-    return connection
-
-
-def connect_to_read(route: SshRoute, program: str) -> Connection:
-    """Like `connect`, for a caller that changes nothing, and so can share a kept agent."""
-    connection = KEPT_AGENTS.find(route, program)
-    if connection is None:
-        connection = connect(route, program)
-        KEPT_AGENTS.keep(connection, program)
     return connection
 
 

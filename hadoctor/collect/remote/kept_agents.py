@@ -6,11 +6,9 @@ from __future__ import annotations
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
-    from hadoctor.collect.remote.connection import Connection
-    from hadoctor.collect.remote.route import SshRoute
+from hadoctor.collect.remote.connection import Connection, connect
+from hadoctor.collect.remote.route import SshRoute
 
 
 class KeptAgents:
@@ -62,3 +60,12 @@ def _key(route: SshRoute, program: str) -> tuple[str, ...]:
 
 
 KEPT_AGENTS = KeptAgents()
+
+
+def connect_to_read(route: SshRoute, program: str) -> Connection:
+    """Like `connect`, for a caller that changes nothing, and so can share a kept agent."""
+    connection = KEPT_AGENTS.find(route, program)
+    if connection is None:
+        connection = connect(route, program)
+        KEPT_AGENTS.keep(connection, program)
+    return connection

@@ -5,13 +5,14 @@ from __future__ import annotations
 
 import threading
 
-from hadoctor.collect.remote.connection import Connection, connect_to_read
+from hadoctor.collect.remote.connection import Connection
 from hadoctor.collect.remote.errors import (
     ConnectionLostError,
     RemoteCallError,
     invalid_data_error,
     printable_last_line,
 )
+from hadoctor.collect.remote.kept_agents import connect_to_read
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.collect.remote.world import EXTRA_TIMEOUT
 from hadoctor.facts.serialize import LoadError, load

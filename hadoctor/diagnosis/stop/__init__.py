@@ -13,10 +13,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from enum import IntEnum
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.collect.probe.pacemaker import IDLE
-from hadoctor.collect.remote.route import SshRoute
 from hadoctor.command import Command
 from hadoctor.diagnosis.examined_nodes import ExaminedNode
 from hadoctor.diagnosis.reboot import Reboot
@@ -35,6 +34,9 @@ from hadoctor.scheduler.plan import PlanOutcome
 from hadoctor.scheduler.plan.stop import Handover
 from hadoctor.scheduler.remaining_quorum import RemainingQuorum
 from hadoctor.scheduler.situation import Situation
+
+if TYPE_CHECKING:
+    from hadoctor.collect.remote.route import SshRoute
 
 
 class ResourceChange(NamedTuple):

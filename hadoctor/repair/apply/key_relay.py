@@ -7,8 +7,8 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any
 
-from hadoctor.collect.remote.connection import connect_to_read
 from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.collect.remote.kept_agents import connect_to_read
 from hadoctor.collect.remote.survey import NodeResult
 from hadoctor.facts.serialize import LoadError, load
 from hadoctor.repair.apply.sessions import AGENT, Sessions, ask_node

@@ -9,13 +9,14 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from hadoctor.collect.inputs.snapshot import installed_targets
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.collect.remote.agent_source import PROBE_AGENT, standalone_script
-from hadoctor.collect.remote.connection import Connection, connect, connect_to_read
+from hadoctor.collect.remote.connection import Connection, connect
 from hadoctor.collect.remote.errors import (
     ConnectionLostError,
     RemoteCallError,
     invalid_data_error,
     printable_last_line,
 )
+from hadoctor.collect.remote.kept_agents import connect_to_read
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.collect.remote.world import EXTRA_TIMEOUT, RemoteWorld
 from hadoctor.facts.serialize import LoadError, load

@@ -535,7 +535,7 @@ class _Drill:
             result = self.session.undo(result.entry)
         if result.status is Status.LOST and self.world.route:
             node = self.plan.runs_on
-            return f"{node} is out of reach ({result.why}), and ends the drill by itself; if not: {by_hand}"
+            return f"{node} is out of reach ({result.why}), and ends the drill on its own; if not: {by_hand}"
         return "" if result.status is Status.UNDONE else f"{result.why}; by hand: {by_hand}"
 
     def _run_return(self, limit: float, *, aborted: bool) -> None:

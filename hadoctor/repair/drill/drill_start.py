@@ -10,8 +10,8 @@ from hadoctor.collect.probe.outage.meter import address_holders, floating_ips, s
 from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.collect.probe.world import World
 from hadoctor.collect.remote.agent_source import PROBE_AGENT
-from hadoctor.collect.remote.connection import connect_to_read
 from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.collect.remote.kept_agents import connect_to_read
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.collect.snapshots import Snapshots

@@ -54,6 +54,8 @@ def undo(journal: Journal, entry: JournalEntry, why: str = "") -> JournalEntry:
     executor = Executor(journal, entry.identity)
     for record in entry.records:
         executor.check_undo(record)
+    # The reason for a failed step quotes its program, which may print a secret.
+    logged_why = why if entry.state is EntryState.APPLIED else ""
     entry = _try_save(journal, entry._replace(state=EntryState.UNDOING, why=why))
     to_retry = _try_undo(executor, reversed(entry.records))
     # Retry: a service may only start under an alias that a record undone later has restored.
@@ -65,13 +67,13 @@ def undo(journal: Journal, entry: JournalEntry, why: str = "") -> JournalEntry:
     if state is EntryState.STUCK:
         result = f"could not be {result}"
     why = "; ".join(text for text in (why, leftovers) if text)
-    return _end(journal, entry._replace(state=state, why=why), result)
+    return _end(journal, entry._replace(state=state, why=why), result, logged_why)
 
 
-def _end(journal: Journal, entry: JournalEntry, result: str) -> JournalEntry:
+def _end(journal: Journal, entry: JournalEntry, result: str, why: str = "") -> JournalEntry:
     # Without records, it was refused before its first step.
     if entry.records:
-        log_change(entry.identity, entry.title, result)
+        log_change(entry.identity, entry.title, result, why)
     return _try_save(journal, entry)
 
 

@@ -14,7 +14,7 @@ LOG_SOCKET = "/dev/log"
 _PRIORITY = 3 * 8 + 5
 """The facility `daemon` with the level `notice`."""
 _TIMEOUT = 1.0
-_MAX_TITLE = 300
+_MAX_TEXT = 300
 
 
 def acting_user() -> str:
@@ -22,16 +22,21 @@ def acting_user() -> str:
     return os.environ.get("SUDO_USER") or "root"
 
 
-def change_line(identity: str, title: str, result: str, user: str) -> str:
+def change_line(identity: str, title: str, result: str, user: str, why: str = "") -> str:
     """Quotes each value, so that no name can end the line or pass for another field."""
-    title = Masks(()).line(title)[:_MAX_TITLE]
-    fields = (("id", identity), ("result", result), ("user", user), ("title", title))
+    fields = [("id", identity), ("result", result), ("user", user), ("title", _masked(title))]
+    if why:
+        fields.append(("why", _masked(why)))
     return " ".join(f"{name}={json.dumps(value)}" for name, value in fields)
 
 
-def log_change(identity: str, title: str, result: str) -> None:
+def _masked(text: str) -> str:
+    return Masks(()).line(text)[:_MAX_TEXT]
+
+
+def log_change(identity: str, title: str, result: str, why: str = "") -> None:
     """Never fails, and waits only briefly. Python's `syslog` would let a hung logger block a rollback."""
-    line = change_line(identity, title, result, acting_user())
+    line = change_line(identity, title, result, acting_user(), why)
     message = f"<{_PRIORITY}>hadoctor[{os.getpid()}]: {line}\n"
     # Some setups of syslog-ng listen on a stream socket.
     for kind in (socket.SOCK_DGRAM, socket.SOCK_STREAM):

@@ -45,7 +45,7 @@ def test_diagnose_asks_the_scheduler_of_the_node(cib, ssh):
     (found,) = json.loads(done.stdout)["findings"]
     assert found["why"].startswith("location 'no' bans 'web'")
     assert found["fix"]["title"].endswith("hadoctor why web --on n1")
-    assert len(ssh.calls) == 3  # the probes, the scheduler, and the search for repairs
+    assert len(ssh.calls) == 2  # the probes and the scheduler
 
 
 def test_check_and_diagnose_agree_on_saved_facts(cib, tmp_path):

@@ -1,6 +1,7 @@
 """Finding and reaching the nodes. tests/lab/test_remote.py does that with the real ssh."""
 
 import json
+import shutil
 import subprocess
 import sys
 import threading
@@ -11,8 +12,10 @@ from hadoctor.collect.probe.node import probe_node
 from hadoctor.collect.remote import connection
 from hadoctor.collect.remote.agent_source import PROBE_AGENT
 from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.collect.remote.kept_agents import KEPT_AGENTS, connect_to_read
 from hadoctor.collect.remote.route import READY, SshRoute
 from hadoctor.collect.remote.survey import survey
+from hadoctor.collect.remote.world import RemoteWorld
 from hadoctor.facts.unreachable import ConnectionFailure
 from tests.collect.remote.standin import ROOT, conf, hadoctor
 
@@ -202,3 +205,48 @@ def test_no_connection_unless_asked_for(ssh, tmp_path, words):
     done = subprocess.run(["ssh", "--", "n1", command], cwd=ROOT, capture_output=True, text=True)
     assert done.stdout
     assert ("CONNECTS" in done.stderr) == (len(ssh.calls) > 1) == ("--all" in words)
+
+
+@pytest.mark.parametrize(
+    ("script", "tries", "said"),
+    [("echo wrong one", 1, "rejected the password"), ("echo right one; false", 0, "exit code 1")],
+)
+def test_a_wrong_askpass_is_tried_once_in_a_wait(ssh, tmp_path, monkeypatch, script, tries, said):
+    ssh.program("id", "#!/bin/sh\necho 1000")
+    ssh.program("sudo", SUDO)
+    ssh.program("askpass", f"#!/bin/sh\n{script}")
+    monkeypatch.setenv("SUDO_ASKPASS", str(tmp_path / "askpass"))
+    (tmp_path / "tries").touch()
+    ssh.script("n1")
+    ssh.script("n2")
+    done = hadoctor("diagnose", "--on", "n1,n2", "--wait", "6")
+    assert (tmp_path / "tries").read_text() == "\n" * tries
+    assert said in done.stdout + done.stderr
+
+
+def test_a_kept_agent_saves_logins_until_it_is_logged_out(ssh):
+    ssh.node(1, files(1))
+    with KEPT_AGENTS.keeping():
+        for _ in range(2):
+            assert survey(["n1"]).node_results
+        first = connect_to_read(SshRoute("n1"), PROBE_AGENT)
+        assert len(ssh.calls) == 1
+        KEPT_AGENTS.log_out()
+        second = connect_to_read(SshRoute("n1"), PROBE_AGENT)
+        assert len(ssh.calls) == 2
+    assert first.lost
+    assert second.lost
+
+
+def test_a_kept_agent_sees_a_new_process(ssh, tmp_path):
+    ssh.script("n1")
+
+    def processes():
+        with connect_to_read(SshRoute("n1"), PROBE_AGENT) as connection:
+            return [process.pid for process in RemoteWorld(connection).processes(["newcomer"])]
+
+    program = shutil.copy("/bin/cat", tmp_path / "newcomer")
+    with KEPT_AGENTS.keeping():
+        assert processes() == []
+        with subprocess.Popen([program], stdin=subprocess.PIPE) as newcomer:
+            assert processes() == [newcomer.pid]

@@ -53,9 +53,8 @@ def test_a_masked_file_is_not_installed(nodes, tmp_path):
     assert not (tmp_path / "n2" / CONF).exists()
 
 
-def test_commands_for_a_key_that_cannot_be_fetched(nodes, tmp_path):
+def test_a_key_needs_no_login_between_the_nodes(nodes, tmp_path):
     nodes({CONF: GOOD, AUTHKEY: KEY}, {})
-    ran = hadoctor(*FIX, "--yes")
-    assert ran.returncode == 5
-    assert f"$ scp -p root@n1:/{AUTHKEY}" in ran.stdout
-    assert not [*(tmp_path / "n2/etc/corosync").iterdir()]
+    assert hadoctor(*FIX, "--yes").returncode == 0
+    assert (tmp_path / "n2" / AUTHKEY).read_bytes() == KEY
+    assert not (tmp_path / "n1/var/lib/hadoctor").exists()

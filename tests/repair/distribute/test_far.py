@@ -1,13 +1,26 @@
 """The installation on a node, with real files and a real journal."""
 
+import json
+import os
+import socket
+import subprocess
+from functools import partial
+
 import pytest
 
 from hadoctor.facts.serialize import dump
+from hadoctor.facts.wire import decode, encode
+from hadoctor.repair.apply.key_relay import relay_key
+from hadoctor.repair.apply.sessions import ask_node
+from hadoctor.repair.on_node import agent as node_agent
+from hadoctor.repair.on_node import system_log
 from hadoctor.repair.on_node.agent import RepairRunner
 from hadoctor.repair.on_node.disk import digest
 from hadoctor.repair.on_node.install import FileOrigin, Fingerprint, InstallOrder
 from hadoctor.repair.on_node.journal import EntryState, Journal
 from hadoctor.repair.on_node.rollback import undo
+from hadoctor.repair.on_node.sealed_key import PRIME, seal
+from hadoctor.repair.work.refusal import RefusedError
 
 OLD, NEW = b"old\n", b"new\n"
 
@@ -78,3 +91,76 @@ def test_a_link_is_not_followed(file, journal, node):
     link.symlink_to(file)
     assert "symbolic link" in node.install(order(link), NEW).why
     assert file.read_bytes() == OLD
+
+
+class TappedAgent:
+    """The agent of this process, with a record of all that goes in and out."""
+
+    def __init__(self):
+        self.traffic = []
+
+    def ask(self, call, *arguments, limit):
+        answer = node_agent.QUESTIONS[call](*decode(encode(arguments)))
+        self.traffic.append((arguments, answer))
+        return decode(encode(answer))
+
+
+def test_a_key_arrives_without_being_seen(file, node):
+    key = b"secret" * 40
+    file.write_bytes(key)
+    tap = TappedAgent()
+    ask = partial(ask_node, tap, "n1")
+    relay_key(ask, ask, str(file), digest(key))
+    copy = file.with_name("copy")
+    wanted = Fingerprint(len(key), digest(key))
+    node.install(dump(InstallOrder("", str(copy), None, wanted, FileOrigin("n1", ""), 0o400)), None)
+    assert copy.read_bytes() == key
+    assert "secret" not in repr(tap.traffic)
+    with pytest.raises(RefusedError, match="not the one that was compared"):
+        relay_key(ask, ask, str(file), digest(b"another key"))
+    node.finish()
+
+
+@pytest.mark.parametrize("number", [0, 1, PRIME - 1], ids=["0", "1", "-1"])
+def test_no_key_is_sealed_with_a_secret_that_everybody_knows(number):
+    with pytest.raises(RefusedError):
+        seal(b"key", number.to_bytes(256, "big"))
+
+
+@pytest.mark.real
+def test_the_prime_is_that_of_openssl():
+    command = "openssl genpkey -genparam -algorithm DH -pkeyopt group:ffdhe2048 | openssl asn1parse"
+    assert f":{PRIME:X}\n" in subprocess.check_output(["sh", "-c", command], text=True)
+
+
+@pytest.fixture
+def log(monkeypatch):
+    address = f"\0hadoctor-test-{os.getpid()}"
+    monkeypatch.setattr(system_log, "LOG_SOCKET", address)
+    monkeypatch.setenv("SUDO_USER", "admin")
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK) as server:
+        server.bind(address)
+        yield server
+
+
+def test_each_change_leaves_one_line(file, journal, node, log):
+    node.install(order(file), NEW)
+    failed = node.decide("wrong").entry
+    node.install(order(file), NEW)
+    kept = node.decide("").entry
+    node.undo(kept)
+    for identity, result in ((failed, "rolled back"), (kept, "done"), (kept, "undone")):
+        fields = f'id="{identity}" result="{result}" user="admin" title="install"'
+        if identity == failed:
+            fields += ' why="wrong"'
+        assert log.recv(999).decode() == f"<29>hadoctor[{os.getpid()}]: {fields}\n"
+    with pytest.raises(BlockingIOError):
+        log.recv(999)
+
+
+def test_a_name_stays_text_and_a_secret_stays_out():
+    title = 'start x" user="other\nsshd: \x1b[2J'
+    line = system_log.change_line("1", title, "done", "admin")
+    assert line.isprintable()
+    assert json.loads(line.partition(" title=")[2]) == title
+    assert "Zq81x" not in system_log.change_line("1", "set password=Zq81x", "done", "admin")

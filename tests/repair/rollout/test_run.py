@@ -946,3 +946,11 @@ def test_the_first_record_of_an_undo_reopens_the_run():
     sessions.after("n3: save", lambda: states.append(record(sessions).state))
     undo(sessions)
     assert states == [UNDOING]
+
+
+def test_only_the_changed_node_logs_a_run_and_its_undo():
+    sessions = FakeSessions(Cluster())
+    run(sessions, MASK)
+    undo(sessions)
+    run(sessions, MASK, verify=lambda: "it has not helped")
+    assert sessions.system_logs == {"n1": ["done", "undone", "rolled back"]}
