@@ -217,7 +217,7 @@ def connect_to(model: Model, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(UnseenJoin, "_moves", lambda *_: Prediction())
     monkeypatch.setattr(planning, "local_access", local_access)
     monkeypatch.setattr(planning, "read_only_access", lambda _: nullcontext(model.access))
-    monkeypatch.setattr(remote_plan, "connect", connect)
+    monkeypatch.setattr(remote_plan, "connect_to_read", connect)
     monkeypatch.setattr(remote_plan, "RemoteWorld", lambda connection: connection.node)
     monkeypatch.setattr(offer, "defer_failed_here", lambda plan, _journal: plan)
 
