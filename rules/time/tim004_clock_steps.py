@@ -10,7 +10,8 @@ and certificates are. Without such settings a time service corrects the clock sl
 
 ## When to ignore it
 
-On virtual machines that are suspended and resumed, if the clock should jump after the pause.
+If the clock should jump after the machine was suspended. For that reason, `makestep` and `tinker panic 0` are not
+reported on virtual machines.
 
 ## Bad
 
@@ -50,7 +51,7 @@ STEP_KINDS = {
 @rule("TIM004", severity=Severity.WARNING)
 def clock_steps(clock: Clock) -> Findings:
     for step in clock.steps:
-        if step.kind not in STEP_KINDS or (step.kind == "panic" and clock.virtual):
+        if step.kind not in STEP_KINDS or (step.kind in ("makestep", "panic") and clock.virtual):
             continue
         effect, fix = STEP_KINDS[step.kind]
         yield Finding(

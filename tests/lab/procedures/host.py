@@ -53,11 +53,10 @@ CASES = (
     Case(
         "plan.planners.clock.prevent_jumps",
         "prevent clock jumps while the cluster runs",
-        f"{VIRTUAL}; sed -i 's/step 1 3/step 1 -1/' {CHRONY}",
-        edit="s/1 -1/1 3/",
+        "echo '0 3 30 2 * root chronyc makestep' >> /etc/crontab",
+        edit="/makestep/d",
         options=("-v",),
-        check=f"grep 'makestep 1 3' {CHRONY}",
-        clear=f"umount {_DETECT}",
+        check="! grep makestep /etc/crontab",
     ),
     Case(
         "plan.planners.services._enable_wait_online",

@@ -299,14 +299,13 @@ def _config_path(world: World, kind: str) -> str:
 
 @repairs("TIM004")
 def prevent_jumps(context: Context, clock: Clock) -> Repairs:
-    """Limits `makestep` in the file and in the running daemon, without a restart. On a virtual machine,
-    which may have been suspended, steps can be necessary: there a human must decide."""
+    """Limits `makestep` in the file and in the running daemon, without a restart."""
     for path in dict.fromkeys(step.path for step in clock.steps):
         steps = [step for step in clock.steps if step.path == path]
         cures = tuple(cure for cure in context.findings if cure.finding.at.source.name == path)
         if not cures:
             continue
-        if all(step.kind == "makestep" for step in steps) and not clock.virtual:
+        if all(step.kind == "makestep" for step in steps):
             yield from _fix_makestep(context, path, steps, cures, clock)
         else:
             yield context.procedure(
