@@ -136,3 +136,15 @@ def test_an_unknown_file_may_step_the_clock(monkeypatch, query, why, expected):
     where = world()
     monkeypatch.setattr(where, query, lambda *_: Unknown("", why))
     assert steps_at_start(where) is expected
+
+
+def report_on(clock: Clock):
+    return alone(NodeSnapshot("node", 0.0, {}, {Clock: clock})).report
+
+
+@table("state, text", {
+    "its server has gone": (LOST._replace(answer_age=36000.0), "last accepted an answer 10 h ago"),
+    "facts of an earlier release": (Synchronization("status"), "still gets answers"),
+})  # fmt: skip
+def test_timesyncd_is_not_healthy_without_a_recent_answer(state, text):
+    assert text in repr(report_on(Clock((daemon("timesyncd"),), state=state)))

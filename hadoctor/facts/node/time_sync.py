@@ -102,6 +102,9 @@ class Synchronization(NamedTuple):
     """Whether chronyd has been told not to poll its sources."""
     candidates: tuple[str, ...] = ()
     """The servers that timesyncd tries in turn."""
+    answer_age: float | None = None
+    """Seconds since timesyncd last accepted an answer. None if it never has, and in the facts of earlier
+    releases."""
 
     @property
     def follows_source(self) -> bool:

@@ -12,6 +12,9 @@ synchronised themselves. It quotes what the daemon logs about its files, and nam
 being used: `minsane`, `minsources`, `noselect` or `restrict ... ignore`. Debian's ntp.conf has `tos minclock 4 minsane 3`,
 so ntpd never synchronises with one or two servers.
 
+systemd-timesyncd is reported once it has accepted no answer for four times `PollIntervalMaxSec`. By default, that is about
+2 hours and 17 minutes.
+
 Some servers follow their own clock if they have no source, and report it as synchronised. That is not reported if the
 node has no source on purpose (`local stratum 10`) and serves its time to others, as in a closed network.
 
@@ -52,7 +55,7 @@ from hadoctor.facts.logs.quoting import error_lines
 from hadoctor.facts.node.time_sync import Clock, Synchronization, TimeDaemon, TimeSource
 from hadoctor.facts.node.udp_sockets import Sockets
 from hadoctor.facts.node.unit_notes import with_last_lines
-from hadoctor.facts.node.wording import evidence
+from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.phrase import listed
@@ -109,6 +112,11 @@ def clock_unsynchronised(
     # source disagrees with the others, and "~" that its time varies too much.
     disagree = state.sources_disagree
     if state.follows_source and not (no_source_answers or disagree) and state.sources != 0:
+        if daemon.kind == "timesyncd" and state.answer_age is None:
+            yield Unchecked(
+                f"whether {name} still gets answers: the saved facts lack the time of the last one",
+                at,
+            )
         return
     grace_period = ANSWER_SECONDS if no_source_answers else SETTLE_SECONDS
     if (
@@ -123,6 +131,8 @@ def clock_unsynchronised(
         )
         return
     message, advice = (None if disagree else _mistake(daemon, state)) or _reason(name, state)
+    if state.answer_age is not None and state.answer_age > 0:
+        message += f"; it last accepted an answer {ago(state.answer_age)}"
     if state.unresolved_names:
         at = evidence("chronyc activity", "sources with unknown address")
     elif not all(source.synchronized for source in state.unselected_sources):

@@ -8,6 +8,7 @@ from hadoctor.collect.probe.clock import time_services
 from hadoctor.collect.probe.clock.chrony import chrony_config_error, read_sources, read_tracking
 from hadoctor.collect.probe.clock.ntpd import read_ntp_peers, read_ntp_variables
 from hadoctor.collect.probe.clock.time_services import clock
+from hadoctor.collect.probe.clock.timesyncd import SYNCHRONIZED_FILE, timesyncd_state
 from hadoctor.collect.probe.world import ProcessInfo
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.time_sync import Clock, Synchronization
@@ -127,3 +128,28 @@ def test_why_chrony_has_failed() -> None:
         chrony_config_error(world({}, {"chronyd -p": (1, "", "chronyd: invalid option -- 'p'")}))
         == ""
     )
+
+
+@pytest.mark.parametrize(
+    ("age", "longest_poll", "synchronized"),
+    [
+        (5000, "34min 8s", True),
+        (9000, "34min 8s", False),
+        (-9000, "34min 8s", False),
+        (200, "32s", False),
+        (200_000, "1d", True),
+        (2_000_000, "1w", True),
+        (5000, None, True),
+        (9000, None, False),
+    ],
+)
+def test_timesyncd_needs_a_recent_answer(age, longest_poll, synchronized) -> None:
+    shown = f"PollIntervalMaxUSec={longest_poll}\n" if longest_poll else (1, "", "no bus")
+    now = 1_700_000_000.0
+    where = world(
+        commands={"timedatectl show-timesync --all": shown},
+        stats={SYNCHRONIZED_FILE: ("file", 0o644, "root", "root", 0, now - age)},
+        now=now,
+    )
+    state = timesyncd_state(where)
+    assert (state.synchronized, state.answer_age) == (synchronized, age)
