@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.collect.probe.clock import time_services
 from hadoctor.collect.probe.clock.time_services import UNITS
 from hadoctor.collect.probe.clock.time_services import clock as probe_clock
+from hadoctor.collect.probe.world import ProcessInfo
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.processes import Process, Stack
 from hadoctor.facts.node.services import Service
@@ -19,7 +21,7 @@ from hadoctor.repair.work.step import (
     WriteFile,
 )
 from tests.collect.probe.frozen import Frozen
-from tests.collect.probe.test_clock import SYSTEMD
+from tests.collect.probe.test_clock import LOST, SYSTEMD
 from tests.collect.probe.worlds import world
 
 from .planned import commands, only, planned
@@ -229,3 +231,24 @@ def test_a_source_that_answers_needs_no_other() -> None:
     text = "\n".join(procedure.lines)
     assert "add server" not in text
     assert text.index("systemctl stop corosync") < text.index("chronyc makestep")
+
+
+@pytest.mark.parametrize("state", ["active", "inactive", "failed"])
+def test_only_the_unit_that_runs_the_daemon_is_enabled_or_restarted(monkeypatch, state) -> None:
+    unit = {"LoadState": "loaded", "UnitFileState": "disabled", "ActiveState": state}
+    monkeypatch.setattr(time_services, "show_units", lambda *_: {"chronyd.service": unit})
+    where = world(
+        {"/etc/chrony.conf": "server a noselect\n"},
+        {
+            "chronyc -n -c tracking": LOST,
+            "chronyc -n -c sources": "^,?,192.0.2.1,2,6,377,1,0,0,0\n",
+        },
+        processes=[ProcessInfo("chronyd", 7)],
+    )
+    plan = planned(where, probe_clock(where))
+    verbs = {command[1] for repair in plan.repairs for command in commands(repair)}
+    if state == "active":
+        assert {"enable", "restart"} <= verbs
+    else:
+        assert not verbs
+        assert "systemctl" not in " ".join(plan.procedures[0].lines)

@@ -30,6 +30,7 @@ class RejectedLine(NamedTuple):
     service=NOT_COMPARED,
     obstacles=NOT_COMPARED,
     rejected_lines=NOT_COMPARED,
+    runs_outside_unit=NOT_COMPARED,
 )
 @stored_as(config_error="refuses")
 class TimeDaemon(NamedTuple):
@@ -55,6 +56,8 @@ class TimeDaemon(NamedTuple):
     """The settings that keep it from using its sources, if it has selected none."""
     rejected_lines: tuple[RejectedLine, ...] = ()
     """The lines that it has rejected at its start, if it runs but has selected no source."""
+    runs_outside_unit: bool = False
+    """Whether it runs although `unit` is stopped, as under chronyd-restricted or timemaster."""
 
     @property
     def label(self) -> str:

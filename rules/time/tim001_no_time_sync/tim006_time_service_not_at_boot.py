@@ -9,7 +9,8 @@ nodes.
 
 ## When to ignore it
 
-If something else starts the service, such as a configuration management tool.
+If something else starts the service, such as a configuration management tool. A daemon that runs outside its usual
+unit, as under chronyd-restricted or timemaster, is not checked.
 
 ## Bad
 
@@ -31,7 +32,7 @@ If something else starts the service, such as a configuration management tool.
 from hadoctor.command import sh
 from hadoctor.facts.node.time_sync import Clock
 from hadoctor.facts.node.wording import evidence
-from hadoctor.finding import Finding, Severity, guided
+from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.rule import Condition, Findings, rule
 
 
@@ -40,7 +41,12 @@ def time_service_not_at_boot(clock: Clock) -> Findings:
     if not clock.running or any(daemon.enabled for daemon in clock.daemons):
         return
     daemon = clock.running[0]
-    if daemon.enabled is False:
+    if daemon.runs_outside_unit:
+        yield Unchecked(
+            f"whether the time service starts at boot: it was not started by {daemon.unit}.service",
+            evidence(sh("systemctl is-active -- {}", daemon.unit)),
+        )
+    elif daemon.enabled is False:
         yield Finding(
             f"{daemon.label} is running, but does not start at boot",
             at=evidence(sh("systemctl is-enabled -- {}", daemon.unit), "disabled"),

@@ -86,7 +86,7 @@ def _masked_units(world: World, properties: dict[str, dict[str, str]]) -> Iterat
 def _with_service(world: World, daemon: TimeDaemon, daemons: Sequence[TimeDaemon]) -> TimeDaemon:
     """Returns a daemon with what systemd says about it, if it runs or should run."""
     should_run = (daemon.enabled or daemon.failed) and not any(other.running for other in daemons)
-    if not daemon.unit or not (daemon.running or should_run):
+    if not daemon.unit or daemon.runs_outside_unit or not (daemon.running or should_run):
         return daemon
     unit = f"{daemon.unit}.service"
     shown = show_units(best_effort(world), [unit], PROPERTIES)
@@ -130,6 +130,7 @@ def _time_daemons(
         values = properties.get(f"{unit}.service", {})
         active = values.get("ActiveState") == "active"
         failed = values.get("ActiveState") == "failed"
+        stopped = failed or values.get("ActiveState") == "inactive"
         # OpenNTPD's process is also called ntpd; only systemd can tell them apart.
         is_running = active if kind == "openntpd" else kind in processes
         if kind == "ntp" and is_running and not active and _is_active(properties, "openntpd"):
@@ -148,6 +149,7 @@ def _time_daemons(
                     ),
                     failed,
                     chrony_config_error(world) if failed and kind == "chrony" else "",
+                    runs_outside_unit=is_running and stopped,
                 )
             )
     return tuple(daemons)

@@ -246,12 +246,12 @@ def correct_clock(
     """Plans to correct the clock. It may be stepped only while the cluster is stopped on the node."""
     if not clock.running:
         return
-    kind = clock.running[0].kind
-    unit = clock.running[0].unit or kind
+    daemon = clock.running[0]
+    kind = daemon.kind
     lines = [
         f"Set time sources that this node can reach in {_config_path(context.world, kind)}. Then:"
     ]
-    lines += [sh("$ systemctl restart -- {}", unit)]
+    lines += [_restart_line(daemon)]
     if kind == "chrony":
         lines = ["See which of its sources answer (UDP port 123):"]
         lines += ["$ chronyc -n sources -v", "If none does, add another one, now and permanently:"]
@@ -260,9 +260,9 @@ def correct_clock(
             sh("$ {} -- {}    # server ADDRESS iburst", EDITOR, _config_path(context.world, kind))
         ]
         lines += ["$ chronyc -n waitsync 60 0.5    # corrects the clock slowly"]
-    if mistakes := clock.running[0].obstacles:
+    if mistakes := daemon.obstacles:
         lines = [sh("$ {} -- {}    # line {}", EDITOR, item.path, item.line) for item in mistakes]
-        lines += [sh("$ systemctl restart -- {}", unit)]
+        lines += [_restart_line(daemon)]
     if all(isinstance(reported.finding.data, Synchronization) for reported in context.findings):
         # The source answers, but the clock differs from it.
         lines = [
@@ -271,13 +271,20 @@ def correct_clock(
         others = sh("; {}", on_each(cluster.peers, remote(sh("date -u")))) if cluster.peers else []
         lines += [sh("$ date -u{}", others)]
         lines += ["$ chronyc -n waitsync 60 0.5"] if kind == "chrony" else []
-        lines += _step_clock_lines(kind, unit, stack, cluster)
+        if kind == "chrony" or not daemon.runs_outside_unit:
+            lines += _step_clock_lines(kind, daemon.label, stack, cluster)
     yield context.procedure(
         "correct the clock",
         "hadoctor cannot know which time source is right, and a clock that jumps disturbs a running"
         " cluster",
         *lines,
     )
+
+
+def _restart_line(daemon: TimeDaemon) -> str:
+    if daemon.runs_outside_unit:
+        return f"Restart {TIME_SERVICES[daemon.kind].process} in the way that it was started."
+    return sh("$ systemctl restart -- {}", daemon.label)
 
 
 def _step_clock_lines(

@@ -75,7 +75,7 @@ def correct_sources(
         return
     daemon, service = clock.running[0], TIME_SERVICES[clock.running[0].kind]
     before = files_in_use(context.world, service)
-    if not daemon.unit or not before.keys() & {*service.files}:
+    if not daemon.unit or daemon.runs_outside_unit or not before.keys() & {*service.files}:
         return
     rejected = {(item.path, item.line) for item in daemon.rejected_lines}
     respelt = {
