@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Mapping
 from ipaddress import ip_address, ip_network
 from typing import NamedTuple
 
-from hadoctor.model.distributions import CHRONY_FILES, CHRONY_UNITS, from_all_distributions
+from hadoctor.model.distributions import CHRONY_FILES, CHRONY_UNITS, SUSE, from_all_distributions
 from hadoctor.spelling import suggest
 
 Files = Mapping[str, str]
@@ -34,6 +34,10 @@ class TimeService(NamedTuple):
     wait: tuple[str, ...] = ()
     """A command that fails unless it soon selects a source. Without one, the next diagnosis decides."""
     can_forbid_steps: bool = False
+    names_its_files: bool = False
+    """Whether it reads only the further files that its main file names. `drop_ins` are then the usual ones."""
+    packaged_file: tuple[str, str] | None = None
+    """The main file that it reads if none of `files` exists, and the path of a copy that overrides it."""
 
 
 CHRONY = TimeService(
@@ -48,6 +52,8 @@ CHRONY = TimeService(
     rejection=r" at line (?P<line>\d+) in file (?P<path>/etc/\S+)$",
     wait=("chronyc", "waitsync", "40", "0", "0", "1"),
     can_forbid_steps=True,
+    names_its_files=True,
+    packaged_file=(f"/usr{SUSE.chrony.conf}", SUSE.chrony.conf),
 )
 TIME_SERVICES = {
     "chrony": CHRONY,
@@ -102,6 +108,12 @@ class Obstacle(NamedTuple):
     line: int
     text: str
     replacement: str
+
+
+def path_to_edit(service: TimeService, path: str) -> str:
+    """Returns where a changed version of a file belongs. An update would overwrite the packaged file."""
+    packaged, copy = service.packaged_file or ("", "")
+    return copy if path == packaged else path
 
 
 def numbered_lines(files: Files) -> Iterator[tuple[str, int, str]]:

@@ -252,3 +252,11 @@ def test_only_the_unit_that_runs_the_daemon_is_enabled_or_restarted(monkeypatch,
     else:
         assert not verbs
         assert "systemctl" not in " ".join(plan.procedures[0].lines)
+
+
+def test_a_makestep_that_is_included_from_elsewhere_is_only_reported() -> None:
+    files = {"/etc/chrony.conf": "include /etc/site/time\n", "/etc/site/time": TEXT}
+    where = world(files, processes=[ProcessInfo("chronyd", 7)])
+    plan = planned(where, probe_clock(where))
+    assert plan.repairs == ()
+    assert "/etc/site/time" in plan.procedures[0].lines[0]

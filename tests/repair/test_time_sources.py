@@ -6,6 +6,7 @@ from types import SimpleNamespace
 
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.collect.probe.clock import configuration
+from hadoctor.collect.probe.clock.files import files_in_use
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.time_sync import (
     Clock,
@@ -19,7 +20,7 @@ from hadoctor.repair.plan.context import symptoms_of
 from hadoctor.repair.plan.planners.time_sources import steps_at_start
 from hadoctor.repair.plan.sound_peers import SoundPeers
 from hadoctor.repair.verify.verification import _remaining_problem
-from hadoctor.repair.work.step import FINDS_TIME
+from hadoctor.repair.work.step import FINDS_TIME, WriteFile
 from hadoctor.repair.work.step_events import work_events
 from tests.collect.probe.worlds import ADDRESSES, CONF, world
 from tests.diagnosis.recorded import alone
@@ -133,7 +134,7 @@ def test_a_logged_line_number_must_be_current(monkeypatch, logged_at, lines):
     "an unreadable folder": ("names", Missing.NO_PERMISSION, True),
 })  # fmt: skip
 def test_an_unknown_file_may_step_the_clock(monkeypatch, query, why, expected):
-    where = world()
+    where = world({"/etc/chrony.conf": "confdir /etc/chrony.d"})
     monkeypatch.setattr(where, query, lambda *_: Unknown("", why))
     assert steps_at_start(where) is expected
 
@@ -148,3 +149,34 @@ def report_on(clock: Clock):
 })  # fmt: skip
 def test_timesyncd_is_not_healthy_without_a_recent_answer(state, text):
     assert text in repr(report_on(Clock((daemon("timesyncd"),), state=state)))
+
+
+def test_chronyd_reads_the_files_that_its_main_file_names():
+    used = {
+        "/etc/chrony.conf": "Include /a/*.cfg\nconfdir /b /c/\n# include /a/off\nsourcedir /none",
+        "/a/1.cfg": "include /etc/chrony.conf\nsourcedir /run/dhcp",
+        "/b/1.conf": "",
+        "/c/2.conf": "",
+        "/run/dhcp/eth0.sources": SERVER,
+    }
+    unused = ("/a/off", "/a/.2.cfg", "/c/1.conf", "/etc/chrony.d/1.conf", "/usr/etc/chrony.conf")
+    files = used | dict.fromkeys(unused, "")
+    folders = {}
+    for path in files:
+        folder, _, name = path.rpartition("/")
+        folders.setdefault(folder, []).append(name)
+    assert files_in_use(world(files, folders=folders), TIME_SERVICES["chrony"]) == used
+
+
+def test_only_files_in_etc_are_written():
+    files = {
+        "/usr/etc/chrony.conf": "include /etc/site\ninclude /run/dhcp\n",
+        "/etc/site": "pool a",
+        "/run/dhcp": "server b",
+    }
+    other = peer(Clock((daemon("chrony"),), state=SYNCHRONISED), files={"/etc/chrony.conf": SERVER})
+    clock = Clock((daemon("chrony"),), state=NONE)
+    plan = planned(world(files), clock, addresses=ADDRESSES, conf=CONF, peers=SoundPeers((other,)))
+    edits = {step.path: step.before for step in only(plan).steps if isinstance(step, WriteFile)}
+    assert edits == {"/etc/chrony.conf": None, "/etc/site": b"pool a"}
+    assert written(only(plan))[0].startswith(files["/usr/etc/chrony.conf"])

@@ -2,7 +2,7 @@
 
 * `time_services` finds the daemons, and puts the fact together.
 * `chrony`, `ntpd` and `timesyncd` read the status of each daemon.
-* `configuration` finds the mistakes in their files.
+* `files` reads their files, and `configuration` finds the mistakes in them.
 * `steps` finds the settings and jobs that can make the clock jump."""
 
 from __future__ import annotations

@@ -1,45 +1,20 @@
-"""Reads the files of a time daemon, and finds the lines that keep it from synchronising the clock."""
+"""Finds the lines in the files of a time daemon that keep it from synchronising the clock."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator
 
-from hadoctor.collect.probe.clock.steps import files_in
+from hadoctor.collect.probe.clock.files import files_in_use
 from hadoctor.collect.probe.systemd.show import show_units
 from hadoctor.collect.probe.tasks.recent_logs import LogExcerpt, read_journal
 from hadoctor.collect.probe.world import World
-from hadoctor.facts import Missing, Unknown
+from hadoctor.facts import Unknown
 from hadoctor.facts.logs.events import shorten_and_mask
 from hadoctor.facts.node.time_sync import RejectedLine, Synchronization, TimeDaemon
 from hadoctor.model.time_services import TIME_SERVICES, TimeService, find_obstacles, ignoring_lines
 
 _JOURNAL_LINES_MAX = 2000
-
-
-def read_files(world: World, service: TimeService) -> dict[str, str] | Unknown:
-    """Returns the texts of a daemon's files, the main one first. Returns Unknown if one cannot be read."""
-    paths, files = [*service.files], dict[str, str]()
-    for folder, ending in service.drop_ins:
-        if isinstance(names := world.names(folder), Unknown) and names.kind is not Missing.NO_FILE:
-            return names
-        paths += files_in(world, [folder], ending)
-    for path in paths:
-        data = world.read(path)
-        if not isinstance(data, Unknown):
-            files[path] = data.decode("latin-1")
-        elif data.kind is not Missing.NO_FILE:
-            return data
-    return files
-
-
-def files_in_use(world: World, service: TimeService) -> dict[str, str]:
-    """Returns the files without leftover main files, or none if one cannot be read."""
-    files = read_files(world, service)
-    if isinstance(files, Unknown):
-        return {}
-    leftovers = [path for path in service.files if path in files][1:]
-    return {path: text for path, text in files.items() if path not in leftovers}
 
 
 def with_mistakes(world: World, daemon: TimeDaemon, state: Synchronization) -> TimeDaemon:

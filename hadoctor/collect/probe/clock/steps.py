@@ -5,23 +5,20 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 
+from hadoctor.collect.probe.clock.files import FILE_SIZE_MAX, FILES_MAX, read_files
 from hadoctor.collect.probe.config_files import decode_lines
 from hadoctor.collect.probe.tasks.excerpts import file_excerpts
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.time_sync import ClockStep
-from hadoctor.model.distributions import CHRONY_FILES, from_all_distributions
-from hadoctor.model.time_services import TIME_SERVICES
+from hadoctor.model.time_services import CHRONY, TIME_SERVICES
 
-CHRONY_FOLDERS = from_all_distributions(lambda row: row.chrony.folders)
 CRONTABS = ("/etc/crontab", "/etc/anacrontab")
 CRON_FOLDERS = (
     *(f"/etc/cron.{name}" for name in ("d", "hourly", "daily", "weekly")),
     "/var/spool/cron",
     "/var/spool/cron/crontabs",
 )
-FILES_MAX = 200
-_FILE_SIZE_MAX = 256 * 1024
 _MAKESTEP = re.compile(r"\s*makestep\s+\S+\s+-\d", re.I)
 """A `makestep` with a negative limit, which lets chronyd step the clock at any time instead of only at its
 start."""
@@ -46,19 +43,19 @@ def find_clock_steps(world: World, kinds: Iterable[str]) -> tuple[ClockStep, ...
     kinds = set(kinds)
     clock_steps: list[ClockStep] = []
     if "chrony" in kinds:
-        for path in (*CHRONY_FILES, *files_in(world, CHRONY_FOLDERS, ".conf")):
-            clock_steps += matching_steps(
-                path, decode_lines(world.read(path, _FILE_SIZE_MAX)), _MAKESTEP, "makestep"
-            )
+        for path, text in read_files(world, CHRONY).items():
+            if not isinstance(text, Unknown):
+                lines = decode_lines(text.encode("latin-1"))
+                clock_steps += matching_steps(path, lines, _MAKESTEP, "makestep")
     if "ntp" in kinds:
         for path in TIME_SERVICES["ntp"].files:
             clock_steps += matching_steps(
-                path, decode_lines(world.read(path, _FILE_SIZE_MAX)), _PANIC, "panic"
+                path, decode_lines(world.read(path, FILE_SIZE_MAX)), _PANIC, "panic"
             )
     jobs = world.on_node(
         file_excerpts,
-        [*CRONTABS, *files_in(world, CRON_FOLDERS, "")],
-        _FILE_SIZE_MAX,
+        [*CRONTABS, *_files_in(world, CRON_FOLDERS)],
+        FILE_SIZE_MAX,
         _TIME_JOB_LINE,
     )
     if not isinstance(jobs, Unknown):
@@ -67,10 +64,10 @@ def find_clock_steps(world: World, kinds: Iterable[str]) -> tuple[ClockStep, ...
     return tuple(clock_steps)
 
 
-def files_in(world: World, folders: Sequence[str], ending: str) -> Iterator[str]:
+def _files_in(world: World, folders: Sequence[str]) -> Iterator[str]:
     for folder, names in zip(folders, world.listings(folders), strict=True):
         if not isinstance(names, Unknown):
-            matching = [name for name in names if name.endswith(ending) and name[0] != "."]
+            matching = [name for name in names if name[0] != "."]
             yield from (f"{folder}/{name}" for name in matching[:FILES_MAX])
 
 

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterable, Iterator
 
+from hadoctor.collect.probe.clock.files import main_files
 from hadoctor.collect.probe.world import World, running_programs
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
@@ -11,7 +12,7 @@ from hadoctor.facts.node.processes import Stack
 from hadoctor.facts.node.time_sync import Clock, ClockStep, Synchronization, TimeDaemon
 from hadoctor.finding import Reported
 from hadoctor.model.distributions import EDITOR
-from hadoctor.model.time_services import CHRONY, TIME_SERVICES, respelt_source
+from hadoctor.model.time_services import CHRONY, TIME_SERVICES, path_to_edit, respelt_source
 from hadoctor.phrase import IF_WANTED, INTENTIONAL, masked_reason
 from hadoctor.repair.observe.cluster_context import ClusterContext, distribution_lines
 from hadoctor.repair.plan.context import Context, Repairs, repairs
@@ -256,9 +257,7 @@ def correct_clock(
         lines = ["See which of its sources answer (UDP port 123):"]
         lines += ["$ chronyc -n sources -v", "If none does, add another one, now and permanently:"]
         lines += ["  chronyc add server ADDRESS iburst"]
-        lines += [
-            sh("$ {} -- {}    # server ADDRESS iburst", EDITOR, _config_path(context.world, kind))
-        ]
+        lines += _edit_sources_lines(context.world)
         lines += ["$ chronyc -n waitsync 60 0.5    # corrects the clock slowly"]
     if mistakes := daemon.obstacles:
         lines = [sh("$ {} -- {}    # line {}", EDITOR, item.path, item.line) for item in mistakes]
@@ -299,9 +298,18 @@ def _step_clock_lines(
 
 
 def _config_path(world: World, kind: str) -> str:
-    known = TIME_SERVICES[kind].files
-    existing = [path for path in known if not isinstance(world.stat(path), Unknown)]
-    return next(iter((*existing, *known)), "its configuration")
+    service = TIME_SERVICES[kind]
+    files = main_files(world, service)
+    existing = [path for path in files if not isinstance(world.stat(path), Unknown)]
+    return next(iter((*existing, *service.files)), "its configuration")
+
+
+def _edit_sources_lines(world: World) -> Iterator[str]:
+    path = _config_path(world, "chrony")
+    target = path_to_edit(CHRONY, path)
+    if target != path:
+        yield sh("$ cp -n -- {} {}", path, target)
+    yield sh("$ {} -- {}    # server ADDRESS iburst", EDITOR, target)
 
 
 @repairs("TIM004")
@@ -312,7 +320,7 @@ def prevent_jumps(context: Context, clock: Clock) -> Repairs:
         cures = tuple(cure for cure in context.findings if cure.finding.at.source.name == path)
         if not cures:
             continue
-        if all(step.kind == "makestep" for step in steps):
+        if all(step.kind == "makestep" for step in steps) and _is_usual_chrony_file(path):
             yield from _fix_makestep(context, path, steps, cures, clock)
         else:
             yield context.procedure(
@@ -324,6 +332,13 @@ def prevent_jumps(context: Context, clock: Clock) -> Repairs:
                 ),
                 cures=cures,
             )
+
+
+def _is_usual_chrony_file(path: str) -> bool:
+    """Returns False for a file that is included from elsewhere, and so may belong to another program."""
+    folder = path.rpartition("/")[0]
+    is_drop_in = path.endswith(".conf") and (folder, ".conf") in CHRONY.drop_ins
+    return is_drop_in or path in CHRONY.files
 
 
 def _fix_makestep(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from functools import partial
 
-from hadoctor.collect.probe.clock.configuration import files_in_use, read_files
+from hadoctor.collect.probe.clock.files import files_in_use, read_files
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
@@ -17,6 +17,7 @@ from hadoctor.model.time_services import (
     ConfiguredSource,
     TimeService,
     numbered_lines,
+    path_to_edit,
     respelt_source,
     sources_in,
     sources_of,
@@ -74,8 +75,14 @@ def correct_sources(
     if len(clock.running) != 1 or state is None or state.offline:
         return
     daemon, service = clock.running[0], TIME_SERVICES[clock.running[0].kind]
-    before = files_in_use(context.world, service)
-    if not daemon.unit or daemon.runs_outside_unit or not before.keys() & {*service.files}:
+    # A change outside /etc would not last: such files belong to a package or to the DHCP client.
+    before = {
+        path: text
+        for path, text in files_in_use(context.world, service).items()
+        if path_to_edit(service, path).startswith("/etc/")
+    }
+    has_main_file = any(path_to_edit(service, path) in service.files for path in before)
+    if not daemon.unit or daemon.runs_outside_unit or not has_main_file:
         return
     rejected = {(item.path, item.line) for item in daemon.rejected_lines}
     respelt = {
@@ -88,7 +95,9 @@ def correct_sources(
     if isinstance(interfaces, Interfaces):
         own_names.update(str(address.literal) for address in interfaces.addresses)
     agreed = peers.agreed(partial(_working_sources, service, own_names))
-    is_blocked = daemon.obstacles and not state.sources_disagree
+    is_blocked = (
+        any(item.path in before for item in daemon.obstacles) and not state.sources_disagree
+    )
     if files != before:
         files = without_obstacles(service, files)
     elif is_blocked and state.reachable:
@@ -108,7 +117,7 @@ def correct_sources(
     else:
         return
     edits = (
-        WriteFile(path, before[path].encode("latin-1"), text.encode("latin-1"))
+        _edit(service, path, before[path], text)
         for path, text in files.items()
         if text != before[path]
     )
@@ -123,10 +132,16 @@ def correct_sources(
     )
 
 
+def _edit(service: TimeService, path: str, before: str, after: str) -> WriteFile:
+    target = path_to_edit(service, path)
+    existing = before.encode("latin-1") if target == path else None
+    return WriteFile(target, existing, after.encode("latin-1"))
+
+
 def steps_at_start(world: World) -> bool:
     """Returns whether chronyd may step the clock at its start, before anybody can forbid that."""
-    files = read_files(world, CHRONY)
-    return isinstance(files, Unknown) or any(map(_STEPS_AT_START.search, files.values()))
+    texts = read_files(world, CHRONY).values()
+    return any(isinstance(text, Unknown) or _STEPS_AT_START.search(text) for text in texts)
 
 
 def _can_help(wanted: Sources, own: Sources, state: Synchronization) -> bool:
