@@ -42,8 +42,10 @@ SILENT = Synchronization(
 GOOD = "server 10.9.0.1 iburst\n"
 
 
-def peer(*facts, name="beta", files=None) -> Peer:
-    return Peer(name, Facts({type(fact): fact for fact in facts}), lambda: world(files or {}))
+def peer(*facts, name="beta", files=None, **answers) -> Peer:
+    return Peer(
+        name, Facts({type(fact): fact for fact in facts}), lambda: world(files or {}, **answers)
+    )
 
 
 def difference(code, **fields):

@@ -98,7 +98,11 @@ def test_a_rejected_source_is_respelt(kind, text, expected):
 })  # fmt: skip
 def test_the_sources_of_a_peer_are_translated(kind, text, their_kind, theirs, expected):
     clock = Clock((daemon(their_kind),), state=SYNCHRONISED)
-    other = peer(clock, files={TIME_SERVICES[their_kind].files[0]: theirs})
+    other = peer(
+        clock,
+        files={TIME_SERVICES[their_kind].files[0]: theirs},
+        names={"a": (HOST,), "b": (HOST,)},
+    )
     assert repaired(kind, text, NONE, other) == expected
 
 
@@ -180,3 +184,25 @@ def test_only_files_in_etc_are_written():
     edits = {step.path: step.before for step in only(plan).steps if isinstance(step, WriteFile)}
     assert edits == {"/etc/chrony.conf": None, "/etc/site": b"pool a"}
     assert written(only(plan))[0].startswith(files["/usr/etc/chrony.conf"])
+
+
+NAMED = {"commands": {"chronyc -N -c sources -a": "^,*,a,2,6,377,12,0,0,0\n"}}
+POOLED = {"commands": {"ntpq -n -p": " a  .POOL.  16 p  -  64  0  0.000  0.000  0.000\n"}}
+
+
+@table("kind, theirs, followed, answers, is_offered", {
+    "a server that is not in the files": ("chrony", "pool a", HOST, {}, False),
+    "a reference clock": ("chrony", "pool a", "PHC0", {}, False),
+    "a server with a key": ("chrony", f"pool a\n{SERVER} key 1", HOST, {}, False),
+    "a member of the pool": ("chrony", "pool a", HOST, NAMED, True),
+    "a member of ntpd's pool": ("ntp", "pool a", HOST, POOLED, True),
+    "ntpd runs with another file": ("ntp", "pool a", HOST, {}, False),
+    "ntpd's reference clock": ("ntp", "pool a", "GPS", POOLED, False),
+    "ntpd with IPv6": ("ntp", "server a", "207.64.77.200", {"names": {"a": ("::1",)}}, True),
+    "timesyncd's server": ("timesyncd", "NTP=a", "a", {}, True),
+    "timesyncd's server from DHCP": ("timesyncd", "NTP=a", HOST, {}, False),
+})  # fmt: skip
+def test_the_peer_must_follow_an_offered_source(kind, theirs, followed, answers, is_offered):
+    clock = Clock((daemon(kind),), state=SYNCHRONISED._replace(source=followed))
+    other = peer(clock, files={TIME_SERVICES[kind].files[0]: theirs}, **answers)
+    assert bool(repaired("chrony", "", NONE, other)) is is_offered

@@ -70,6 +70,13 @@ def _with_chrony_reasons(world: World, state: Synchronization) -> Synchronizatio
     return state._replace(unselected_sources=tuple(sources), offline=bool(offline))
 
 
+def selected_source_name(world: World) -> str:
+    """Returns the configured name of the server or pool that chronyd follows, or an empty string."""
+    result = run_checked(world, *ALL_SOURCES.split())
+    sources = [] if isinstance(result, Unknown) else read_sources(result.out)
+    return next((source.address for source in sources if source.mark == "*"), "")
+
+
 def chrony_config_error(world: World) -> str:
     """Returns the error in chronyd's configuration. Returns an empty string if there is none, or if chronyd
     cannot check it (before 4.1)."""

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import hashlib
 import re
+from ipaddress import IPv4Address, IPv6Address
 
 from hadoctor.collect.probe.commands import run_checked
 from hadoctor.collect.probe.world import World
@@ -25,6 +27,20 @@ def ntp_state(world: World) -> Synchronization | Unknown:
         return state
     sources = read_ntp_peers(peers.out)
     return state.with_sources(sources)
+
+
+def polls_a_pool(world: World) -> bool:
+    peers = run_checked(world, "ntpq", "-n", "-p")
+    return not isinstance(peers, Unknown) and ".POOL." in peers.out
+
+
+def reference_id(address: str) -> str:
+    """Returns ntpd's name for the source that it follows. For IPv6, that is a hash: RFC 5905, section 7.3."""
+    try:
+        packed = IPv6Address(address).packed
+    except ValueError:
+        return address
+    return str(IPv4Address(hashlib.md5(packed, usedforsecurity=False).digest()[:4]))
 
 
 def read_ntp_variables(output: str) -> Synchronization | Unknown:

@@ -5,7 +5,9 @@ from __future__ import annotations
 import re
 from functools import partial
 
+from hadoctor.collect.probe.clock.chrony import selected_source_name
 from hadoctor.collect.probe.clock.files import files_in_use, read_files
+from hadoctor.collect.probe.clock.ntpd import polls_a_pool, reference_id
 from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
@@ -154,7 +156,8 @@ def _can_help(wanted: Sources, own: Sources, state: Synchronization) -> bool:
 
 def _working_sources(service: TimeService, own_names: set[str], peer: Peer) -> Sources | None:
     """Returns the sources of a peer whose clock is right, as `service` can use them. A source that is the
-    faulty node is left out, and so is one with a key, which the faulty node may lack."""
+    faulty node is left out, and so is one with a key, which the faulty node may lack. The peer must follow
+    one of the rest, as nothing else shows that they work."""
     clock = peer.facts.get(Clock)
     if isinstance(clock, Unknown) or (state := clock.state) is None or not state.follows_source:
         return None
@@ -165,13 +168,14 @@ def _working_sources(service: TimeService, own_names: set[str], peer: Peer) -> S
     ):
         return None
     theirs = TIME_SERVICES[clock.running[0].kind]
-    files = files_in_use(peer.world(), theirs)
+    world = peer.world()
+    files = files_in_use(world, theirs)
     if state.sources == 0:
         serves = all(any(map(line.search, files.values())) for line in _SERVES_OWN_CLOCK)
         sources = {ConfiguredSource("server", peer.name)} if serves else set()
     elif state.reachable == 0:
         return None
-    else:  # Built-in sources, and those from DHCP, are not in the files.
+    else:  # Built-in sources are not in the files, and those from DHCP may not be.
         hosts = state.candidates or [
             host for host in state.servers if isinstance(parse(host), IpLiteral)
         ]
@@ -180,11 +184,40 @@ def _working_sources(service: TimeService, own_names: set[str], peer: Peer) -> S
         }
     # Each daemon has its own options, and a source must not lose these.
     essential = {"key"} if theirs is service else {"key", "nts", "noselect", "port"}
-    lines = (
-        (source if theirs is service else source._replace(options=())).line_for(service)
+    usable = {
+        source
         for source in sources
         if source.host not in own_names
         and essential.isdisjoint(source.options)
         and _PLAIN_SOURCE.fullmatch(" ".join((source.host, *source.options)))
+    }
+    if state.sources != 0 and usable.isdisjoint(_followed(world, theirs, state, sources)):
+        return None
+    lines = (
+        (source if theirs is service else source._replace(options=())).line_for(service)
+        for source in usable
     )
     return frozenset(source for line in lines for source in sources_of(service, line)) or None
+
+
+def _followed(
+    world: World, service: TimeService, state: Synchronization, sources: set[ConfiguredSource]
+) -> set[ConfiguredSource]:
+    """Returns those of the configured sources from which the running daemon gets its time."""
+    name = selected_source_name(world) if service is CHRONY else ""
+    if named := {source for source in sources if source.host in (name, state.source)}:
+        return named
+    if resolved := {source for source in sources if _resolves_to(world, source.host, state.source)}:
+        return resolved
+    # A pool resolves differently each time, and ntpd does not say from which pool a server has come.
+    follows_server = isinstance(parse(state.source), IpLiteral)
+    if service is TIME_SERVICES["ntp"] and follows_server and polls_a_pool(world):
+        return {source for source in sources if source.directive == "pool"}
+    return set()
+
+
+def _resolves_to(world: World, host: str, followed: str) -> bool:
+    addresses = world.resolve(host)
+    if isinstance(addresses, Unknown):
+        return False
+    return any(followed in (address, reference_id(address)) for address in addresses)
