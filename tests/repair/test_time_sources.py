@@ -206,3 +206,13 @@ def test_the_peer_must_follow_an_offered_source(kind, theirs, followed, answers,
     clock = Clock((daemon(kind),), state=SYNCHRONISED._replace(source=followed))
     other = peer(clock, files={TIME_SERVICES[kind].files[0]: theirs}, **answers)
     assert bool(repaired("chrony", "", NONE, other)) is is_offered
+
+
+@table("text, uses_nts", {"NTS": (f"{SERVER} nts", True), "plain": (SERVER, False)})
+def test_the_advice_for_silent_sources(text, uses_nts):
+    where = world({"/etc/chrony.conf": text})
+    clock = Clock((configuration.with_mistakes(where, daemon("chrony"), SILENT),), state=SILENT)
+    lines = " ".join(planned(where, clock).procedures[0].lines)
+    assert ("TCP port 4460" in repr(report_on(clock).findings)) is uses_nts
+    assert ("TCP port 4460" in lines) is uses_nts
+    assert ("add server" in lines) is not uses_nts

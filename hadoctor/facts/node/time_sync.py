@@ -31,6 +31,7 @@ class RejectedLine(NamedTuple):
     obstacles=NOT_COMPARED,
     rejected_lines=NOT_COMPARED,
     runs_outside_unit=NOT_COMPARED,
+    uses_nts=NOT_COMPARED,
 )
 @stored_as(config_error="refuses")
 class TimeDaemon(NamedTuple):
@@ -58,6 +59,8 @@ class TimeDaemon(NamedTuple):
     """The lines that it has rejected at its start, if it runs but has selected no source."""
     runs_outside_unit: bool = False
     """Whether it runs although `unit` is stopped, as under chronyd-restricted or timemaster."""
+    uses_nts: bool = False
+    """Whether a source is authenticated with Network Time Security. Only set if it has selected none."""
 
     @property
     def label(self) -> str:

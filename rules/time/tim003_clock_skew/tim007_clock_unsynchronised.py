@@ -12,6 +12,9 @@ synchronised themselves. It quotes what the daemon logs about its files, and nam
 being used: `minsane`, `minsources`, `noselect` or `restrict ... ignore`. Debian's ntp.conf has `tos minclock 4 minsane 3`,
 so ntpd never synchronises with one or two servers.
 
+Sources with `nts` need TCP port 4460 besides UDP port 123. While they are all silent, chronyd by default selects no plain
+server either.
+
 systemd-timesyncd is reported once it has accepted no answer for four times `PollIntervalMaxSec`. By default, that is about
 2 hours and 17 minutes.
 
@@ -131,6 +134,8 @@ def clock_unsynchronised(
         )
         return
     message, advice = (None if disagree else _mistake(daemon, state)) or _reason(name, state)
+    if daemon.uses_nts and state.silent_sources:
+        advice += "; sources with NTS also need TCP port 4460"
     if state.answer_age is not None and state.answer_age > 0:
         message += f"; it last accepted an answer {ago(state.answer_age)}"
     if state.unresolved_names:

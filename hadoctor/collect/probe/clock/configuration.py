@@ -12,7 +12,13 @@ from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.events import shorten_and_mask
 from hadoctor.facts.node.time_sync import RejectedLine, Synchronization, TimeDaemon
-from hadoctor.model.time_services import TIME_SERVICES, TimeService, find_obstacles, ignoring_lines
+from hadoctor.model.time_services import (
+    TIME_SERVICES,
+    TimeService,
+    find_obstacles,
+    ignoring_lines,
+    sources_in,
+)
 
 _JOURNAL_LINES_MAX = 2000
 
@@ -30,6 +36,7 @@ def with_mistakes(world: World, daemon: TimeDaemon, state: Synchronization) -> T
     )
     return daemon._replace(
         obstacles=tuple(obstacles),
+        uses_nts=any("nts" in source.options for source in sources_in(service, files)),
         rejected_lines=tuple(dict.fromkeys(_rejected_lines(world, service, daemon.label))),
     )
 

@@ -253,7 +253,18 @@ def correct_clock(
         f"Set time sources that this node can reach in {_config_path(context.world, kind)}. Then:"
     ]
     lines += [_restart_line(daemon)]
-    if kind == "chrony":
+    if kind == "chrony" and daemon.uses_nts:
+        lines = [
+            "See which of its sources answer (UDP port 123), and which have NTS keys (TCP port 4460):",
+            "$ chronyc -n sources -v",
+            "$ chronyc -N authdata",
+            "By default, chronyd selects no plain server while all NTS sources are silent.",
+            "Open both ports, or replace all lines with 'nts', also in the included files:",
+            *_edit_sources_lines(context.world),
+            "If the clock is wrong, it may jump at the restart.",
+            _restart_line(daemon),
+        ]
+    elif kind == "chrony":
         lines = ["See which of its sources answer (UDP port 123):"]
         lines += ["$ chronyc -n sources -v", "If none does, add another one, now and permanently:"]
         lines += ["  chronyc add server ADDRESS iburst"]
