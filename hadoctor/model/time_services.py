@@ -35,7 +35,7 @@ class TimeService(NamedTuple):
     """A command that fails unless it soon selects a source. Without one, the next diagnosis decides."""
     can_forbid_steps: bool = False
     names_its_files: bool = False
-    """Whether it reads only the further files that its main file names. `drop_ins` are then the usual ones."""
+    """Whether it reads only the further files that its main file names, which are usually `drop_ins`."""
     packaged_file: tuple[str, str] | None = None
     """The main file that it reads if none of `files` exists, and the path of a copy that overrides it."""
 

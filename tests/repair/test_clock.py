@@ -233,6 +233,7 @@ def test_a_source_that_answers_needs_no_other() -> None:
     assert text.index("systemctl stop corosync") < text.index("chronyc makestep")
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("state", ["active", "inactive", "failed"])
 def test_only_the_unit_that_runs_the_daemon_is_enabled_or_restarted(monkeypatch, state) -> None:
     unit = {"LoadState": "loaded", "UnitFileState": "disabled", "ActiveState": state}
@@ -254,6 +255,7 @@ def test_only_the_unit_that_runs_the_daemon_is_enabled_or_restarted(monkeypatch,
         assert "systemctl" not in " ".join(plan.procedures[0].lines)
 
 
+@pytest.mark.real
 def test_a_makestep_that_is_included_from_elsewhere_is_only_reported() -> None:
     files = {"/etc/chrony.conf": "include /etc/site/time\n", "/etc/site/time": TEXT}
     where = world(files, processes=[ProcessInfo("chronyd", 7)])
