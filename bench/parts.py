@@ -324,8 +324,17 @@ def key_repair(_folder: Path, rounds: int) -> list[Aim]:
     if isinstance(found, str):
         print(f"\nthe repair of a wrong key: not measured ({found})")
         return []
-    table("the repair of a wrong key", found, repair.FIX, "s     ")
-    return []
+    wall = {name: cost.wall_seconds for name, cost in found.items()}
+    used = {name: cost.cpu_seconds for name, cost in found.items()}
+    logins = {name: cost.logins for name, cost in found.items()}
+    table("the repair of a wrong key", wall, repair.TYPED, "s     ")
+    table("its CPU time on all nodes", used, repair.TYPED)
+    table("its ssh logins", logins, repair.TYPED, "logins")
+    share = used[repair.FIX] / used[repair.RELEASED_FIX]
+    return [
+        Aim("logins for the repair of a key", logins[repair.FIX], 6),
+        Aim(f"its CPU time / that of {repair.RELEASE}", share, 2 / 3),
+    ]
 
 
 def standby(_folder: Path, rounds: int) -> list[Aim]:
