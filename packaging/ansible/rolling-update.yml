@@ -1,23 +1,31 @@
+# Updates and reboots the nodes of a cluster in turn. hadoctor runs on this computer, with its own ssh.
+#   ansible-playbook -i INVENTORY rolling-update.yml -e nodes=GROUP -e 'update="apt-get -y upgrade"'
 - hosts: "{{ nodes }}"
   serial: 1
   any_errors_fatal: true
   gather_facts: false
+  become: false
+  vars:
+    # In a local action, a plain ansible_host would be this computer.
+    node_host: "{{ hostvars[inventory_hostname].ansible_host | default(inventory_hostname) }}"
+    node_user: "{{ hostvars[inventory_hostname].ansible_user | default('') }}"
+    node_login: "{{ (node_user ~ '@' ~ node_host if node_user else node_host) | quote }}"
   tasks:
     - &wait
       name: Wait until the cluster is healthy and its replicas are current
-      local_action: command hadoctor diagnose --wait {{ wait | default(600) }} --on {{ inventory_hostname }}
+      local_action: command hadoctor diagnose --wait {{ wait | default(600) }} --on {{ node_login }}
     - name: Ask whether this node may be stopped
-      local_action: command hadoctor plan --stop {{ inventory_hostname }} --on {{ inventory_hostname }} --fail-on unsafe
+      local_action: command hadoctor plan --stop {{ inventory_hostname }} --on {{ node_login }} --fail-on unsafe
+    - name: Move the services away, and bring them back unless they work
+      local_action: command hadoctor drill --on {{ node_login }} --keep-standby --yes
     - become: true
       block:
-        - name: Move the services away, and bring them back unless they work
-          command: hadoctor drill --keep-standby --yes
         - {name: Leave the cluster, command: systemctl stop pacemaker corosync}
         - {name: Update, shell: "{{ update }}"}
         - {name: Reboot, reboot: {}}
     - name: Join the cluster, if that is safe and has not happened at boot
       local_action: >-
-        command hadoctor diagnose --on {{ inventory_hostname }} --fix-cluster --yes
+        command hadoctor diagnose --on {{ node_login }} --fix-cluster --yes
         --allow failover --select RUN017,RUN018,RUN020,RUN021
       failed_when: false  # The next task judges the result.
     - *wait

@@ -8,8 +8,8 @@ Commands are the lines of `sh` blocks, lines after a `$ ` prompt, `hadoctor …`
 and Python that begins with `import hadoctor`. Output after a prompt must be the real one; … stands
 for what is left out. The blocks of a page run in order, in one folder. An `sh` block for the lab
 begins with `# needs a cluster`. Output without a prompt needs the comment `output of`.
-A block that begins with `# on n1` or `# on every node` is a step of a recipe, which
-tests/lab/test_recipes.py or test_patch_day.py follows.
+A block that begins with `# on n1`, `# on every node` or `# on the workstation` is a step of a recipe, which
+tests/lab/test_recipes.py, test_playbook.py or test_patch_day.py follows.
 `readme` has the `console` blocks of the README and the tour.
 
 Three comments, which readers do not see, can stand before a block:

@@ -11,13 +11,11 @@ TESTED = {
     r"make portable": "packages/test_portable.py::test_it_answers_through_a_link",
     r"(tar -xf |ln -sf /opt/)hadoctor-": "lab/test_portable.py::test_it_diagnoses_repairs_and_undoes",
     r"make packages": "packages/test_install.py::test_install_upgrade_remove",
-    r"ansible-playbook .* rolling-update": (
-        "lab/test_rolling_update.py::test_all_nodes_reboot_and_no_write_is_lost"
-    ),
+    r"ansible-playbook .* rolling-update": ("lab/test_playbook.py::test_all_nodes_are_updated"),
     r"ansible-playbook .* diagnose|cat hadoctor-reports/": (
-        "lab/test_playbook.py::test_the_worst_cluster_comes_first"
+        "lab/test_playbook.py::test_the_site_is_diagnosed"
     ),
-    r"ansible-playbook repair": "lab/test_approved_plan.py::test_the_playbook_repairs_the_tutorial",
+    r"ansible-playbook repair": "lab/test_playbook.py::test_the_site_is_repaired",
     r"hadoctor check --pre-commit": "cli/test_pre_commit.py::test_every_commit_checks_all_clusters",
 }
 """How a command begins, and the test that runs it."""

@@ -17,8 +17,14 @@ ROOT = Path(__file__).parents[2]
 TOUR = "fixtures/demo/README.md"
 PAGES = ("README.md", TOUR, *sorted(f"docs/{one.name}" for one in (ROOT / "docs").glob("*.md")))
 MARK = "# needs a cluster"
-RECIPE_PAGES = ("docs/maintenance.md", "docs/monitoring.md", "docs/nodes.md", "docs/on-call.md")
-STEP = re.compile(r"# on (?P<node>every node|n\d)(?:, with (?P<shell>crm|pcs))?\n")
+RECIPE_PAGES = (
+    "docs/automation.md",
+    "docs/maintenance.md",
+    "docs/monitoring.md",
+    "docs/nodes.md",
+    "docs/on-call.md",
+)
+STEP = re.compile(r"# on (?P<node>the workstation|every node|n\d)(?:, with (?P<shell>crm|pcs))?\n")
 """The first line of a block that is a step of a recipe."""
 
 _COMMENT = re.compile(r"<!-- (run|file|output of): (.*?) -->")

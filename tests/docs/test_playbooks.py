@@ -30,17 +30,20 @@ def test_a_node_is_only_stopped_if_the_drill_passes(tmp_path, status, last) -> N
         (tmp_path / name).chmod(0o755)
     options = {"nodes": "all", "update": "false", "ansible_become": False}
     options |= {"ansible_python_interpreter": sys.executable, "ansible_pipelining": True}
+    hosts = tmp_path / "inventory"
+    hosts.write_text("n1 ansible_host=127.0.0.2 ansible_user=admin\n")
     playbook = PLAYBOOKS / "rolling-update.yml"
     folders = dict.fromkeys(("HOME", "ANSIBLE_REMOTE_TEMP"), str(tmp_path))
     path = f"{tmp_path}:{os.environ['PATH']}"
     ran = subprocess.run(
-        ["ansible-playbook", "-i", "n1,", "-c", "local", "-e", json.dumps(options), playbook],
+        ["ansible-playbook", "-i", hosts, "-c", "local", "-e", json.dumps(options), playbook],
         env={"PATH": path, "LC_ALL": "C.UTF-8", "STATUS": str(status), **folders},
         stdin=subprocess.DEVNULL,
         capture_output=True,
         check=False,
     )
-    assert log.read_text().splitlines()[2:] == ["hadoctor drill --keep-standby --yes", *last], ran
+    drill = "hadoctor drill --on admin@127.0.0.2 --keep-standby --yes"
+    assert log.read_text().splitlines()[2:] == [drill, *last], ran
     assert ran.returncode == 2
 
 

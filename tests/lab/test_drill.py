@@ -209,7 +209,7 @@ def test_the_limit(cluster: Cluster) -> None:
         one.sh(f"cp /tmp/Dummy {DUMMY}")
 
 
-@pytest.mark.parametrize("name", ["INT", exhaustive("TERM"), "KILL"])
+@pytest.mark.parametrize("name", ["INT", exhaustive("TERM"), exhaustive("KILL")])
 def test_ended_in_the_middle(cluster: Cluster, name: str) -> None:
     one, _ = holder(cluster)
     before = configuration(one)

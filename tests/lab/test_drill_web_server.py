@@ -11,7 +11,7 @@ from .mishaps import NO_WEB_ROOT
 from .services import NGINX
 
 __all__ = ["lab"]
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
 DRILL = ("drill", "--yes", "--ignore", "TIM")
 
 

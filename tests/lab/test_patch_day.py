@@ -1,59 +1,123 @@
-"""The manual's patch day: four commands for each node, or the service comes back to where it worked."""
+"""The manual's patch day on the production site: four commands for each node, typed at the workstation.
+If the drill fails or the workstation vanishes, the node comes back."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 
+from . import production
 from .cluster import Cluster
 from .fixtures import lab
 from .lab import Lab
-from .layout import LIMIT, Layout, built
+from .layout import LIMIT
 from .node import Node
 from .polling import until
+from .production import ADMIN, PASSWORD, host
 from .services import NGINX
+from .test_drill import configuration
+from .workstation import commands_of, type_in
 
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab
+CONNECTION_CLOSED = 255
 
 
-def empty(node: Node) -> int:
-    ran = node.hadoctor("drill", "--keep-standby", "--yes", timeout=400)
-    print(ran.out, ran.err)
-    return ran.code
+@pytest.fixture(scope="module")
+def site(lab: Lab) -> Iterator[Cluster]:
+    with production.site(lab, boot_ids=True) as cluster:
+        yield cluster
+
+
+@pytest.fixture(autouse=True)
+def _idle(site: Cluster) -> None:
+    site["n1"].run("crm_resource", "--wait", timeout=LIMIT, check=True)
+
+
+def commands_for(node: Node) -> list[str]:
+    return [line.replace("node1", host(node)) for line in commands_of("maintenance.md", "reboot")]
 
 
 def is_on_standby(node: Node) -> bool:
-    return f"{node.name}: standby" in node.run("crm_mon", "-1", check=True).out
+    return f"{host(node)}: standby" in node.run("crm_mon", "-1", check=True).out
 
 
-def patch(cluster: Cluster, node: Node, other: Node) -> None:
-    assert (empty(node), is_on_standby(node)) == (0, True)
-    node.run("systemctl", "stop", "pacemaker", "corosync", timeout=LIMIT, check=True)
-    assert NGINX.answers(cluster)
+def system_log(node: Node) -> list[str]:
+    return node.sh("journalctl --sync; journalctl -t hadoctor -o cat", check=True).out.splitlines()
+
+
+def patch(site: Cluster, node: Node) -> None:
+    empty, stop, reboot, wait = commands_for(node)
     booted = node.pid
-    node.power("reboot")
-    waited = other.hadoctor("diagnose", "--all", "--wait", "300", timeout=400)
-    assert waited.code == 0, waited
-    assert until(lambda: node.pid not in (None, booted), bool)
-    assert (is_on_standby(node), NGINX.answers(cluster)) == (False, True)
+    assert (type_in(site, empty).code, is_on_standby(node)) == (0, True)
+    assert (type_in(site, stop).code, NGINX.answers(site)) == (0, True)
+    assert type_in(site, reboot).code in (0, CONNECTION_CLOSED)
+    assert type_in(site, wait).code == 0
+    assert node.pid not in (None, booted)
+    assert (is_on_standby(node), NGINX.answers(site)) == (False, True)
+
+
+def test_a_node_is_only_emptied_if_the_other_one_serves(site: Cluster) -> None:
+    production.set_sudo(site, needs_password=True)
+    first, second = NGINX.active(site), NGINX.standby(site)
+    empty = commands_for(first)[0]
+    earlier = len(system_log(first))
+    # Nothing that is compared between the nodes shows this.
+    second.sh("cd /var/www/html; mv index.html index.php; rm -f index.nginx*", check=True)
+    try:
+        assert (type_in(site, empty).code, is_on_standby(first)) == (1, False)
+        assert (NGINX.active(site), NGINX.answers(site)) == (first, True)
+    finally:
+        second.sh("cd /var/www/html; mv index.php index.html", check=True)
+    assert (type_in(site, empty).code, is_on_standby(first)) == (0, True)
+    assert (NGINX.active(site), NGINX.answers(site)) == (second, True)
+    first.sh(f"crm_attribute -N {host(first)} -n standby --lifetime reboot --delete", check=True)
+
+    failed, passed = system_log(first)[earlier:]
+    assert "failed" in failed
+    assert "passed" in passed
+    for line in (failed, passed):
+        assert "drill" in line
+        assert ADMIN in line
+        assert PASSWORD not in line
+
+
+@pytest.mark.parametrize("mishap", ["link cut", "killed"])
+def test_the_nodes_end_a_drill_if_the_workstation_vanishes(site: Cluster, mishap: str) -> None:
+    production.set_sudo(site, needs_password=False)
+    node = NGINX.active(site)
+    before = configuration(node)
+    earlier = len(system_log(node))
+    # This drill would keep the standby if it came to its end.
+    command = f"echo $$ > /run/drill.pid; exec {commands_for(node)[0]} --yes"
+    with ThreadPoolExecutor() as pool:
+        drill = pool.submit(site.desk.sh, command, timeout=LIMIT)
+        until(lambda: drill.done() or is_on_standby(node), bool, LIMIT)
+        assert not drill.done(), drill.result()
+        try:
+            if mishap == "killed":
+                site.desk.sh("kill -KILL $(cat /run/drill.pid)", check=True)
+            else:
+                site.switch.cut(site.desk.name)
+            assert until(lambda: not is_on_standby(node), bool, 60)
+            ended = drill.result()
+        finally:
+            site.switch.heal()
+    print(ended.out, ended.err)
+    assert ended.code != 0
+    assert "Traceback" not in ended.err
+    site.wait_sound(LIMIT)
+    assert NGINX.answers(site)
+    assert configuration(node) == before
+    (line,) = system_log(node)[earlier:]
+    assert "drill" in line
 
 
 @pytest.mark.exhaustive
-def test_four_commands_for_each_node(lab: Lab) -> None:
-    with built(lab, Layout(nginx=True)) as cluster:
-        first, second = NGINX.active(cluster), NGINX.standby(cluster)
-        patch(cluster, first, second)
-        patch(cluster, second, first)
-        assert cluster.sound() == []
-
-
-def test_a_node_is_only_emptied_if_the_other_one_serves(lab: Lab) -> None:
-    with built(lab, Layout(nginx=True)) as cluster:
-        first, second = NGINX.active(cluster), NGINX.standby(cluster)
-        # Nothing that is compared between the nodes shows this.
-        second.sh("cd /var/www/html; mv index.html index.php; rm -f index.nginx*", check=True)
-        assert (empty(first), is_on_standby(first)) == (1, False)
-        assert (NGINX.active(cluster), NGINX.answers(cluster)) == (first, True)
-        second.sh("cd /var/www/html; mv index.php index.html", check=True)
-        assert (empty(first), is_on_standby(first)) == (0, True)
-        assert (NGINX.active(cluster), NGINX.answers(cluster)) == (second, True)
+def test_four_commands_for_each_node(site: Cluster) -> None:
+    production.set_sudo(site, needs_password=True)
+    for node in (NGINX.active(site), NGINX.standby(site)):
+        patch(site, node)
+    assert site.sound() == []

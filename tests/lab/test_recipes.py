@@ -14,7 +14,7 @@ import pytest
 
 from tests.docs.pages import STEP, blocks, text_of, tokens
 
-from . import executed
+from . import executed, production
 from .by_hand import install
 from .client import Client
 from .cluster import Cluster
@@ -26,6 +26,7 @@ from .node import Node
 from .polling import until
 from .services import NGINX, options
 from .test_first_cluster import as_debian_installs_it
+from .workstation import commands_of, type_in
 
 __all__ = ["lab"]
 pytestmark = [pytest.mark.lab, pytest.mark.exhaustive]
@@ -115,10 +116,20 @@ def pair(lab: Lab) -> Iterator[Cluster]:
         yield cluster
 
 
-def test_monitoring(pair: Cluster) -> None:
-    first = pair["n1"]
+@pytest.fixture
+def site(lab: Lab) -> Iterator[Cluster]:
+    with production.site(lab) as cluster:
+        yield cluster
+
+
+def test_monitoring(site: Cluster) -> None:
+    (from_outside,) = commands_of("monitoring.md", "--on")
+    assert type_in(site, from_outside).code == 0
+
+    first = site["n1"]
     folders = "/var/lib/prometheus/node-exporter /etc/nagios/nrpe.d /etc/cron.d"
-    for node in pair.nodes:
+    for node in site.nodes:
+        install_package(node)
         node.sh(f"useradd --system nagios && mkdir -p {folders}", check=True)
 
     def metrics_from_cron() -> str:
@@ -135,21 +146,22 @@ def test_monitoring(pair: Cluster) -> None:
         return first.run("runuser", "-u", "nagios", "--", "sh", "-c", command, timeout=LIMIT).code
 
     healthy = 'hadoctor_health{status="healthy"} 1'
-    prometheus = Recipe(pair, "monitoring.md", "Prometheus")
+    prometheus = Recipe(site, "monitoring.md", "Prometheus")
     assert prometheus.shows(healthy, prometheus.type())
     assert healthy in metrics_from_cron()
-    nagios = Recipe(pair, "monitoring.md", "Nagios and Icinga")
+    nagios = Recipe(site, "monitoring.md", "Nagios and Icinga")
     assert nagios.shows("HADOCTOR OK", nagios.type())
     assert state_from_the_agent() == 0
     repair = "sudo -u nagios sudo -n /usr/bin/hadoctor diagnose --fix"
     assert "password is required" in first.sh(repair).err
 
-    pair["n2"].power("off")
-    wait_for("OFFLINE: [ n2 ]", first)
+    site["n2"].power("off")
+    wait_for("OFFLINE: [ node2 ]", first)
     # The fencing has switched it on again.
-    pair["n2"].power("off")
-    assert 'hadoctor_node_missing{node="n2"} 1' in metrics_from_cron()
+    site["n2"].power("off")
+    assert 'hadoctor_node_missing{node="node2"} 1' in metrics_from_cron()
     assert state_from_the_agent() == 2
+    assert type_in(site, from_outside).code == 2
 
 
 def test_a_dead_fence_device(pair: Cluster) -> None:

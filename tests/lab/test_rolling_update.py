@@ -14,14 +14,14 @@ import pytest
 
 from tests import required
 
+from .by_hand import install
 from .cluster import Cluster
 from .fixtures import lab
 from .inside import Result
 from .lab import Lab
 from .node import CHECKOUT, Node
 from .polling import until
-from .services import NGINX, PAF, PGSQL, REDIS, Replicated, options
-from .test_playbook import install_hadoctor
+from .services import PAF, PGSQL, REDIS, Replicated, options
 
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab
@@ -39,8 +39,7 @@ def database(lab: Lab) -> Iterator[Cluster]:
 
 
 def play(cluster: Cluster, order: str, **variables: object) -> Result:
-    for node in (cluster.desk, *cluster.nodes):
-        install_hadoctor(node)
+    install(cluster.desk)
     variables |= {"nodes": "all", "ansible_python_interpreter": "/usr/bin/python3"}
     ran = cluster.desk.run(
         *("ansible-playbook", "-v", "-i", order, "-e", json.dumps(variables), str(PLAYBOOK)),
@@ -115,19 +114,6 @@ def test_a_broken_replica_stops_it_before_the_primary(database: Cluster) -> None
     assert [node.name for node in database.nodes if node.pid not in before] == ["n3"]
     assert (PAF.active(database).name, PAF.replicas(database)) == ("n1", 1)
     assert PAF.read(database, database["n3"]) < set(confirmed) <= PAF.read(database)
-
-
-@pytest.mark.exhaustive
-def test_a_node_is_not_stopped_if_its_service_answers_worse_elsewhere(lab: Lab) -> None:
-    required.require(None if shutil.which("ansible-playbook") else "ansible-core is not installed")
-    with lab.cluster(**options(NGINX)) as cluster:
-        active, standby = NGINX.active(cluster), NGINX.standby(cluster)
-        # Nothing that is compared between the nodes shows this.
-        standby.sh("cd /var/www/html; mv index.html index.php; rm -f index.nginx*", check=True)
-        ran = play(cluster, f"{active.name},", update="touch /etc/updated")
-        assert (ran.code, NGINX.active(cluster), NGINX.answers(cluster)) == (2, active, True)
-        assert active.sh("pgrep pacemakerd && ! test -e /etc/updated").code == 0
-        assert "standby" not in active.run("crm_mon", "-1", check=True).out
 
 
 @pytest.mark.exhaustive

@@ -1,0 +1,48 @@
+"""Types the manual's commands on a terminal of the production site's workstation."""
+
+from __future__ import annotations
+
+import time
+
+import pexpect
+
+from tests.docs.pages import blocks
+
+from .cluster import Cluster
+from .inside import ENVIRONMENT, Result
+from .production import PASSWORD
+from .terminal import LIMIT, rows_of
+
+_ANSWERS = {
+    r"\[y/N\] ": "y",
+    r"type its name \(lab\): ": "lab",
+    r"Password for sudo on the nodes: |\[sudo\] password for \w+: |BECOME password: ": PASSWORD,
+    "Type yes to apply this plan:": "yes",
+}
+
+
+def commands_of(page: str, words: str) -> list[str]:
+    """Returns the commands of the page's first block that has these words."""
+    for block in blocks(f"docs/{page}"):
+        commands = [command.text for command in block.commands]
+        if any(words in command for command in commands):
+            return commands
+    raise LookupError(f"{page} has no command with {words!r}")
+
+
+def type_in(cluster: Cluster, command: str) -> Result:
+    """Runs a command in the home folder. The user agrees to everything, and knows sudo's password."""
+    program, *words = [*cluster.desk.enter(), "bash", "-c", f"cd; {command}"]
+    answers = list(_ANSWERS.values())
+    sent = ""
+    with pexpect.spawn(program, words, env=ENVIRONMENT, encoding="utf-8", timeout=LIMIT) as shell:
+        while (prompt := shell.expect([*_ANSWERS, pexpect.EOF])) < len(answers):
+            sent += shell.before + shell.after
+            # After its prompt, Ansible discards what has been typed, and only then reads.
+            time.sleep(2 if "ansible" in command else 0)
+            shell.send(f"{answers[prompt]}\r")
+        screen = "\n".join(rows_of(sent + shell.before))
+        code = shell.wait()
+    print(f"desk$ {command}\n{screen}[exit code {code}]", flush=True)
+    assert PASSWORD not in screen
+    return Result(code, screen, "")
