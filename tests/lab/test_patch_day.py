@@ -3,6 +3,7 @@ If the drill fails or the workstation vanishes, the node comes back."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
@@ -44,8 +45,12 @@ def is_on_standby(node: Node) -> bool:
     return f"{host(node)}: standby" in node.run("crm_mon", "-1", check=True).out
 
 
-def system_log(node: Node) -> list[str]:
-    return node.sh("journalctl --sync; journalctl -t hadoctor -o cat", check=True).out.splitlines()
+def logged_drills(node: Node) -> list[tuple[str, str]]:
+    """Returns the result and the user of each standby in the node's system log."""
+    log = node.sh("journalctl --sync; journalctl -t hadoctor -o cat", check=True).out
+    print(log)
+    assert PASSWORD not in log
+    return re.findall(r'id="\S+" result="(.*)" user="(.*)" title=".*standby', log)
 
 
 def patch(site: Cluster, node: Node) -> None:
@@ -63,7 +68,7 @@ def test_a_node_is_only_emptied_if_the_other_one_serves(site: Cluster) -> None:
     production.set_sudo(site, needs_password=True)
     first, second = NGINX.active(site), NGINX.standby(site)
     empty = commands_for(first)[0]
-    earlier = len(system_log(first))
+    earlier = len(logged_drills(first))
     # Nothing that is compared between the nodes shows this.
     second.sh("cd /var/www/html; mv index.html index.php; rm -f index.nginx*", check=True)
     try:
@@ -74,14 +79,7 @@ def test_a_node_is_only_emptied_if_the_other_one_serves(site: Cluster) -> None:
     assert (type_in(site, empty).code, is_on_standby(first)) == (0, True)
     assert (NGINX.active(site), NGINX.answers(site)) == (second, True)
     first.sh(f"crm_attribute -N {host(first)} -n standby --lifetime reboot --delete", check=True)
-
-    failed, passed = system_log(first)[earlier:]
-    assert "failed" in failed
-    assert "passed" in passed
-    for line in (failed, passed):
-        assert "drill" in line
-        assert ADMIN in line
-        assert PASSWORD not in line
+    assert logged_drills(first)[earlier:] == [("rolled back", ADMIN), ("done", ADMIN)]
 
 
 @pytest.mark.parametrize("mishap", ["link cut", "killed"])
@@ -89,7 +87,7 @@ def test_the_nodes_end_a_drill_if_the_workstation_vanishes(site: Cluster, mishap
     production.set_sudo(site, needs_password=False)
     node = NGINX.active(site)
     before = configuration(node)
-    earlier = len(system_log(node))
+    earlier = len(logged_drills(node))
     # This drill would keep the standby if it came to its end.
     command = f"echo $$ > /run/drill.pid; exec {commands_for(node)[0]} --yes"
     with ThreadPoolExecutor() as pool:
@@ -111,8 +109,7 @@ def test_the_nodes_end_a_drill_if_the_workstation_vanishes(site: Cluster, mishap
     site.wait_sound(LIMIT)
     assert NGINX.answers(site)
     assert configuration(node) == before
-    (line,) = system_log(node)[earlier:]
-    assert "drill" in line
+    assert logged_drills(node)[earlier:] == [("rolled back", ADMIN)]
 
 
 @pytest.mark.exhaustive
