@@ -4,4 +4,4 @@
 * `undo_stakes` says what an undo takes from the resources.
 * `checklist` collects the `preconditions` of each event, which use `objections` and `second_copies`.
 * `simulation` follows the steps, with `quorum_model`, `handover`, `connections`, `restored_attributes` and
-  `named_links`. `unseen_join` stands in if the nodes that run the services cannot be asked."""
+  `named_links`. `unseen_join` predicts if the nodes that run the services cannot be asked."""

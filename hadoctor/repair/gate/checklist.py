@@ -66,7 +66,7 @@ class Checklist:
                     events, Occasion(self._access, self._status, model, step, (node,), commands)
                 )
 
-    def add(self, results: Iterable[Unmet | Risk]) -> None:
+    def add(self, results: Iterable[Unmet | Risk | Unchecked]) -> None:
         self._found += results
 
     def unknown(self, command: Argv) -> None:

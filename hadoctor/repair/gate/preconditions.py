@@ -114,7 +114,7 @@ class Occasion(NamedTuple):
         is_restart = isinstance(self.step, WhileStopped) and self.starts_pacemaker
         return self.nodes if is_restart else ()
 
-    def second_copies(self) -> Iterable[Unmet | Risk]:
+    def second_copies(self) -> Iterable[Unmet | Risk | Unchecked]:
         if self.in_maintenance:
             return ()  # Nothing starts until its end, which probes again.
         return copies_after_join(self.access, self.status, self.restarting)
@@ -238,7 +238,7 @@ def _startup_fencing(occasion: Occasion) -> Iterator[Unmet]:
         yield Unmet(why, (f"First run this on {listed(missing)}:", _FIX))
 
 
-def _quorum_gain(occasion: Occasion) -> Iterator[Unmet | Risk]:
+def _quorum_gain(occasion: Occasion) -> Iterator[Unmet | Risk | Unchecked]:
     """A partition that gains quorum starts the services, and fences the nodes that it does not see."""
     status, model, node = occasion.status, occasion.model, occasion.nodes[0]
     if status.nodes[node].quorate:
@@ -301,7 +301,7 @@ def _nodes_that_may_stay_out(occasion: Occasion) -> set[str]:
     """Returns the nodes without which a quorum may form.
 
     A step can only connect its own nodes. If the others are apart from each other, or were not read, a
-    further fault may keep one out. A quorum device can also stand in for all of them."""
+    further fault may keep one out. A quorum device can also replace all of them."""
     status = occasion.status
     sides = {frozenset([name]) for name in occasion.unread_nodes()}
     for name in status.running(COROSYNC):

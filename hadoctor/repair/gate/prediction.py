@@ -29,7 +29,7 @@ _OUTDATED_PEERS = (
 
 
 class Unchecked(NamedTuple):
-    """What only ssh could show about a join, which is allowed all the same."""
+    """What could not be read before a change, which is allowed all the same."""
 
     text: str
     is_grave: bool = False

@@ -9,9 +9,10 @@ from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.command import sh
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.phrase import listed
-from hadoctor.repair.gate.prediction import Risk
+from hadoctor.repair.gate.prediction import Risk, Unchecked
 from hadoctor.repair.observe.health import ResourceHealth, partition_health
 from hadoctor.repair.observe.interruptions import Instance, active_instances
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
@@ -57,29 +58,39 @@ def second_primaries(status: ClusterStatus) -> Iterator[Unmet]:
 
 def copies_after_join(
     access: NodeAccess, status: ClusterStatus, restarting: Collection[str]
-) -> Iterator[Unmet | Risk]:
+) -> Iterator[Unmet | Risk | Unchecked]:
     """Judges a join or a gain of quorum. Pacemaker stops before it on the `restarting` nodes."""
     staying = [name for name in status.running(PACEMAKER) if name not in restarting]
-    states = _partition_states(access, status, staying)
-    for name, state in states.items():
-        yield from _objections(name, _copies_on(access, status, name, state), status)
+    states = {}
+    for name in staying:
+        cluster = status.nodes[name].cluster
+        if not cluster or not _waiting_to_start(cluster):
+            continue
+        state = partition_health(access, name, cluster)
+        if isinstance(state, ResourceHealth):
+            states[name] = state
+            yield from _judge_node(access, status, name, state)
+        elif isinstance(state, Unknown):
+            yield _not_searched(name, state.why)
     if not states or any(status.nodes[name].quorate for name in staying):
         return
     # A Pacemaker that waits for quorum starts the services before the other nodes can be probed.
     waiting = next(iter(states.values()))
     for name in status.nodes:
         if name not in staying:
-            yield from _objections(name, _copies_on(access, status, name, waiting), status)
+            yield from _judge_node(access, status, name, waiting)
 
 
 def copies_after_edit(
     access: NodeAccess, status: ClusterStatus, starts: Collection[Instance] | None
-) -> Iterator[Unmet | Risk]:
+) -> Iterator[Unmet | Risk | Unchecked]:
     """Judges a change of the CIB with these `starts`. None means that any stopped service may start."""
     answer = status.pacemaker()
     if answer is None or (starts is not None and not starts):
         return
     state = partition_health(access, answer[0], answer[1].cluster)
+    if isinstance(state, Unknown):
+        yield _not_searched(answer[0], state.why)
     if not isinstance(state, ResourceHealth):
         return
     for name in status.nodes:
@@ -87,21 +98,11 @@ def copies_after_edit(
         if starts is not None:
             # A start on the same node only takes the running service over.
             starting = {id_ for id_, node in starts if node != status.uname(name)}
-        yield from _objections(name, _copies_on(access, status, name, state, starting), status)
+        yield from _judge_node(access, status, name, state, starting)
 
 
-def _partition_states(
-    access: NodeAccess, status: ClusterStatus, names: Sequence[str]
-) -> dict[str, ResourceHealth]:
-    """Returns the state of each node's own partition, if that has a service to start."""
-    states = {}
-    for name in names:
-        cluster = status.nodes[name].cluster
-        if cluster and _waiting_to_start(cluster):
-            state = partition_health(access, name, cluster)
-            if isinstance(state, ResourceHealth):
-                states[name] = state
-    return states
+def _not_searched(node: str, why: str) -> Unchecked:
+    return Unchecked(f"{node} was not searched for services that were started by hand: {why}")
 
 
 def _waiting_to_start(cluster: ClusterState) -> set[str]:
@@ -116,17 +117,23 @@ def _waiting_to_start(cluster: ClusterState) -> set[str]:
     return wanted - {id_ for id_, _ in active_instances(cluster)}
 
 
-def _copies_on(
+def _judge_node(
     access: NodeAccess,
     status: ClusterStatus,
     name: str,
     state: ResourceHealth,
     starting: Collection[str] | None = None,
-) -> list[_Copy]:
+) -> Iterator[Unmet | Risk | Unchecked]:
     if starting is None:
         starting = _waiting_to_start(state.cluster)
     managed = set(map(without_instance_number, own_partition(status.nodes[name]).running))
-    sightings = [item for item in examine(access.world(name), state.pacemaker) if item.runs]
+    examined = list(examine(access.world(name), state.pacemaker))
+    reasons = [
+        item.why_unknown for item in examined if item.why_unknown and item.resource in starting
+    ]
+    if reasons:
+        yield _not_searched(name, reasons[0])
+    sightings = [item for item in examined if item.runs]
     explained = {item.evidence for item in sightings if item.resource in managed}
     history = last_operations(state.cib)
     copies = []
@@ -139,7 +146,7 @@ def _copies_on(
         # A process that is older than the agent's last look is not one that the agent calls its own.
         is_newer = last is not None and sighting.started > last.time
         copies.append(_Copy(sighting, sighting.is_exact or is_newer))
-    return copies
+    yield from _objections(name, copies, status)
 
 
 def _objections(

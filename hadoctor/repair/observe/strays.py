@@ -49,6 +49,8 @@ class Sighting(NamedTuple):
     started: float = 0.0
     """When the process started, in seconds since the epoch; 0 if that is unknown."""
     must_be_single: bool = True
+    why_unknown: str = ""
+    """Why the host could not be searched for the service."""
 
     @property
     def runs(self) -> bool:
@@ -81,7 +83,8 @@ def find_strays(
 
     `state` is that of the cluster. `restarts` says that Pacemaker starts anew on the node: it then stops
     its own resources first, and probes all again."""
-    examined = {sighting.resource: sighting.runs for sighting in examine(world, state.pacemaker)}
+    sightings = examine(world, state.pacemaker)
+    examined = {item.resource: item.runs for item in sightings if not item.why_unknown}
     # For any other agent, the best evidence is what ran there when the node was lost.
     remembered = {
         id_: operation.leaves_running
@@ -143,7 +146,7 @@ def known_services(world: World) -> list[str]:
 
 
 def examine(world: World, pacemaker: Pacemaker) -> Iterator[Sighting]:
-    """Yields a sighting for each service whose unit, process, mount or address could be looked for. They
+    """Yields a sighting for each service with a unit, process, mount or address to look for. They
     come in the order in which they can be stopped."""
     with_unit, with_process, file_systems = [], [], []
     for service in pacemaker.services:
@@ -167,11 +170,16 @@ def examine(world: World, pacemaker: Pacemaker) -> Iterator[Sighting]:
         yield sighting._replace(must_be_single=False) if is_plain_clone else sighting
 
 
+def _unknown(services: Sequence[Resource], answer: Unknown) -> Iterator[Sighting]:
+    return (Sighting(service.id, why_unknown=answer.why) for service in services)
+
+
 def _units(world: World, services: Sequence[Resource]) -> Iterator[Sighting]:
     units = {unit for service in services for unit in service_units(service)}
     names = sorted(unit for unit in units if not unit.startswith("-"))
     shown = show_units(world, names, ["ActiveState"]) if names else {}
     if isinstance(shown, Unknown):
+        yield from _unknown(services, shown)
         return
     active = {name for name, unit in shown.items() if unit.get("ActiveState") == "active"}
     for service in services:
@@ -186,6 +194,7 @@ def _processes(world: World, services: Sequence[Resource]) -> Iterator[Sighting]
     programs = {name for service in services for name in service_of(service).processes}
     running = running_programs(world, programs) if programs else {}
     if isinstance(running, Unknown):
+        yield from _unknown(services, running)
         return
     for service in services:
         if name := min(running.keys() & service_of(service).processes, default=""):
@@ -199,6 +208,7 @@ def _processes(world: World, services: Sequence[Resource]) -> Iterator[Sighting]
 def _mounts(world: World, services: Sequence[Resource]) -> Iterator[Sighting]:
     mounts = world.measure(Mounts) if services else Mounts({})
     if isinstance(mounts, Unknown):
+        yield from _unknown(services, mounts)
         return
     for service in services:
         path = setting_text(service.param("directory")).rstrip("/")
@@ -209,7 +219,11 @@ def _mounts(world: World, services: Sequence[Resource]) -> Iterator[Sighting]:
 
 def _addresses(world: World, pacemaker: Pacemaker) -> Iterator[Sighting]:
     addresses = floating_addresses(pacemaker)
-    if not addresses or isinstance(interfaces := own_interfaces(world), Unknown):
+    if not addresses:
+        return
+    interfaces = own_interfaces(world)
+    if isinstance(interfaces, Unknown):
+        yield from _unknown([address.resource for address in addresses], interfaces)
         return
     for address in addresses:
         own = interfaces.find_address(address.literal)
