@@ -23,8 +23,8 @@ from hadoctor.collect.remote.errors import ConnectionLostError, RemoteCallError
 from hadoctor.collect.remote.kept_agents import KEPT_AGENTS
 from hadoctor.phrase import listed
 from hadoctor.repair.course import RepairCourse
-from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.operations import REAL_OPERATIONS
+from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.operator import UsageError
 from hadoctor.repair.permit.permissions import Scope

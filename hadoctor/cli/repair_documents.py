@@ -8,9 +8,9 @@ from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.cli.repair_ending import NEEDS_A_PERSON
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.repair.achievements import undo_offer
-from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.offer import remedies_left
 from hadoctor.repair.on_node.agent_result import Status
+from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.permit.saved_plan import SavedChange, SavedNode, SavedPlan, plan_fields
 from hadoctor.repair.plan.cluster import manual_steps

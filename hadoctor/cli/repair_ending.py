@@ -14,7 +14,7 @@ from hadoctor.diagnosis.without_ssh import pcs_command
 from hadoctor.facts.node.fencing import blocked_recovery, confirmation, confirmation_warning
 from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.repair.achievements import repaired_causes, undo_offer
-from hadoctor.repair.loop import RepairOutcome
+from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.cluster import manual_steps
 from hadoctor.repair.planning import RepairPlanner

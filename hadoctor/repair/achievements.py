@@ -12,7 +12,7 @@ from hadoctor.engine import Report
 from hadoctor.facts.node.votequorum import QuorumState
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.gate.gate import opens_firewall_links
-from hadoctor.repair.loop import RepairOutcome
+from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.undo_items import is_reversible
 from hadoctor.repair.verify.job_result import JobResult
 from hadoctor.repair.work.actions import Rollout

@@ -10,9 +10,10 @@ from contextlib import suppress
 from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.repair.gate.jobs import RepairPlan
 from hadoctor.repair.left_out import jobs_for_a_person, missed_changes
-from hadoctor.repair.loop import RepairLoop, RepairOutcome
+from hadoctor.repair.loop import RepairLoop
 from hadoctor.repair.observe.run_record import RolloutRun
 from hadoctor.repair.operations import Operations
+from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit import events
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.needs import (

@@ -16,7 +16,7 @@ from hadoctor.finding import Reported
 from hadoctor.phrase import FIX_COMMAND
 from hadoctor.repair.achievements import has_quorum
 from hadoctor.repair.choose.transfer import Transfer
-from hadoctor.repair.loop import RepairOutcome
+from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.operator import RepairOperator
 from hadoctor.repair.permit.permissions import Scope

@@ -7,7 +7,7 @@ import pytest
 from hadoctor.engine import Change, Upgrade
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
 from hadoctor.repair.gate.jobs import RepairPlan
-from hadoctor.repair.loop import RepairOutcome
+from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.context import symptoms_of
 from hadoctor.repair.plan.node_plan import Plan

@@ -12,6 +12,7 @@ from hadoctor.repair.choose.copies import Certainty, Proposal
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.observe.hosts import LiveHost
+from hadoctor.repair.work.actions import Rollout
 
 _MIN_PYTHON = (3, 10)
 
@@ -44,8 +45,27 @@ class WorkKind(Flag):
 
 
 class Permission(NamedTuple):
+    """All that differs between the scopes while their jobs run."""
+
     kinds: WorkKind
     lowest: Certainty
+    """How sure a choice must be at least."""
+    locks_all_nodes: bool = True
+    """If not, only the nodes that have a job in the first plan are locked."""
+    goes_on_after_failure: bool = False
+    """Whether the jobs are independent, so that the next one is tried after a failure that did no harm."""
+    needs_every_node: bool = True
+    """Whether the run has failed if a node cannot be locked, or cannot roll back an interrupted repair."""
+
+    @property
+    def has_rollouts(self) -> bool:
+        return WorkKind.SHARE in self.kinds or WorkKind.CLUSTER_CHANGE in self.kinds
+
+    def may_finish(self, interrupted: Rollout) -> bool:
+        if WorkKind.CLUSTER_CHANGE in self.kinds:
+            return True
+        is_share = bool(interrupted.peers)
+        return is_share and WorkKind.SHARE in self.kinds
 
     def copies(self, proposal: Proposal, hosts: Sequence[LiveHost]) -> Proposal:
         """Leaves the copies that are not permitted to a person."""
@@ -59,10 +79,10 @@ class Permission(NamedTuple):
 
 
 _PERMISSIONS = {
-    Scope.NODE: Permission(WorkKind.NODE_REPAIR, Certainty.PROVEN),
+    Scope.NODE: Permission(WorkKind.NODE_REPAIR, Certainty.PROVEN, goes_on_after_failure=True),
     Scope.OWN_SHARE: Permission(WorkKind.NODE_REPAIR | WorkKind.SHARE, Certainty.PROVEN),
-    Scope.FILES: Permission(WorkKind.COPY, Certainty.PROVEN),
-    Scope.CLUSTER: Permission(~WorkKind.SHARE, Certainty.FITS_HOSTS),
+    Scope.FILES: Permission(WorkKind.COPY, Certainty.PROVEN, locks_all_nodes=False),
+    Scope.CLUSTER: Permission(~WorkKind.SHARE, Certainty.FITS_HOSTS, needs_every_node=False),
 }
 
 

@@ -11,8 +11,8 @@ from hadoctor.repair import achievements
 from hadoctor.repair.achievements import repaired_causes, undo_offer
 from hadoctor.repair.gate.jobs import NOT_PREDICTED_YET, RepairPlan
 from hadoctor.repair.gate.prediction import Prediction
-from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.on_node.agent_result import Status
+from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.plan.node_plan import Plan

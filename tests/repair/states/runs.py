@@ -41,11 +41,11 @@ from hadoctor.repair.course import RepairCourse
 from hadoctor.repair.gate.prediction import Prediction
 from hadoctor.repair.gate.simulation import Simulation
 from hadoctor.repair.gate.unseen_join import UnseenJoin
-from hadoctor.repair.loop import RepairOutcome
 from hadoctor.repair.observe.status import NodeAccess
 from hadoctor.repair.on_node.agent_result import Result, Status
 from hadoctor.repair.on_node.store import staged_path
 from hadoctor.repair.operations import REAL_OPERATIONS
+from hadoctor.repair.outcome import RepairOutcome
 from hadoctor.repair.permit.consent import Consent
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.work.actions import CONF, COROSYNC, PACEMAKER

@@ -1,0 +1,137 @@
+"""Keeps the plan that a run follows, and shows each job to the user before it can run."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from contextlib import suppress
+
+from hadoctor.collect.remote.errors import ConnectionLostError
+from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.engine import Report
+from hadoctor.repair.gate.jobs import Job, RepairPlan
+from hadoctor.repair.observe.status import NodeAccess
+from hadoctor.repair.operations import Operations
+from hadoctor.repair.permit import events
+from hadoctor.repair.permit.cautions import Caution
+from hadoctor.repair.permit.consent import Consent
+from hadoctor.repair.permit.job_consent import JobConsent
+from hadoctor.repair.permit.needs import codes_of_outage, is_advice, repairs_outage
+from hadoctor.repair.permit.operator import RepairOperator
+from hadoctor.repair.permit.permissions import for_scripts
+from hadoctor.repair.permit.plan_consent import PLAN_CHANGED
+from hadoctor.repair.plan.cib_aside import STOP_PACEMAKER
+from hadoctor.repair.work.actions import Rollout
+from hadoctor.repair.work.refusal import RefusedError
+from hadoctor.repair.work.step import ClusterEvent, Repair
+from hadoctor.repair.work.step_events import starts_corosync
+
+
+class Agenda:
+    """The present plan, and what the earlier ones have shown. `outage_codes` are the findings that an
+    earlier diagnosis has traced an outage to."""
+
+    def __init__(
+        self,
+        options: Consent,
+        consent: JobConsent,
+        operator: RepairOperator,
+        operations: Operations,
+        outage_codes: Collection[str],
+    ) -> None:
+        self._options = options
+        self._consent = consent
+        self._operator = operator
+        self._operations = operations
+        self._outage_codes = set(outage_codes)
+        self._repairs_outage = False
+        self._stopped_nodes: set[str] = set()
+        """The nodes on which this run has stopped Pacemaker."""
+        self.first_plan: RepairPlan | None = None
+        self.plan = RepairPlan()
+        self.shown: list[Job] = []
+        self.cautions: dict[object, tuple[Caution, ...]] = {}
+        self.postponed: tuple[Job, ...] = ()
+
+    def adopt(self, plan: RepairPlan, diagnosis: Diagnosis, access: NodeAccess) -> None:
+        """Makes a plan the present one, and shows what is new."""
+        plan = plan._replace(jobs=tuple(map(self._without_own_stop, plan.jobs)))
+        if not self._options.is_reviewed(self._operator):
+            plan = for_scripts(plan)
+        elif not self._options.select:
+            plan = self._without_advice(plan, diagnosis.report)
+        self.plan = plan
+        new_jobs = tuple(job for job in plan.jobs if self._is_new(job, diagnosis))
+        is_first = self.first_plan is None
+        self._operator.tell(events.PlanMade(diagnosis, plan, new_jobs, is_first))
+        self._show_cautions(new_jobs, access)
+        if is_first:
+            self.first_plan = plan
+        self.shown += new_jobs
+
+    def note_done(self, job: Job) -> None:
+        if isinstance(job.work, Repair) and STOP_PACEMAKER in job.work.steps:
+            self._stopped_nodes.add(job.node)
+
+    def prerequisite_of(self, job: Job) -> Job | None:
+        """Returns a planned job that must be done first. A rollout restarts daemons, so it waits for the
+        jobs that copy files or open blocked links."""
+        if not isinstance(job.work, Rollout):
+            return None
+        for other in self.plan.jobs:
+            if other.is_prerequisite:
+                return other
+        return None
+
+    def why_gone(self, job: Job) -> str:
+        """Returns why a job of an earlier plan is not in the present one."""
+        for node_plan in self.plan.by_node.values():
+            for procedure in node_plan.procedures:
+                # The gate turns the work that it refuses into a procedure.
+                if procedure.title == job.title:
+                    return f"not applied: {procedure.why}"
+        return PLAN_CHANGED
+
+    def _is_new(self, job: Job, diagnosis: Diagnosis) -> bool:
+        if any(job.has_same_work(earlier) for earlier in self.shown):
+            return False
+        if self.first_plan is None:
+            return True
+        return not self._consent.is_decided(job, diagnosis)
+
+    def _show_cautions(self, jobs: Sequence[Job], access: NodeAccess) -> None:
+        cautions: list[Caution] = []
+        for job in jobs:
+            # A node that does not answer gets no change, which its job reports.
+            with suppress(RefusedError, ConnectionLostError):
+                self.cautions[job.key] = tuple(self._operations.find_cautions(job, access))
+                cautions += self.cautions[job.key]
+        if cautions:
+            self._operator.tell(events.CautionsFound(tuple(dict.fromkeys(cautions))))
+
+    def _without_own_stop(self, job: Job) -> Job:
+        """Returns a start without the question whether the stop was intended, if this run has made it."""
+        nodes = job.work.nodes if isinstance(job.work, Rollout) else (job.node,)
+        if ClusterEvent.JOIN in job.events and self._stopped_nodes.issuperset(nodes):
+            return job._replace(intent=job.prediction.risk)
+        return job
+
+    def _without_advice(self, plan: RepairPlan, report: Report) -> RepairPlan:
+        """Returns the plan without the jobs that can wait, if this run repairs or has repaired an outage."""
+        if any(repairs_outage(job, report) for job in plan.jobs):
+            self._repairs_outage = True
+        self._outage_codes |= codes_of_outage(report)
+        if not self._repairs_outage:
+            return plan
+        self.postponed = tuple(job for job in plan.jobs if self._can_wait(job, plan, report))
+        return plan._replace(jobs=tuple(job for job in plan.jobs if job not in self.postponed))
+
+    def _can_wait(self, job: Job, plan: RepairPlan, report: Report) -> bool:
+        if any(earlier.key == job.key for earlier in self.shown):
+            return False
+        if job.is_share and any(starts_corosync(other.work) for other in plan.jobs):
+            # Without ssh, an edit of corosync.conf only takes effect if it comes before the start.
+            return False
+        if any(symptom.code in self._outage_codes for symptom in job.cures):
+            # A setting that has helped to cause the outage must be repaired, even if the outage is over.
+            return False
+        return is_advice(job, report)

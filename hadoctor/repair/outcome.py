@@ -1,0 +1,52 @@
+"""What a run of repairs has planned and done."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.repair.gate.jobs import Job, RepairPlan
+from hadoctor.repair.left_out import MissedChange
+from hadoctor.repair.permit.cautions import Caution
+from hadoctor.repair.verify.job_result import JobResult
+
+
+class RepairOutcome(NamedTuple):
+    """What one run of repairs has planned and done."""
+
+    first_plan: RepairPlan | None = None
+    """None if the run ended before it had planned."""
+    last_plan: RepairPlan = RepairPlan()
+    shown: tuple[Job, ...] = ()
+    """All jobs that were shown to the user, also those of earlier plans."""
+    results: tuple[JobResult, ...] = ()
+    failed: bool = False
+    why_no_changes: str = ""
+    """Why the run was not allowed to change anything; empty if it was."""
+    is_declined: bool = False
+    """Whether the user has said no to a whole plan."""
+    postponed: tuple[Job, ...] = ()
+    """The advice that was left out of the last plan, as the run repairs an outage."""
+    diagnoses_before: tuple[Diagnosis, ...] = ()
+    """For each result, the diagnosis with which its job began."""
+    silent_nodes: tuple[str, ...] = ()
+    """The nodes that did not answer on the network when the run tried ssh."""
+    is_worse: bool = False
+    """Whether this run, or a start that an earlier one has left to a node, has made the cluster worse."""
+    cautions: Mapping[object, tuple[Caution, ...]] = {}
+    """What was shown beside each job, by its key."""
+    refusals: Mapping[object, str] = {}
+    """Why the user does not allow a job, by its key."""
+    for_a_person: tuple[Job, ...] = ()
+    """The further jobs that a terminal or a saved plan would offer."""
+    missed: tuple[MissedChange, ...] = ()
+    """The approved changes that were not started, and are not known to be done."""
+
+    @property
+    def open_jobs(self) -> tuple[Job, ...]:
+        """Returns the jobs that are planned, but were not tried."""
+        tried = {result.job.key for result in self.results}
+        return tuple(
+            job for job in (*self.last_plan.jobs, *self.for_a_person) if job.key not in tried
+        )
