@@ -4,8 +4,7 @@ plan takes the course of a terminal, but uses ssh only if an option asks for it.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from contextlib import suppress
+from collections.abc import Callable
 
 from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.repair.gate.jobs import RepairPlan
@@ -24,7 +23,7 @@ from hadoctor.repair.permit.needs import (
     need_for_other_nodes,
     other_nodes,
 )
-from hadoctor.repair.permit.operator import DialogueOperator, RepairOperator, UsageError
+from hadoctor.repair.permit.operator import RepairOperator, UsageError
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.permit.saved_plan import Approvals
 from hadoctor.repair.planning import RepairPlanner
@@ -45,8 +44,11 @@ class RepairCourse:
         *,
         is_root: bool,
     ) -> None:
-        self._make_planner, self._consent, self._is_root = make_planner, consent, is_root
-        self._operator, self._operations = operator, operations
+        self._make_planner = make_planner
+        self._consent = consent
+        self._is_root = is_root
+        self._operator = operator
+        self._operations = operations
         self._loops: list[RepairLoop] = []
         self._outage_codes: set[str] = set()
         self._silent_nodes: tuple[str, ...] = ()
@@ -57,104 +59,145 @@ class RepairCourse:
     @property
     def outcome(self) -> RepairOutcome:
         """Returns what has been planned and done so far, also if `run` has ended with an error."""
-        outcomes = [loop.outcome for loop in self._loops] or [RepairOutcome()]
-        shown = tuple(job for part in outcomes for job in part.shown)
-        results = tuple(item for part in outcomes for item in part.results)
-        before = tuple(item for part in outcomes for item in part.diagnoses_before)
-        return outcomes[-1]._replace(
-            shown=shown, results=results, diagnoses_before=before, silent_nodes=self._silent_nodes
-        )
+        total = RepairOutcome()
+        for loop in self._loops:
+            latest = loop.outcome
+            total = latest._replace(
+                shown=total.shown + latest.shown,
+                results=total.results + latest.results,
+                diagnoses_before=total.diagnoses_before + latest.diagnoses_before,
+            )
+        return total._replace(silent_nodes=self._silent_nodes)
 
     def run(self, scope: Scope) -> RepairOutcome:
         """Repairs, beginning with the scope that the options name. Raises RefusedError as the loop does, and
         UsageError if --stop-cluster or the approved plan is for another cluster."""
         approved = self._consent.approved
-        if approved and approved.uses_ssh == scope.is_local:
+        uses_ssh = not scope.is_local
+        if approved and approved.uses_ssh != uses_ssh:
             how = "with" if approved.uses_ssh else "without"
             raise UsageError(f"the plan was made {how} --all or --on: approve it in the same way")
-        if not self._consent.is_reviewed(self._operator):
-            self._enter(scope)
-            outcome = self._repair()
-            if outcome.failed or outcome.first_plan is None:
-                return outcome
-            return outcome._replace(
-                for_a_person=jobs_for_a_person(self.planner, outcome.shown, self._operator.say)
-            )
-        if not scope.is_local:
+        if self._consent.is_reviewed(self._operator):
+            return self._run_for_person(uses_ssh=uses_ssh)
+        return self._run_for_script(scope)
+
+    def _run_for_script(self, scope: Scope) -> RepairOutcome:
+        self._enter(scope)
+        outcome = self._repair()
+        if outcome.failed or outcome.first_plan is None:
+            return outcome
+        left_out = jobs_for_a_person(self.planner, outcome.shown, self._operator.say)
+        return outcome._replace(for_a_person=left_out)
+
+    def _run_for_person(self, *, uses_ssh: bool) -> RepairOutcome:
+        if uses_ssh:
             self._repair_with_ssh()
-        elif any(run.rollout.peers for run in self._unfinished_runs()):
-            self._enter(Scope.OWN_SHARE)
-            self._repair()
+        elif self._has_interrupted_share():
+            self._repair_own_share()
         else:
-            self._enter(Scope.NODE)
-            self._begin_here(self._consent.dialogue_with(self._operator))
+            self._begin_here()
         outcome = self.outcome
         if self._approvals and not outcome.failed:
             missed = missed_changes(self._approvals.unused, outcome.last_plan, self.planner)
             return outcome._replace(missed=tuple(missed))
         return outcome
 
-    def _begin_here(self, person: DialogueOperator | None) -> None:
+    def _begin_here(self) -> None:
+        """Repairs this node if that is enough, and otherwise turns to the other nodes."""
+        self._enter(Scope.NODE)
         with self.planner.access() as access:
             plan = self.planner.plan(access)
-        need = self._need(plan) if self._is_root else None
-        if need is None and person and self._is_root and has_unchecked_join(plan):
-            need = Need.JOIN
-        if need is None:
-            if self._is_root and any(starts_corosync(job.work) for job in plan.jobs):
-                # As a share, the start may wait for nodes that are down too.
-                self._enter(Scope.OWN_SHARE)
-                outcome = self._repair()
-            else:
-                outcome = self._repair(plan)
-            # A repair may show that this node's fault was not the only one.
-            is_going_well = outcome.results and not outcome.failed and not outcome.is_declined
-            plan = outcome.last_plan
-            need = self._need(plan) if is_going_well else None
-        if need is None:
+        if not self._is_root:
+            self._repair(plan)  # This only shows the plan.
             return
+        if need := self._need_before_repairs(plan):
+            self._widen(plan, need)
+            return
+        outcome = self._repair_this_node(plan)
+        if not outcome.results or outcome.failed or outcome.is_declined:
+            return
+        # A repair may show that this node's fault was not the only one.
+        if need := self._need(outcome.last_plan):
+            self._widen(outcome.last_plan, need)
+
+    def _repair_this_node(self, plan: RepairPlan) -> RepairOutcome:
+        if any(starts_corosync(job.work) for job in plan.jobs):
+            # As a share, the start may wait for nodes that are down too.
+            return self._repair_own_share()
+        return self._repair(plan)
+
+    def _need_before_repairs(self, plan: RepairPlan) -> Need | None:
+        if need := self._need(plan):
+            return need
+        if self._consent.dialogue_with(self._operator) and has_unchecked_join(plan):
+            return Need.JOIN
+        return None
+
+    def _need(self, plan: RepairPlan) -> Need | None:
+        """Returns why the other nodes are needed; None if they are not."""
+        if self._unfinished_runs():
+            return Need.REPAIR
+        need = need_for_other_nodes(plan, self.planner.diagnosis.report)
+        has_steps = any(node.procedures for node in plan.by_hand.values())
+        if need is Need.CAUSE and self._consent.select and has_steps:
+            # The user has asked for these steps, and not for a search on the other nodes.
+            return None
+        return need
+
+    def _widen(self, plan: RepairPlan, need: Need) -> None:
+        """Goes on with all nodes if a person allows ssh, and otherwise with this node's share."""
+        person = self._consent.dialogue_with(self._operator)
         diagnosis = self.planner.diagnosis
         nodes = other_nodes(diagnosis.snapshots.members[0].facts)
         codes = codes_repaired_with_others(plan, diagnosis.report)
         if nodes and person and person.confirm_connecting(diagnosis, nodes, need, codes):
             self._repair_with_ssh()
         else:
-            self._enter(Scope.OWN_SHARE)
-            self._repair()
+            self._repair_own_share()
 
-    def _unfinished_runs(self) -> Iterator[RolloutRun]:
-        # Records that cannot be read must not prevent the repairs of this node. They stop any rollout.
-        with suppress(RefusedError):
-            yield from (run for run in self._operations.read_local_runs() if run.is_unfinished)
+    def _has_interrupted_share(self) -> bool:
+        return any(run.rollout.peers for run in self._unfinished_runs())
 
-    def _need(self, plan: RepairPlan) -> Need | None:
-        if any(self._unfinished_runs()):
-            return Need.REPAIR
-        need = need_for_other_nodes(plan, self.planner.diagnosis.report)
-        has_steps = any(node.procedures for node in plan.by_hand.values())
-        # With --select, the user has asked for these steps, and not for a search on the other nodes.
-        return None if need is Need.CAUSE and self._consent.select and has_steps else need
+    def _unfinished_runs(self) -> list[RolloutRun]:
+        try:
+            runs = self._operations.read_local_runs()
+        except RefusedError:
+            # Records that cannot be read must not prevent the repairs of this node. They stop any rollout.
+            return []
+        return [run for run in runs if run.is_unfinished]
 
     def _repair_with_ssh(self) -> None:
         """Repairs all nodes; or this node's share, if ssh reaches no other."""
         self._enter(Scope.CLUSTER)
         snapshots = self.planner.diagnosis.snapshots
-        is_alone = [node.name for node in snapshots.members] == [snapshots.local_member_name]
+        reached = [node.name for node in snapshots.members]
+        is_alone = reached == [snapshots.local_member_name]
         if is_alone and snapshots.unreachable and self._is_root:
-            self._silent_nodes = tuple(
-                node.name for node in snapshots.unreachable if node.kind is ConnectionFailure.OFF
-            )
+            silent = [node for node in snapshots.unreachable if node.kind is ConnectionFailure.OFF]
+            self._silent_nodes = tuple(node.name for node in silent)
             self._operator.tell(events.NoOtherNodeReached(snapshots.unreachable))
-            self._enter(Scope.OWN_SHARE)
-        self._repair()
+            self._repair_own_share()
+        else:
+            self._repair()
+
+    def _repair_own_share(self) -> RepairOutcome:
+        self._enter(Scope.OWN_SHARE)
+        return self._repair()
 
     def _enter(self, scope: Scope) -> None:
+        """Diagnoses the nodes of a scope."""
         self._operator.tell(events.ScopeEntered(scope))
         self.planner = self._make_planner(scope)
-        approved, members = self._consent.approved, self.planner.diagnosis.snapshots.members
-        if approved and not self._loops and (why := approved.why_not_for(members)):
-            raise UsageError(f"the plan was not applied: {why}")
+        if not self._loops:
+            self._check_approved_nodes()
         self._outage_codes |= codes_of_outage(self.planner.diagnosis.report)
+
+    def _check_approved_nodes(self) -> None:
+        approved = self._consent.approved
+        if approved is None:
+            return
+        if why := approved.why_not_for(self.planner.diagnosis.snapshots.members):
+            raise UsageError(f"the plan was not applied: {why}")
 
     def _repair(self, plan: RepairPlan | None = None) -> RepairOutcome:
         loop = RepairLoop(

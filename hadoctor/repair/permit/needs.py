@@ -1,8 +1,11 @@
-"""Decides whether a run needs the other nodes, and which of the planned jobs it leaves out."""
+"""Decides whether a run needs the other nodes, and which of the planned jobs it leaves out.
+
+A `Cause` is a root finding with the findings that follow from it. It is a current problem if something is
+down or disconnected now."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection
 from enum import Enum, auto
 
 from hadoctor.condition import Condition
@@ -17,6 +20,7 @@ from hadoctor.repair.choose.lost_peers import lost_peers
 from hadoctor.repair.choose.wanted import FOREIGN_BINDNETADDR
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.observe.cluster_context import ClusterContext
+from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.procedure import Procedure
 from hadoctor.repair.work.step import CuredSymptom, Repair, Run
 from hadoctor.rule import When
@@ -39,16 +43,21 @@ class Need(Enum):
 
 def need_for_other_nodes(plan: RepairPlan, report: Report) -> Need | None:
     """Returns why the other nodes are needed; None if the repairs in this node's `plan` are all there is."""
-    cured = {symptom.key for job in plan.jobs for symptom in job.cures}
-    left = [
-        cause
-        for cause in report.causes
-        if (cause.finding.code, cause.finding.finding.about) not in cured
-    ]
     if _has_foreign_bindnetaddr(report) or _shared_procedures(plan):
         return Need.REPAIR
-    is_doubtful = any(job.prediction.needs_person for job in plan.jobs)
-    return Need.CAUSE if is_doubtful or any(map(_may_concern_other_nodes, left)) else None
+    if any(job.prediction.needs_person for job in plan.jobs):
+        # The other nodes may show whether the risk is real.
+        return Need.CAUSE
+    for cause in report.causes:
+        if not _has_job(cause, plan) and _may_concern_other_nodes(cause):
+            return Need.CAUSE
+    return None
+
+
+def _has_job(cause: Cause, plan: RepairPlan) -> bool:
+    root = cause.finding
+    key = (root.code, root.finding.about)
+    return any(symptom.key == key for job in plan.jobs for symptom in job.cures)
 
 
 def has_unchecked_join(plan: RepairPlan) -> bool:
@@ -58,8 +67,12 @@ def has_unchecked_join(plan: RepairPlan) -> bool:
 
 def codes_repaired_with_others(plan: RepairPlan, report: Report) -> tuple[str, ...]:
     """Returns the codes of the findings whose known repair needs the other nodes."""
-    codes = [symptom.code for procedure in _shared_procedures(plan) for symptom in procedure.cures]
-    return (FOREIGN_BINDNETADDR, *codes) if _has_foreign_bindnetaddr(report) else tuple(codes)
+    codes = []
+    if _has_foreign_bindnetaddr(report):
+        codes.append(FOREIGN_BINDNETADDR)
+    for procedure in _shared_procedures(plan):
+        codes += [symptom.code for symptom in procedure.cures]
+    return tuple(codes)
 
 
 def _has_foreign_bindnetaddr(report: Report) -> bool:
@@ -68,21 +81,28 @@ def _has_foreign_bindnetaddr(report: Report) -> bool:
 
 
 def _shared_procedures(plan: RepairPlan) -> list[Procedure]:
-    procedures = (procedure for node in plan.by_hand.values() for procedure in node.procedures)
-    return [
-        procedure
-        for procedure in procedures
-        if procedure.rollouts or procedure.repair or any(item.needs_ssh for item in procedure.unmet)
-    ]
+    """Returns the work that is left to a person, but that hadoctor could do or check with ssh."""
+    shared = []
+    for node_plan in plan.by_hand.values():
+        for procedure in node_plan.procedures:
+            is_automatic = bool(procedure.rollouts or procedure.repair)
+            if is_automatic or any(condition.needs_ssh for condition in procedure.unmet):
+                shared.append(procedure)
+    return shared
 
 
 def _may_concern_other_nodes(cause: Cause) -> bool:
     root = cause.finding
     if is_current_problem(cause.findings):
-        roles = map(causal_role, cause.findings)
-        return layer_of(root) != "host" or any(role.shows & _BEYOND_THIS_NODE for role in roles)
-    is_settled = may_be_deliberate(root) or when_of(root) is When.PAST
-    return layer_of(root) in _SHARED_LAYERS and not is_settled
+        # A fault of the host, such as a full disk, is this node's own unless the cluster suffers from it.
+        return layer_of(root) != "host" or _affects_cluster(cause)
+    if may_be_deliberate(root) or when_of(root) is When.PAST:
+        return False
+    return layer_of(root) in _SHARED_LAYERS
+
+
+def _affects_cluster(cause: Cause) -> bool:
+    return any(causal_role(finding).shows & _BEYOND_THIS_NODE for finding in cause.findings)
 
 
 def other_nodes(facts: Facts) -> tuple[str, ...]:
@@ -90,25 +110,25 @@ def other_nodes(facts: Facts) -> tuple[str, ...]:
     Pacemaker."""
     if peers := lost_peers(facts):
         return peers
-    cluster, conf, state = (
-        ClusterContext.derived(facts),
-        facts.get(Corosync),
-        facts.get(ClusterState),
-    )
-    in_file = [node.label for node in conf.nodes] if isinstance(conf, Corosync) else []
-    in_cib = [node.name for node in state.nodes] if isinstance(state, ClusterState) else []
-    for names in (cluster.all_nodes, in_file, in_cib):
-        if names[1:]:
+    cluster = ClusterContext.derived(facts)
+    sources = [list(cluster.all_nodes)]
+    conf = facts.get(Corosync)
+    if isinstance(conf, Corosync):
+        sources.append([node.label for node in conf.nodes])
+    state = facts.get(ClusterState)
+    if isinstance(state, ClusterState):
+        sources.append([node.name for node in state.nodes])
+    for names in sources:
+        if len(names) > 1:
             return tuple(name for name in names if name != cluster.local)
     return ()
 
 
 def repairs_outage(job: Job, report: Report) -> bool:
     """Returns whether a job brings back something that is down or disconnected."""
-    causes = _causes_of(job.cures, report)
-    return bool(job.prediction.joining) or any(
-        is_current_problem(cause.findings) for cause in causes
-    )
+    if job.prediction.joining:
+        return True
+    return any(is_current_problem(cause.findings) for cause in _causes_of(job.cures, report))
 
 
 def codes_of_outage(report: Report) -> set[str]:
@@ -120,20 +140,27 @@ def codes_of_outage(report: Report) -> set[str]:
 def is_advice(job: Job, report: Report) -> bool:
     """Returns whether a job only improves the cluster's configuration, such as with a failure-timeout. The
     repair of a host is never advice: it touches no service, and often prevents the next outage."""
-    changes_cluster = not job.node or (
-        isinstance(job.work, Repair)
-        and any(isinstance(step, Run) and step.do[0] == "cibadmin" for step in job.work.steps)
-    )
-    findings = [reported for cause in _causes_of(job.cures, report) for reported in cause.findings]
-    if not changes_cluster or not findings or repairs_outage(job, report):
+    if not _changes_cluster(job) or repairs_outage(job, report):
         return False
-    return all(
-        reported.severity < Severity.ERROR and when_of(reported) in (When.SETUP, When.PAST)
-        for reported in findings
-    )
+    causes = _causes_of(job.cures, report)
+    return bool(causes) and all(_is_only_warning(cause) for cause in causes)
 
 
-def _causes_of(cures: Collection[CuredSymptom], report: Report) -> Iterable[Cause]:
+def _changes_cluster(job: Job) -> bool:
+    if isinstance(job.work, Repair):
+        return any(isinstance(step, Run) and step.do[0] == "cibadmin" for step in job.work.steps)
+    return isinstance(job.work, Rollout)
+
+
+def _is_only_warning(cause: Cause) -> bool:
+    """Returns whether a cause has no error, and says nothing about the present state."""
+    for finding in cause.findings:
+        if finding.severity >= Severity.ERROR or when_of(finding) not in (When.SETUP, When.PAST):
+            return False
+    return True
+
+
+def _causes_of(cures: Collection[CuredSymptom], report: Report) -> list[Cause]:
     # Only the codes are compared, as a node's own findings name other things than those of the cluster.
     codes = {symptom.code for symptom in cures}
     return [cause for cause in report.causes if any(item.code in codes for item in cause.findings)]
