@@ -5,9 +5,10 @@ from __future__ import annotations
 from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
+from hadoctor.facts import Facts
 from hadoctor.facts.node.requests import Requests, combined_requests
-from hadoctor.facts.node.votequorum import QuorumState
-from hadoctor.finding import Severity
+from hadoctor.finding import Reported, Severity
+from hadoctor.repair.achievements import has_quorum
 from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.choose.copies import why_unverified
 from hadoctor.repair.choose.transfer import Transfer
@@ -23,7 +24,7 @@ from hadoctor.repair.plan.cib_aside import sets_cib_aside
 from hadoctor.repair.planning import RepairPlanner
 from hadoctor.repair.verify.client_requests import reports_refusal
 from hadoctor.repair.verify.job_result import JobResult
-from hadoctor.repair.verify.verification import added_errors, unit_losses, why_unresolved
+from hadoctor.repair.verify.verification import Baseline, added_errors, unit_losses, why_unresolved
 from hadoctor.repair.verify.waiting_nodes import awaited_nodes, is_due_to_waiting
 from hadoctor.repair.work.actions import Execute, Rollout, flatten
 from hadoctor.repair.work.refusal import RefusedError
@@ -57,14 +58,18 @@ class JobRun:
         operator: RepairOperator,
         operations: Operations,
     ) -> None:
-        self._job, self._sessions, self._planner = job, sessions, planner
-        self._operator, self._operations = operator, operations
+        self._job = job
+        self._sessions = sessions
+        self._planner = planner
+        self._operator = operator
+        self._operations = operations
         self._tell = operator.tell_step
-        self._nodes = [node.name for node in planner.diagnosis.snapshots.members]
+        self._nodes = list(self._latest_facts())
         self._before = planner.report_on(job.node)
-        # A copied file has no effect on the running daemons, so it needs no baseline.
-        is_copy = isinstance(job.work, Transfer)
-        self._baseline = None if is_copy else operations.baseline(sessions.access, self._tell)
+        self._baseline: Baseline | None = None
+        """The state before the job. A transfer needs none, as it has no effect on the running daemons."""
+        if not isinstance(job.work, Transfer):
+            self._baseline = operations.baseline(sessions.access, self._tell)
         if self._baseline and ClusterEvent.JOIN in job.events:
             self._baseline.save_cibs(sessions)
         if sets_cib_aside(job.work):
@@ -87,9 +92,9 @@ class JobRun:
                 self._tell,
                 self._objection,
             )
-            return self._with_outages(self._with_damage(JobResult(job, *outcome)))
+            return self._completed(JobResult(job, *outcome))
         with self._operator.progress("  applying and verifying"):
-            return self._with_outages(self._with_damage(self._apply_on_node(job.work, ask=ask)))
+            return self._completed(self._apply_on_node(job.work, ask=ask))
 
     def resume(self, run: RolloutRun) -> JobResult:
         """Continues an interrupted run in its direction, which may be an undo, and returns the result."""
@@ -106,41 +111,55 @@ class JobRun:
 
     def _apply_on_node(self, work: Repair | Transfer, *, ask: bool) -> JobResult:
         """Applies a repair or a file transfer on its node, and keeps it or rolls it back."""
-        session, failed, interrupted = self._sessions[self._job.node], False, False
+        why = ""
+        has_failed = False
+        is_interrupted = False
         with DeferSignals() as signals:
             try:
                 with signals.deferring():
                     result = self._begin(work)
-                why = self._objection() if result.status is Status.WAITING else result.why
-                failed = bool(why)
-                may_cut_connection = (
-                    isinstance(work, Repair)
-                    and work.may_disconnect
-                    and result.status is Status.WAITING
-                )
-                if (
-                    not why
-                    and may_cut_connection
-                    and ask
-                    and self._planner.scope.is_local
-                    and not self._operator.confirm_keeping()
-                ):
-                    why = "nobody confirmed it"
+                why = result.why
+                if result.status is Status.WAITING:
+                    why = self._objection()
+                    has_failed = bool(why)
+                    if not why and ask and not self._is_confirmed(work):
+                        why = "nobody confirmed it"
             except StoppedError as error:
-                why, interrupted = str(error), True
-            # The node waits for a decision: an empty string keeps the change, and a reason rolls it back.
-            # None also rolls it back, and means an interruption or a missing confirmation.
+                why = str(error)
+                is_interrupted = True
             with signals.deferring(check=False):
-                if result.status is Status.WAITING and why and (harm := self._rollback_harm(work)):
-                    result, why = session.decide(""), f"{why}; not rolled back, as {harm}"
-                elif result.status is Status.WAITING:
-                    result = session.decide(why if failed or not why else None)
-                    # The node has its own reason if it could not obey, or has rolled back already.
-                    if not why or result.status is not Status.UNDONE:
-                        why = result.why
+                if result.status is Status.WAITING:
+                    result = self._keep_or_roll_back(work, why, has_failed=has_failed)
+                    why = result.why
         return JobResult(
-            self._job, result.entry, result.status, why, (), result.backup, interrupted
+            self._job,
+            result.entry,
+            result.status,
+            why,
+            backup=result.backup,
+            interrupted=is_interrupted,
         )
+
+    def _is_confirmed(self, work: Repair | Transfer) -> bool:
+        """Asks the user whether a repair of this node has left their connection working."""
+        if _may_disconnect(work) and self._planner.scope.is_local:
+            return self._operator.confirm_keeping()
+        return True
+
+    def _keep_or_roll_back(self, work: Repair | Transfer, why: str, *, has_failed: bool) -> Result:
+        """Tells the waiting node to keep its change, unless there is a reason against that. The node
+        remembers a change that `has_failed`, so that it is not offered again at once."""
+        session = self._sessions[self._job.node]
+        if not why:
+            return session.decide(objection="")
+        if harm := self._rollback_harm(work):
+            kept = session.decide(objection="")
+            return kept._replace(why=f"{why}; not rolled back, as {harm}")
+        result = session.decide(objection=why if has_failed else None)
+        if result.status is Status.UNDONE:
+            return result._replace(why=why)
+        # The node has its own reason if it could not obey.
+        return result
 
     def _begin(self, work: Repair | Transfer) -> Result:
         if isinstance(work, Transfer) and work.is_key:
@@ -173,58 +192,64 @@ class JobRun:
             )
         except RefusedError as error:
             return str(error)
-        # If a repair could cut the connection, a timer on the node rolls it back unless it is confirmed
-        # soon. There is then no time to measure the losses, as that waits until the cluster has settled.
-        if why or (isinstance(work, Repair) and work.may_disconnect):
+        if why:
             return why
-        return "; ".join(
-            describe_losses(
-                loss
-                for loss in self._unaccepted_losses()
-                if loss.kind not in _LOSSES_WITHOUT_ROLLBACK
-            )
-        )
+        if _may_disconnect(work):
+            # A timer on the node rolls such a repair back unless it is confirmed soon. There is no time to
+            # measure the losses first, as that waits until the cluster has settled.
+            return ""
+        losses = self._unaccepted_losses()
+        reversible = [loss for loss in losses if loss.kind not in _LOSSES_WITHOUT_ROLLBACK]
+        return "; ".join(describe_losses(reversible))
 
     def _fresh_report(self) -> Report:
-        """Diagnoses again and returns the report. It leaves out the errors that the job has not caused but
-        only made visible, such as faults behind a firewall that it has opened. It also leaves out
-        refused requests: only the baseline knows whether they were answered before."""
+        """Diagnoses again, and returns the report without the findings that the job is not to blame for."""
         self._planner.diagnose_again()
-        answering = {node.name for node in self._planner.diagnosis.snapshots.members}
-        # The first node that is missing ends the verification.
-        for name in set(self._nodes) - answering:
-            raise RefusedError(f"{name} no longer answers")
+        if silent := set(self._nodes) - set(self._latest_facts()):
+            raise RefusedError(f"{min(silent)} no longer answers")
         report = self._planner.report_on(self._job.node)
-        revealed = new_errors(self._before, report) - {symptom.code for symptom in self._job.cures}
-        is_waiting = bool(self._awaited())
-        members = self._planner.diagnosis.snapshots.members
-        requests = combined_requests(member.facts.get(Requests) for member in members)
-        findings = (
-            reported
-            for reported in report.findings
-            if not (reported.code in revealed and reports_refusal(reported, requests))
-            and not (reported.code in revealed and self._job.reveals(reported))
-            and not (is_waiting and is_due_to_waiting(reported, is_new=reported.code in revealed))
-        )
+        cured_codes = {symptom.code for symptom in self._job.cures}
+        new_codes = new_errors(self._before, report) - cured_codes
+        findings = []
+        for finding in report.findings:
+            if not self._is_excused(finding, is_new=finding.code in new_codes):
+                findings.append(finding)
         return report._replace(findings=tuple(findings))
+
+    def _is_excused(self, finding: Reported, *, is_new: bool) -> bool:
+        if self._awaited() and is_due_to_waiting(finding, is_new=is_new):
+            return True
+        if not is_new:
+            return False
+        if self._job.reveals(finding):
+            # It was there before, such as behind a firewall that the job has opened.
+            return True
+        # Only the baseline knows whether a refused request was answered before.
+        requests = combined_requests(facts.get(Requests) for facts in self._latest_facts().values())
+        return reports_refusal(finding, requests)
+
+    def _latest_facts(self) -> dict[str, Facts]:
+        """Returns the facts of each node that has answered the latest diagnosis."""
+        return {node.name: node.facts for node in self._planner.diagnosis.snapshots.members}
 
     def _awaited(self) -> tuple[str, ...]:
         """Returns the nodes that this node waits for after the job, according to the latest diagnosis."""
         is_share = self._planner.scope is Scope.OWN_SHARE
-        for node in self._planner.diagnosis.snapshots.members:
-            if is_share or node.name == self._job.node:
-                return awaited_nodes(self._job.work, node.facts, is_share=is_share)
+        for name, facts in self._latest_facts().items():
+            if is_share or name == self._job.node:
+                return awaited_nodes(self._job.work, facts, is_share=is_share)
         return ()
 
     def _is_reacting(self) -> bool:
         """Returns whether the cluster or the node is still reacting to the change."""
-        if self._awaited() or sets_cib_aside(self._job.work):
+        job = self._job
+        access = self._sessions.access
+        if self._awaited() or sets_cib_aside(job.work):
             return False
-        access, work, name = self._sessions.access, self._job.work, self._job.node
-        if not isinstance(work, Repair):
-            return self._operations.poll(access, self._nodes).in_transition
-        (node,) = (node for node in self._planner.diagnosis.snapshots.members if node.name == name)
-        return self._operations.is_reacting(work, node.facts, access.world(name))
+        if isinstance(job.work, Repair):
+            facts = self._latest_facts()[job.node]
+            return self._operations.is_reacting(job.work, facts, access.world(job.node))
+        return self._operations.poll(access, self._nodes).in_transition
 
     def _rollback_harm(self, work: Repair | Transfer) -> str:
         """Returns the harm that a rollback would do, or an empty string."""
@@ -241,8 +266,7 @@ class JobRun:
         return "; ".join(gate.undo(self._job.node, returning, commands).objections)
 
     def _is_locked_out(self) -> bool:
-        members = self._planner.diagnosis.snapshots.members
-        return all(node.name != self._job.node for node in members)
+        return self._job.node not in self._latest_facts()
 
     def _cures_error(self) -> bool:
         errors = {item.code for item in self._before.findings if item.severity is Severity.ERROR}
@@ -274,21 +298,22 @@ class JobRun:
             self._planner.diagnose_again()
         return result._replace(outages=outages)
 
-    def _with_damage(self, result: JobResult) -> JobResult:
-        """Returns the result with the ways in which the cluster is now worse than before. After a failed job,
-        every loss counts, except the stops that the user has accepted."""
+    def _completed(self, result: JobResult) -> JobResult:
+        """Adds to a result how the cluster now differs from before."""
         if result.state in (Status.KEPT, RunState.DONE):
-            worse = tuple(describe_losses(self._unaccepted_losses()))
-            awaited = self._awaited()
-            states = (
-                node.facts.get(QuorumState) for node in self._planner.diagnosis.snapshots.members
-            )
-            is_quorate = any(isinstance(state, QuorumState) and state.quorate for state in states)
-            return result._replace(
-                worse=worse, awaited=awaited, can_start_without=bool(awaited) and is_quorate
-            )
-        if not result.has_changed:
-            return result
+            result = self._after_kept_job(result)
+        elif result.has_changed:
+            result = self._after_failed_job(result)
+        return self._with_outages(result)
+
+    def _after_kept_job(self, result: JobResult) -> JobResult:
+        worse = tuple(describe_losses(self._unaccepted_losses()))
+        awaited = self._awaited()
+        can_start_without = bool(awaited) and has_quorum(self._planner.diagnosis)
+        return result._replace(worse=worse, awaited=awaited, can_start_without=can_start_without)
+
+    def _after_failed_job(self, result: JobResult) -> JobResult:
+        """Every loss counts now, except the stops that the user has accepted."""
         stops = Approval(affected=self._job.prediction.affected)
         regressions = describe_losses(self._measure_losses(stops))
         try:
@@ -296,6 +321,10 @@ class JobRun:
         except RefusedError as error:
             regressions.append(str(error))
         return result._replace(worse=tuple(regressions))
+
+
+def _may_disconnect(work: Transfer | Repair | Rollout) -> bool:
+    return isinstance(work, Repair) and work.may_disconnect
 
 
 def _may_affect_logins(work: Transfer | Repair | Rollout) -> bool:

@@ -140,7 +140,7 @@ class Agents(FakeSessions):
         return SimpleNamespace(
             recovered=(),
             begin=lambda work, *_: self._begin(node, work),
-            decide=lambda _: Result(Status.KEPT),
+            decide=lambda objection: Result(Status.KEPT),
         )
 
     def _begin(self, node, work):
