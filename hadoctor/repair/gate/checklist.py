@@ -22,7 +22,9 @@ class Checklist:
     def __init__(
         self, access: NodeAccess, status: ClusterStatus, firewalled: frozenset[str]
     ) -> None:
-        self._access, self._status, self._firewalled = access, status, firewalled
+        self._access = access
+        self._status = status
+        self._firewalled = firewalled
         self._found: list[Unmet | Risk | Unchecked] = []
         self._events: set[ClusterEvent] = set()
 

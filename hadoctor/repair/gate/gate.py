@@ -1,14 +1,23 @@
 """The safety check ("gate") that repairs, rollouts, undo, drills and printed procedures must pass.
 
-It is closed by default. Each step declares the events that it can cause, and their preconditions must hold.
-It also objects if the predicted state is worse than the present one, or if there is no prediction. It runs
-during planning, and again right before each step.
+The gate changes nothing, and asks nobody. It returns a `Prediction`, with three kinds of answers:
 
-In two cases the user decides instead: a join that cannot be predicted counts as a failover, and harm to a
-service that is already down is a risk. The mere copy of a file causes no event, and does not come here.
+* An *objection* refuses the work. No option or answer overrides it.
+* A *risk*, or an effect that is *not predicted*, lets it pass, but the user must accept it.
+* A *loss*, such as the move of a service, must be accepted too. Most losses that would outlast the work are
+  objections instead.
 
-A rollout is a change of several nodes, as a list of actions;
-a task is a numbered action. A repair's `cures` are the findings that it fixes."""
+It is closed by default. Each step declares the events that it can cause, and a `Checklist` checks their
+preconditions. A `Simulation` then follows the steps with Pacemaker's scheduler. What cannot be read or
+simulated is an objection. There are these exceptions:
+
+* A join that cannot be predicted counts as a failover, so that a node can join without ssh.
+* Harm to a service that is already down is only a risk.
+* A repair whose steps declare no event passes. So does a transfer, which does not come here.
+
+The planner calls `repair` and `rollout` for each plan, and `procedure` and `predict_printed` for the steps
+that it prints. A running rollout asks again before each step, through `tasks` and `preconditions`.
+`repair/__init__.py` defines the words."""
 
 from __future__ import annotations
 
@@ -67,6 +76,8 @@ _QNETD = port("tcp", 5403, out=True)
 _ALL_BUT_MOVES = frozenset(LossKind) - {LossKind.MOVE}
 _HARM_TO_CLIENTS = (StopRisk.OUTAGE, StopRisk.TAKEOVER)
 _MEMBER_LOSS = frozenset({LossKind.MEMBER})
+_REFUSED_AFTER_REPAIR = frozenset({LossKind.MEMBER, LossKind.FENCING, LossKind.TICKET})
+"""The other losses of a repair, such as a service that an edit stops, are left to the user's consent."""
 
 
 def narrow_rollout(rollout: Rollout, reached: Collection[str]) -> Rollout:
@@ -99,7 +110,9 @@ class Gate:
         already_down: frozenset[str] = frozenset(),
     ) -> None:
         self._down_when_planned = already_down
-        self._access, self._names, self._status = access, tuple(names), status
+        self._access = access
+        self._names = tuple(names)
+        self._status = status
         self._diagnosis = diagnosis
 
     @cached_property
@@ -111,25 +124,30 @@ class Gate:
         return down_services(self._diagnosis) if self._diagnosis else self._down_when_planned
 
     def rollout(self, rollout: Rollout) -> Prediction:
-        rollout, status = narrow_rollout(rollout, self.status.nodes), self.status
-        unmet = [*violations(rollout)] or [
-            status.lost.get(name, f"{name} cannot be reached")
-            for name in rollout.nodes
-            if name not in status.nodes
-        ]
-        tasks = tasks_of(rollout)
+        """Judges a change of several nodes."""
+        rollout = narrow_rollout(rollout, self.status.nodes)
+        if reasons := self._why_not_applicable(rollout):
+            return Prediction(objections=tuple(reasons), applies=False)
+        return self.whole_run(tasks_of(rollout))
+
+    def _why_not_applicable(self, rollout: Rollout) -> list[str]:
+        if forbidden := list(violations(rollout)):
+            return forbidden
+        status = self.status
+        if unreached := [name for name in rollout.nodes if name not in status.nodes]:
+            return [status.lost.get(name, f"{name} cannot be reached") for name in unreached]
+        # Its first actions say which state of the cluster it was planned for.
         checks = takewhile(lambda action: isinstance(action, (Require, Expect)), rollout.actions)
-        if unmet := unmet or [*unmet_conditions(checks, tasks, self._access, status)]:
-            return Prediction(objections=tuple(unmet), applies=False)
-        return self.whole_run(tasks)
+        return list(unmet_conditions(checks, tasks_of(rollout), self._access, status))
 
     def predict_printed(self, rollout: Rollout) -> Prediction:
         """Judges a rollout that a human will carry out. That person also checks its requirements."""
         if unread := sorted(set(rollout.nodes) - self.status.nodes.keys()):
             return not_predicted(f"{listed(unread)} cannot be asked")
         prediction = self.tasks(tasks_of(rollout))
-        lasting = _loss_objections(prediction, _ALL_BUT_MOVES)
-        certain = (*prediction.unsafe_stops, *(item.why for item in prediction.unmet), *lasting)
+        certain = prediction.unsafe_stops
+        certain += tuple(condition.why for condition in prediction.unmet)
+        certain += tuple(_loss_objections(prediction, _ALL_BUT_MOVES))
         # The others may only come from the assumption that all members are like this node.
         doubts = tuple(NotPredicted(why) for why in prediction.objections if why not in certain)
         return prediction._replace(objections=certain).plus(Prediction(not_predicted=doubts))
@@ -139,52 +157,50 @@ class Gate:
         that can be asked show it. The instructions name the other conditions."""
         if not (procedure.actions or opens_firewall_links(procedure.cures)):
             return Prediction()
-        checklist, model = self._checklist(), QuorumModel(self._access, self.status)
+        checklist = self._checklist()
+        model = self._model()
         if opens_firewall_links(procedure.cures):
             checklist.action(Start((node,), ()), model)
         predicted = {action for run in procedure.rollouts for action in flatten(run.actions)}
         for action in flatten(procedure.actions):
             events = step_events(action) or ()
             if ClusterEvent.JOIN in events:
-                units = action.units if isinstance(action, (Start, WhileStopped)) else ()
-                checklist.action(Start((node,), units), model, only=(ClusterEvent.JOIN,))
-            if action not in predicted and self.status.nodes.keys() >= {*nodes_of(action)}:
-                here = (
-                    Start((node,), action.units)
-                    if isinstance(action, Start) and not action.nodes
-                    else action
-                )
-                others = tuple(event for event in events if event is not ClusterEvent.JOIN)
-                checklist.printed(here, model, others)
+                checklist.action(_as_start_on(node, action), model, only=(ClusterEvent.JOIN,))
+            is_readable = all(name in self.status.nodes for name in nodes_of(action))
+            if action in predicted or not is_readable:
+                continue
+            other_events = tuple(event for event in events if event is not ClusterEvent.JOIN)
+            if isinstance(action, Start) and not action.nodes:
+                checklist.printed(_as_start_on(node, action), model, other_events)
+            else:
+                checklist.printed(action, model, other_events)
         return checklist.added_to(Prediction())
 
     def preconditions(self, action: Action, only: Events | None = None) -> Prediction:
         """Checks the events of an action, or `only` some of them, without a simulation."""
         checklist = self._checklist()
-        checklist.action(action, QuorumModel(self._access, self.status), only=only)
+        checklist.action(action, self._model(), only=only)
         return checklist.added_to(Prediction())
 
     def preconditions_of_steps(self, node: str, steps: tuple[Step, ...]) -> Prediction:
         """Checks the events of steps without a simulation, which a drill has made by itself."""
         checklist = self._checklist()
-        checklist.steps(node, steps, QuorumModel(self._access, self.status))
+        checklist.steps(node, steps, self._model())
         return checklist.added_to(Prediction())
 
     def whole_run(self, tasks: tuple[Task, ...], undoing: str = "") -> Prediction:
         """Judges a whole rollout, or the undo of the run with this ID: nothing may be lost at its end."""
         prediction = self.tasks(tasks, undoing)
-        refused = _ALL_BUT_MOVES - ({LossKind.LINK} if undoing else set())  # an undo may cut a link
-        prediction = self._without_protecting(prediction, _lasting_outages(prediction))
-        dangers = (
-            *state_objections(tasks, self._access, self.status),
-            *_loss_objections(prediction, refused),
-        )
-        is_predicted = self.status.running(PACEMAKER) and not prediction.not_predicted
-        default_lines = (NOTHING_MOVES,) if is_predicted else ()
-        return prediction._replace(
-            lines=prediction.lines or default_lines,
-            objections=tuple(dict.fromkeys((*prediction.objections, *dangers))),
-        )
+        prediction = self._with_risks_to_down_services(prediction, _lasting_outages(prediction))
+        refused_losses = _ALL_BUT_MOVES
+        if undoing:
+            # An undo brings the fault back, which may be a broken link.
+            refused_losses -= {LossKind.LINK}
+        prediction = prediction.with_objections(state_objections(tasks, self._access, self.status))
+        prediction = prediction.with_objections(_loss_objections(prediction, refused_losses))
+        if self.status.running(PACEMAKER):
+            return _saying_if_nothing_moves(prediction)
+        return prediction
 
     def tasks(self, tasks: Iterable[Task], undoing: str = "") -> Prediction:
         """Judges the next steps of a rollout. Of the losses that remain after them, only that of a member
@@ -192,10 +208,11 @@ class Gate:
         prediction = self._simulate(
             lambda simulation: simulation.tasks(tasks), _MEMBER_LOSS, undoing
         )
-        # A node that was alone before a repair is alone again after its undo.
-        alone = () if undoing else sorted(prediction.isolated_nodes)
-        objections = map(self._why_isolated, alone)
-        return prediction._replace(objections=(*prediction.objections, *objections))
+        if undoing:
+            # A node that was alone before a repair is alone again after its undo.
+            return prediction
+        isolated = sorted(prediction.isolated_nodes)
+        return prediction.with_objections(self._why_isolated(name) for name in isolated)
 
     def _why_isolated(self, name: str) -> str:
         for other in self.status.running(COROSYNC):
@@ -207,7 +224,7 @@ class Gate:
         return f"{name} would not join the other nodes"
 
     def stop_of_corosync(self, nodes: Collection[str]) -> Iterator[str]:
-        return QuorumModel(self._access, self.status).stop(nodes, [COROSYNC])
+        return self._model().stop(nodes, [COROSYNC])
 
     def predict_remainder(self, run: RolloutRun) -> Prediction:
         """Predicts the rest of an interrupted run. Losses raise no objection: the run must be completed."""
@@ -217,7 +234,8 @@ class Gate:
             simulation.end_maintenance()
             simulation.tasks(run.remaining)
 
-        return self._simulate(follow, (), run.identity if run.state is RunState.UNDOING else "")
+        undoing = run.identity if run.state is RunState.UNDOING else ""
+        return self._simulate(follow, refused_losses=(), undoing=undoing)
 
     def end_of_maintenance(self) -> Prediction:
         checklist = self._checklist()
@@ -226,15 +244,22 @@ class Gate:
             simulation.end_maintenance()
             checklist.action(InMaintenance(()), simulation.membership)
 
-        return self._simulate(follow, (), checklist=checklist)
+        return self._simulate(follow, refused_losses=(), checklist=checklist)
 
     def repair(self, node: str, repair: Repair) -> Prediction:
+        """Judges a change of one node."""
         events = work_events(repair)
         if not events:
+            # Nothing that it does reaches the cluster, as with the mode of a file.
             return Prediction()
+        checklist = self._checklist()
+        checklist.steps(node, repair.steps, self._model())
+        if node not in self.status.nodes:
+            # The checklist has objected that the node does not answer.
+            return checklist.added_to(Prediction())
         commands = [step.do for step in repair.steps if isinstance(step, Run)]
-        starts = any(command[:2] == ("systemctl", "start") for command in commands)
-        opens_network = ClusterEvent.JOIN in events and not starts
+        starts_unit = any(command[:2] == ("systemctl", "start") for command in commands)
+        opens_network = ClusterEvent.JOIN in events and not starts_unit
 
         def follow(simulation: Simulation) -> None:
             for command in commands:
@@ -244,15 +269,12 @@ class Gate:
             if events == {ClusterEvent.CIB_CHANGE}:
                 checklist.add(copies_after_edit(self._access, self.status, simulation.starts))
 
-        checklist, prediction = self._checklist(), Prediction()
-        checklist.steps(node, repair.steps, QuorumModel(self._access, self.status))
-        if node in self.status.nodes:
-            refused = {*_MEMBER_LOSS, LossKind.FENCING, LossKind.TICKET}
-            prediction = self._simulate(
-                follow,
-                () if sets_cib_aside(repair) else refused,
-                states_no_effect=any(map(starts_pacemaker, commands)),
-            )
+        refused_losses = _REFUSED_AFTER_REPAIR
+        if sets_cib_aside(repair):
+            # It stops Pacemaker on purpose, and a later job starts it again.
+            refused_losses = frozenset()
+        is_start = any(starts_pacemaker(command) for command in commands)
+        prediction = self._simulate(follow, refused_losses, says_if_nothing_moves=is_start)
         return checklist.added_to(prediction)
 
     def members_before(self, node: str, repair: Repair) -> int:
@@ -265,45 +287,50 @@ class Gate:
         self, node: str, cures: Collection[CuredSymptom], commands: Collection[Argv]
     ) -> Prediction:
         """Judges the undo of a repair, which brings its findings back."""
-        blocked = [symptom.about for symptom in cures if opens_firewall_links([symptom])]
-        links = [
-            {int(part.name) for part in about if part.kind is ThingKind.LINK} for about in blocked
-        ]
+        if node not in self.status.nodes:
+            return Prediction(objections=(self.status.lost.get(node, f"{node} does not answer"),))
+        closes_firewall = opens_firewall_links(cures)
 
         def follow(simulation: Simulation) -> None:
-            if blocked:
-                # A finding that names no link is about all of them, as is an empty collection for
-                # `cut_links`.
-                simulation.membership.cut_links(node, set().union(*links) if all(links) else ())
+            if closes_firewall:
+                simulation.membership.cut_links(node, _blocked_links(cures))
             if any(_QNETD in symptom.about for symptom in cures):
                 simulation.membership.lose_device(node)
             for command in commands:
                 simulation.undo_command(node, command)
 
-        if node not in self.status.nodes:
-            return Prediction(objections=(self.status.lost.get(node, f"{node} does not answer"),))
-        checklist, steps = self._checklist(), []
+        checklist = self._checklist_for_undo(node, commands)
+        prediction = self._simulate(follow, _MEMBER_LOSS)
+        if closes_firewall and prediction.objections:
+            why = f"it would cut {node} off from the other nodes"
+            if self._has_fencing():
+                why += ", and a node would be fenced"
+            return prediction._replace(objections=(f"{why}; stop the cluster there first",))
+        return checklist.added_to(prediction)
+
+    def _checklist_for_undo(self, node: str, commands: Collection[Argv]) -> Checklist:
+        checklist = self._checklist()
+        steps = []
         for command in filter(None, commands):
-            if (events := undo_events(command)) is None:
+            events = undo_events(command)
+            if events is None:
                 checklist.unknown(command)
             else:
                 steps.append(Run(command, events))
-        checklist.steps(node, tuple(steps), QuorumModel(self._access, self.status))
-        prediction = self._simulate(follow, _MEMBER_LOSS)
-        if blocked and prediction.objections:
-            fencing_note = ", and a node would be fenced" if self._has_fencing() else ""
-            why = f"it would cut {node} off from the other nodes{fencing_note}; stop the cluster there first"
-            return prediction._replace(objections=(why,))
-        return checklist.added_to(prediction)
+        checklist.steps(node, tuple(steps), self._model())
+        return checklist
 
     def _checklist(self) -> Checklist:
-        findings = self._diagnosis.report.findings if self._diagnosis else ()
-        blocks = (
-            item for item in findings if item.code == "FW001" and item.severity is Severity.ERROR
-        )
-        return Checklist(
-            self._access, self.status, frozenset(name for item in blocks for name in item.on)
-        )
+        firewalled: set[str] = set()
+        if self._diagnosis:
+            for finding in self._diagnosis.report.findings:
+                if finding.code == "FW001" and finding.severity is Severity.ERROR:
+                    firewalled.update(finding.on)
+        return Checklist(self._access, self.status, frozenset(firewalled))
+
+    def _model(self) -> QuorumModel:
+        """Returns the present members and votes, as a model that steps can change."""
+        return QuorumModel(self._access, self.status)
 
     def _has_fencing(self) -> bool:
         answer = self.status.pacemaker()
@@ -316,56 +343,51 @@ class Gate:
         return Scheduler(SCHEDULER_TIMEOUT, self._access.routes.get(node))
 
     def _with_handovers(self, prediction: Prediction, harm: Collection[Objection]) -> Prediction:
-        to_services = [objection for objection in harm if objection.risk in _HARM_TO_CLIENTS]
-        prediction = self._without_protecting(prediction, to_services)
-        texts = tuple(
-            objection.text
-            for objection in harm
-            if not (objection in to_services and objection.subject in prediction.already_down)
-        )
+        """Refuses a stop or standby whose services the other nodes could not take over."""
+        to_clients = [objection for objection in harm if objection.risk in _HARM_TO_CLIENTS]
+        prediction = self._with_risks_to_down_services(prediction, to_clients)
+        only_risks = [item for item in to_clients if item.subject in prediction.already_down]
+        texts = tuple(objection.text for objection in harm if objection not in only_risks)
         return Prediction(objections=texts, unsafe_stops=texts).plus(prediction)
 
-    def _without_protecting(self, prediction: Prediction, harm: Iterable[Objection]) -> Prediction:
+    def _with_risks_to_down_services(
+        self, prediction: Prediction, harm: Iterable[Objection]
+    ) -> Prediction:
         """Leaves it to a person to weigh the harm to services that are already down."""
-        risks = [
-            Risk(
-                f"{subject} is already down, and may stay so: {text}",
-                is_failover=True,
-                needs_person=True,
-            )
-            for _, subject, text in harm
-            if subject in self._already_down
-        ]
+        risks = []
+        for objection in harm:
+            if objection.subject in self._already_down:
+                text = f"{objection.subject} is already down, and may stay so: {objection.text}"
+                risks.append(Risk(text, is_failover=True, needs_person=True))
         if not risks:
             return prediction
         return prediction.with_risks(risks)._replace(already_down=self._already_down)
 
     def _simulate(
         self,
-        steps: Callable[[Simulation], None],
-        refused: Collection[LossKind],
+        follow: Callable[[Simulation], None],
+        refused_losses: Collection[LossKind],
         undoing: str = "",
         *,
-        states_no_effect: bool = False,
+        says_if_nothing_moves: bool = False,
         checklist: Checklist | None = None,
     ) -> Prediction:
+        """Lets `follow` take its steps in a simulation, and returns what that predicts. A loss of one of
+        the refused kinds is an objection if it remains at the end."""
         checklist = checklist or self._checklist()
         try:
             with self._scheduler() as scheduler:
                 simulation = Simulation(
                     self._access, self.status, scheduler, undoing, self._diagnosis, checklist.action
                 )
-                steps(simulation)
+                follow(simulation)
                 prediction = self._with_handovers(simulation.result(), simulation.handover_harm)
-                is_predicted = simulation.has_asked_scheduler and not prediction.not_predicted
-                if states_no_effect and is_predicted and not prediction.lines:
-                    prediction = prediction._replace(lines=(NOTHING_MOVES,))
-        except (SchedulerError, SyntaxError) as error:
+                if says_if_nothing_moves and simulation.has_asked_scheduler:
+                    prediction = _saying_if_nothing_moves(prediction)
+        except (SchedulerError, SyntaxError) as error:  # Invalid XML raises a SyntaxError.
             prediction = Prediction(objections=(f"cannot ask the scheduler: {error}",))
         prediction = checklist.added_to(prediction)
-        return prediction._replace(
-            objections=(*prediction.objections, *_loss_objections(prediction, refused))
-        )
+        return prediction.with_objections(_loss_objections(prediction, refused_losses))
 
 
 def local_gate(
@@ -391,6 +413,32 @@ def local_gate(
     return Gate(local_access, members, ClusterStatus(members, {}), diagnosis)
 
 
+def _as_start_on(node: str, action: Action) -> Start:
+    """Returns the start on this node of the units that an action starts, which may be none."""
+    if isinstance(action, (Start, WhileStopped)):
+        return Start((node,), action.units)
+    return Start((node,), ())
+
+
+def _blocked_links(cures: Iterable[CuredSymptom]) -> set[int]:
+    """Returns the links that a firewall has blocked. As in a finding, naming none means all."""
+    links: set[int] = set()
+    for symptom in cures:
+        if symptom.code not in _BLOCKED_LINK_CODES:
+            continue
+        named = {int(thing.name) for thing in symptom.about if thing.kind is ThingKind.LINK}
+        if not named:
+            return set()
+        links |= named
+    return links
+
+
+def _saying_if_nothing_moves(prediction: Prediction) -> Prediction:
+    if prediction.lines or prediction.not_predicted:
+        return prediction
+    return prediction._replace(lines=(NOTHING_MOVES,))
+
+
 def _lasting_outages(prediction: Prediction) -> Iterator[Objection]:
     for loss in prediction.lasting_losses:
         if loss.kind is LossKind.OUTAGE:
@@ -399,10 +447,10 @@ def _lasting_outages(prediction: Prediction) -> Iterator[Objection]:
 
 def _loss_objections(prediction: Prediction, refused: Collection[LossKind]) -> Iterator[str]:
     """Yields an objection if a loss of a `refused` kind remains at the end of the change."""
-    lasting = (
-        loss
-        for loss in prediction.lasting_losses
-        if not (loss.kind is LossKind.OUTAGE and loss.subject in prediction.already_down)
-    )
-    if texts := describe_losses(loss for loss in lasting if loss.kind in refused):
+    losses = []
+    for loss in prediction.lasting_losses:
+        stays_down = loss.kind is LossKind.OUTAGE and loss.subject in prediction.already_down
+        if loss.kind in refused and not stays_down:
+            losses.append(loss)
+    if texts := describe_losses(losses):
         yield f"the cluster would be worse afterwards: {'; '.join(texts)}"

@@ -1,10 +1,10 @@
 """The repair plan: everything that hadoctor could do, as jobs that have passed the gate, harmless ones
-first. `--fix`, `--all --fix` and `--fix-cluster` each take their part of it. A job's work is the
-copy of a file (Transfer), a change of one node (Repair), or a change of several nodes (Rollout)."""
+first. `--fix`, `--all --fix` and `--fix-cluster` each take their part of it."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from itertools import chain
 from typing import NamedTuple
 
 from hadoctor.diagnosis.urgency import when_of
@@ -129,9 +129,8 @@ class Job(NamedTuple):
         if finding.code == "TIM008" and any(item.code in _NO_TIME_SOURCE for item in self.cures):
             return True
         if sets_cib_aside(self.work):
-            return (
-                True  # Pacemaker is stopped and has no resources, until a later job lets it join.
-            )
+            # Pacemaker is stopped and has no resources, until a later job lets it join.
+            return True
         if opens_firewall_links(self.cures):
             return not finding.code.startswith("FW")
         is_older = when_of(finding) is When.SETUP or finding.code == "CLU025"
@@ -189,66 +188,112 @@ def repair_plan(
         for file in proposals
         for copy in file.transfers
     ]
-    repairs: list[Job] = []
-    manual: dict[str, list[Procedure]] = {name: [] for name in plans}
-    for name, plan in plans.items():
-        for repair in plan.repairs:
-            job = _node_job(name, repair, plan, gate)
-            if isinstance(job, Job):
-                repairs.append(job)
-            else:
-                manual[name].append(job)
-    has_prerequisites = any(job.is_prerequisite for job in (*copies, *repairs))
-    shared: list[Job] = []
-    for procedure in cluster_procedures:
-        corrections = (job for job in shared if job.edits_conf and job.is_proposed)
-        if _is_cured(procedure.cures, {cure.key for job in corrections for cure in job.cures}):
-            continue
-        job = _cluster_job(procedure, facts, predict, after_other_jobs=has_prerequisites)
-        if isinstance(job, Job):
-            shared.append(job)
-        else:
-            manual.setdefault(procedure.rollouts[0].nodes[0], []).append(job)
-    by_urgency: dict[Urgency, list[Job]] = {urgency: [] for urgency in Urgency}
-    judged: set[tuple[Rollout, ...]] = set()
-    for name, plan in plans.items():
-        for procedure in plan.procedures:
-            if procedure.rollouts and procedure.rollouts in judged:
-                continue  # Another node has planned the same change of the cluster.
-            judged.add(procedure.rollouts)
-            job = procedure
-            if procedure.urgency is not Urgency.LATER and procedure.repair:
-                job = _node_job(name, procedure.repair, plan, gate)
-            elif procedure.urgency is not Urgency.LATER:
-                job = _cluster_job(procedure, facts, predict)
-            if isinstance(job, Job):
-                by_urgency[procedure.urgency].append(job)
-            printed = _as_planned(procedure, job) if isinstance(job, Job) else job
-            if (
-                printed.lines
-                and _UNSAFE_WARNING not in printed.lines
-                and printed.urgency is not Urgency.LATER
-            ):
-                prediction = gate.procedure(name, printed)
-                printed = _with_check(printed, prediction) if prediction.objections else printed
-            manual[name].append(printed)
-    repairs[:0] = _aside_jobs((item for items in manual.values() for item in items), gate)
+    sorter = _WorkSorter(plans, facts, gate, predict)
+    repairs = sorter.node_repairs()
+    has_prerequisites = any(job.is_prerequisite for job in copies + repairs)
+    shared = sorter.cluster_changes(cluster_procedures, after_other_jobs=has_prerequisites)
+    by_urgency = sorter.node_procedures()
+    repairs = sorter.cibs_to_set_aside() + repairs
     harmless = [job for job in repairs if job.disruption is Disruption.NONE or job.is_prerequisite]
     cured = {symptom.key for job in shared for symptom in job.cures}
-    later = (*by_urgency[Urgency.FIRST], *repairs, *by_urgency[Urgency.AFTER])
-    jobs = (*copies, *harmless, *shared, *(job for job in later if not _is_cured(job.cures, cured)))
-    by_node = {
-        name: plans.get(name, Plan((), ()))._replace(
-            repairs=tuple(
-                repair.work
-                for repair in repairs
-                if repair.node == name and isinstance(repair.work, Repair)
-            ),
-            procedures=tuple(procedures),
-        )
-        for name, procedures in manual.items()
-    }
-    return RepairPlan(tuple(proposals), _unique_jobs(jobs), by_node)
+    later = by_urgency[Urgency.FIRST] + repairs + by_urgency[Urgency.AFTER]
+    later = [job for job in later if not _is_cured(job.cures, cured)]
+    jobs = _unique_jobs(copies + harmless + shared + later)
+    return RepairPlan(tuple(proposals), jobs, sorter.plans_by_node(repairs))
+
+
+class _WorkSorter:
+    """Asks the gate about all planned work. Its methods return what has passed, as jobs. The rest is
+    collected as procedures, for the node on which a person would follow them."""
+
+    def __init__(
+        self,
+        plans: Mapping[str, Plan],
+        facts: Mapping[str, Facts],
+        gate: Gate,
+        predict: Callable[[Rollout], Prediction],
+    ) -> None:
+        self._plans = plans
+        self._facts = facts
+        self._gate = gate
+        self._predict = predict
+        self._manual: dict[str, list[Procedure]] = {name: [] for name in plans}
+
+    def node_repairs(self) -> list[Job]:
+        jobs = []
+        for name, plan in self._plans.items():
+            for repair in plan.repairs:
+                judged = _node_job(name, repair, plan, self._gate)
+                if isinstance(judged, Job):
+                    jobs.append(judged)
+                else:
+                    self._manual[name].append(judged)
+        return jobs
+
+    def cluster_changes(
+        self, procedures: Sequence[Procedure], *, after_other_jobs: bool
+    ) -> list[Job]:
+        jobs = []
+        cured_by_correction: set[object] = set()
+        for procedure in procedures:
+            if _is_cured(procedure.cures, cured_by_correction):
+                continue
+            judged = _cluster_job(
+                procedure, self._facts, self._predict, after_other_jobs=after_other_jobs
+            )
+            if isinstance(judged, Procedure):
+                first_node = procedure.rollouts[0].nodes[0]
+                self._manual.setdefault(first_node, []).append(judged)
+                continue
+            jobs.append(judged)
+            if judged.edits_conf and judged.is_proposed:
+                cured_by_correction.update(symptom.key for symptom in judged.cures)
+        return jobs
+
+    def node_procedures(self) -> dict[Urgency, list[Job]]:
+        """Returns the jobs for the procedures that hadoctor can carry out. All keep their printed steps."""
+        jobs: dict[Urgency, list[Job]] = {urgency: [] for urgency in Urgency}
+        seen: set[tuple[Rollout, ...]] = set()
+        for name, plan in self._plans.items():
+            for procedure in plan.procedures:
+                if procedure.rollouts and procedure.rollouts in seen:
+                    continue  # Another node has planned the same change of the cluster.
+                seen.add(procedure.rollouts)
+                judged = self._judge(name, procedure)
+                if isinstance(judged, Job):
+                    jobs[procedure.urgency].append(judged)
+                    judged = _as_planned(procedure, judged)
+                self._manual[name].append(self._with_warning(name, judged))
+        return jobs
+
+    def cibs_to_set_aside(self) -> list[Job]:
+        procedures = chain.from_iterable(self._manual.values())
+        return list(_aside_jobs(procedures, self._gate))
+
+    def plans_by_node(self, repairs: Sequence[Job]) -> dict[str, Plan]:
+        by_node = {}
+        for name, procedures in self._manual.items():
+            own = [job.work for job in repairs if job.node == name and isinstance(job.work, Repair)]
+            plan = self._plans.get(name, Plan((), ()))
+            by_node[name] = plan._replace(repairs=tuple(own), procedures=tuple(procedures))
+        return by_node
+
+    def _judge(self, node: str, procedure: Procedure) -> Job | Procedure:
+        if procedure.urgency is Urgency.LATER:
+            return procedure
+        if procedure.repair:
+            return _node_job(node, procedure.repair, self._plans[node], self._gate)
+        return _cluster_job(procedure, self._facts, self._predict)
+
+    def _with_warning(self, node: str, procedure: Procedure) -> Procedure:
+        """Warns about printed steps to which the gate objects."""
+        is_printed = procedure.lines and procedure.urgency is not Urgency.LATER
+        if not is_printed or _UNSAFE_WARNING in procedure.lines:
+            return procedure
+        prediction = self._gate.procedure(node, procedure)
+        if prediction.objections:
+            return _with_check(procedure, prediction)
+        return procedure
 
 
 def _aside_jobs(refused: Iterable[Procedure], gate: Gate) -> Iterator[Job]:
@@ -295,7 +340,8 @@ def _cluster_job(
         prediction = predict(rollout)
         rolling = with_standby(rollout) if prediction.applies and prediction.objections else None
         if rolling and not predict(rolling).objections:
-            rollout, prediction = rolling, predict(rolling)
+            rollout = rolling
+            prediction = predict(rolling)
         if after_other_jobs and prediction.objections:
             why = f"it depends on earlier changes; without them, {'; '.join(prediction.objections)}"
             postponed = NotPredicted(why, is_postponed=True)

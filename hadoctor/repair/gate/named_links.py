@@ -12,7 +12,8 @@ from hadoctor.repair.work.step import Argv
 
 def named_links(world: World, words: Argv) -> set[int]:
     """Returns the links that an `ip` command names by an address, or else by their interface."""
-    conf, interfaces = read_corosync_conf(world), own_interfaces(world)
+    conf = read_corosync_conf(world)
+    interfaces = own_interfaces(world)
     if isinstance(conf, Unknown) or isinstance(interfaces, Unknown):
         return set()
     named = {parse(word.partition("/")[0]) for word in words}

@@ -57,7 +57,8 @@ def unmet_conditions(
         if isinstance(task.action, Install):
             first_installs.setdefault((task.action.nodes, task.action.path), task.action)
     for step in first_installs.values():
-        content, path = step.content, step.path
+        content = step.content
+        path = step.path
         if isinstance(content, PeerCopy) and not find_source(step, content.sources, access, status):
             yield f"no node on which corosync runs has a different {path}"
         elif isinstance(content, TextEdit):
@@ -129,7 +130,8 @@ def stop_objections(
     status: ClusterStatus, action: WhileStopped, *, maintenance: bool = False
 ) -> Iterator[str]:
     """Yields objections to a stop. `maintenance` says whether maintenance mode will be on by then."""
-    nodes, units = action.nodes, action.units
+    nodes = action.nodes
+    units = action.units
     if COROSYNC in units:
         for unit in (DEVICE, PACEMAKER):
             for name in status.running(unit):
@@ -138,7 +140,8 @@ def stop_objections(
     answer = status.pacemaker(nodes)
     cluster = answer[1].cluster if answer else ClusterState("")
     for name in nodes:
-        daemons, uname = status.nodes[name].running, status.uname(name)
+        daemons = status.nodes[name].running
+        uname = status.uname(name)
         active = [resource for resource in cluster.resources if uname in resource.nodes]
         if PACEMAKER not in units or PACEMAKER not in daemons:
             continue

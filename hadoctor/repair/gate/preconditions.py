@@ -15,6 +15,7 @@ from hadoctor.collect.probe.world import running_programs
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import AUTHKEY
+from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.host_name import short_name
 from hadoctor.model.distributions import CHRONY_UNITS
 from hadoctor.phrase import either, listed
@@ -122,21 +123,21 @@ class Occasion(NamedTuple):
 
 def _reload(occasion: Occasion) -> Iterator[Unmet]:
     """Each member reads its own corosync.conf and its own key, and leaves the others if they differ."""
-    access, model, (node,) = occasion.access, occasion.model, occasion.nodes
+    access = occasion.access
+    model = occasion.model
+    (node,) = occasion.nodes
     yield from _each(proxmox_objections(access, occasion.status), _FIND_CAUSE)
     if COROSYNC not in model.nodes[node].daemons:
         return
-    members, settings = sorted(model.partitions[node]), running_map(access.world(node))
-    if isinstance(settings, Unknown) or not members:
-        why = f": {settings.why}" if isinstance(settings, Unknown) else ""
-        yield Unmet(f"cannot check the membership of {node}{why}", _FIND_CAUSE)
+    members = sorted(model.partitions[node])
+    settings = running_map(access.world(node))
+    if isinstance(settings, Unknown):
+        yield Unmet(f"cannot check the membership of {node}: {settings.why}", _FIND_CAUSE)
         return
-    text = model.file(node, CONF)
-    conf = parse_conf(text, access.targets[node]) if isinstance(text, bytes) else None
-    key = conf.text("totem.keyfile") if conf else settings.keys.get("totem.keyfile")
-    encrypts = settings.encrypts or (conf and conf.crypto.is_enabled and conf.transport == "knet")
-    has_key_file = encrypts and not (conf and conf.entry("totem.key"))
-    paths = (CONF, key or AUTHKEY) if has_key_file else (CONF,)
+    if not members:
+        yield Unmet(f"cannot check the membership of {node}", _FIND_CAUSE)
+        return
+    paths = _files_of_reload(occasion, settings)
     by_hand = (
         "Or check that this prints the same on all nodes:",
         sh("  sha256sum -- {}", paths),
@@ -155,20 +156,40 @@ def _reload(occasion: Occasion) -> Iterator[Unmet]:
             yield Unmet(f"{path} is not the same on {listed(members)}", copy)
 
 
+def _files_of_reload(occasion: Occasion, settings: RunningMap) -> tuple[str, ...]:
+    """Returns corosync.conf, and the file of the key if corosync reads one."""
+    (node,) = occasion.nodes
+    text = occasion.model.file(node, CONF)
+    conf = parse_conf(text, occasion.access.targets[node]) if isinstance(text, bytes) else None
+    if conf is None:
+        key_file = settings.keys.get("totem.keyfile")
+        reads_key = settings.encrypts
+    else:
+        key_file = conf.text("totem.keyfile")
+        will_encrypt = conf.crypto.is_enabled and conf.transport == "knet"
+        reads_key = (settings.encrypts or will_encrypt) and not conf.entry("totem.key")
+    if reads_key:
+        return CONF, key_file or AUTHKEY
+    return (CONF,)
+
+
 def _join(occasion: Occasion) -> Iterator[Unmet | Risk | Unchecked]:
     """The right CIB must win, and the first Pacemaker must see all nodes, as it fences the others.
     No service may get a second copy, and no two primaries may meet.
 
     A node must be able to join without ssh. So a CIB that cannot be compared is only in the way if it shows
     a sign of danger."""
-    status, unread = occasion.status, occasion.unread_nodes()
+    status = occasion.status
+    unread = occasion.unread_nodes()
     conf = occasion.access.world(occasion.nodes[0]).read(CONF)
     if isinstance(conf, Unknown) and conf.kind is not Missing.NO_FILE:
         yield Unmet(f"the nodes of the cluster are not known: {conf.why}", _FIND_CAUSE)
     if occasion.starts_pacemaker:
         yield from _startup_fencing(occasion)
-    joining = {*status.running(PACEMAKER), *waiting_nodes(occasion.access, status)}
-    joining.update(occasion.nodes if occasion.starts_pacemaker else ())
+    joining = set(status.running(PACEMAKER))
+    joining.update(waiting_nodes(occasion.access, status))
+    if occasion.starts_pacemaker:
+        joining.update(occasion.nodes)
     if not joining or _share_one_cib(status, joining, len(status.nodes) + len(unread)):
         return
     if primaries := list(second_primaries(status)):
@@ -180,23 +201,38 @@ def _join(occasion: Occasion) -> Iterator[Unmet | Risk | Unchecked]:
     if isinstance(cibs, Unknown):
         yield Unmet(cibs.why, _COMPARE_CIBS)
         return
-    wrong, right = [*wrong_cibs(cibs)], right_cib(cibs)
-    suspect = [*_suspect_cib(occasion, right, unread)] if right and unread and not wrong else []
-    for nodes, why, is_dispensable in (*wrong, *suspect):
-        offer = _ON_A_TERMINAL if is_dispensable else _WITH_SSH if suspect else ()
-        aside = nodes if is_dispensable else ()
-        yield Unmet(why, (*offer, *_COMPARE_CIBS), bool(suspect), aside)
-    if right and not (wrong or right.serving_members):
-        yield from _unseen_edits(right, cibs)
+    wrong = list(wrong_cibs(cibs))
+    right = right_cib(cibs)
+    for cib in wrong:
+        yield _refusal_of(cib, needs_ssh=False)
+    if right and not wrong:
+        if unread:
+            for cib in _suspect_cib(occasion, right, unread):
+                yield _refusal_of(cib, needs_ssh=True)
+        if not right.serving_members:
+            yield from _unseen_edits(right, cibs)
     if unread:
         yield Unchecked(f"the CIB of {listed(unread)} was not compared")
 
 
+def _refusal_of(cib: WrongCib, *, needs_ssh: bool) -> Unmet:
+    if cib.is_dispensable:
+        return Unmet(
+            cib.why, _ON_A_TERMINAL + _COMPARE_CIBS, needs_ssh, cibs_to_set_aside=cib.nodes
+        )
+    if needs_ssh:
+        return Unmet(cib.why, _WITH_SSH + _COMPARE_CIBS, needs_ssh)
+    return Unmet(cib.why, _COMPARE_CIBS)
+
+
 def _unseen_edits(winner: PartitionCib, cibs: Iterable[PartitionCib]) -> Iterator[Risk]:
     """Edits without quorum may be an attempt at a repair, or long forgotten. Only a person knows."""
+    if not winner.was_edited_without_quorum:
+        return
     for other in cibs:
-        edits = winner.edits_beyond(other) if other.resources and winner.differs_from(other) else []
-        if edits and winner.was_edited_without_quorum:
+        if not other.resources or not winner.differs_from(other):
+            continue
+        if edits := winner.edits_beyond(other):
             yield Risk(
                 f"the CIB of {listed(winner.nodes)} was edited while cut off, and replaces the"
                 f" others: {listed(edits, 3)}"
@@ -212,7 +248,7 @@ def _share_one_cib(status: ClusterStatus, joining: set[str], cluster_size: int) 
 
 def _suspect_cib(occasion: Occasion, cib: PartitionCib, unread: list[str]) -> Iterator[WrongCib]:
     sign = cib.sign_of_danger(len(occasion.status.nodes) + len(unread))
-    is_foreign = cib.node_names and not cib.resources and not {*unread} <= {*cib.node_names}
+    is_foreign = cib.node_names and not cib.resources and not set(unread) <= set(cib.node_names)
     if not sign and is_foreign and isinstance(occasion.step, WhileStopped):
         # Pacemaker raises its version when it learns the new names.
         sign = "is empty, and belongs to another cluster"
@@ -222,14 +258,16 @@ def _suspect_cib(occasion: Occasion, cib: PartitionCib, unread: list[str]) -> It
 
 
 def _startup_fencing(occasion: Occasion) -> Iterator[Unmet]:
-    status, step = occasion.status, occasion.step
+    status = occasion.status
+    step = occasion.step
     if isinstance(step, Run):
         if step.awaited_members < len(occasion.all_nodes()):
             yield Unmet("Pacemaker would not wait for all nodes, and could fence them", _WITH_SSH)
         return
     assert isinstance(step, (Start, WhileStopped))
     members = {name for name, node in occasion.model.nodes.items() if COROSYNC in node.daemons}
-    members.update(step.nodes if COROSYNC in step.units else ())
+    if COROSYNC in step.units:
+        members.update(step.nodes)
     # A rollout names all nodes, except a share, whose Pacemaker waits for the others.
     missing = sorted({*status.nodes, *status.lost} - members)
     stay = set(status.running(PACEMAKER)).difference(step.nodes)
@@ -240,7 +278,9 @@ def _startup_fencing(occasion: Occasion) -> Iterator[Unmet]:
 
 def _quorum_gain(occasion: Occasion) -> Iterator[Unmet | Risk | Unchecked]:
     """A partition that gains quorum starts the services, and fences the nodes that it does not see."""
-    status, model, node = occasion.status, occasion.model, occasion.nodes[0]
+    status = occasion.status
+    model = occasion.model
+    node = occasion.nodes[0]
     if status.nodes[node].quorate:
         return
     yield from occasion.second_copies()
@@ -282,10 +322,10 @@ def _possible_fencing(occasion: Occasion) -> Iterator[Risk]:
 
 def _may_give_quorum_to_unread_nodes(occasion: Occasion) -> bool:
     """Returns whether this node's vote could let one unread node fence another."""
-    status, step = occasion.status, occasion.step
-    if len(occasion.unread_nodes()) < 2 or set(status.running(PACEMAKER)) - set(
-        occasion.restarting
-    ):
+    status = occasion.status
+    step = occasion.step
+    still_running = set(status.running(PACEMAKER)) - set(occasion.restarting)
+    if still_running or len(occasion.unread_nodes()) < 2:
         return False
     is_start = isinstance(step, Start) or occasion.starts_pacemaker
     if not (is_start or status.running(COROSYNC)):
@@ -318,7 +358,7 @@ def _fencing_of_sound_nodes(occasion: Occasion) -> Iterator[Unmet]:
     status = occasion.status
     stopped = status.nodes.keys() - status.running(COROSYNC)
     absent = (stopped | occasion.firewalled).difference(occasion.nodes)
-    for name in sorted({*status.running(PACEMAKER)} - absent):
+    for name in sorted(set(status.running(PACEMAKER)) - absent):
         exposed = absent | _expected_without_pacemaker(occasion, name)
         fenced = _to_be_fenced(occasion, name, exposed)
         if fenced and occasion.model.may_have_quorum(name, status.nodes.keys() - absent):
@@ -335,7 +375,7 @@ def _to_be_fenced(occasion: Occasion, node: str, candidates: Collection[str]) ->
     """Returns the candidates that the Pacemaker on `node` may fence as soon as it has quorum."""
     polled = occasion.status.nodes[node].pacemaker
     if not isinstance(polled, PacemakerStatus):
-        return {*candidates}
+        return set(candidates)
     states = polled.cluster.nodes
     if not fences_with_quorum(polled.cluster):
         return set()
@@ -347,9 +387,12 @@ def _to_be_fenced(occasion: Occasion, node: str, candidates: Collection[str]) ->
 def _expected_without_pacemaker(occasion: Occasion, node: str) -> set[str]:
     """Returns the nodes that would join without the Pacemaker that `node` still expects there."""
     status = occasion.status
-    idle = {*status.running(COROSYNC)} - {*status.running(PACEMAKER)}
-    idle -= {*occasion.nodes} if occasion.starts_pacemaker else set()
-    cib = live_cib(occasion.access.world(node)) if idle else None
+    idle = set(status.running(COROSYNC)) - set(status.running(PACEMAKER))
+    if occasion.starts_pacemaker:
+        idle -= set(occasion.nodes)
+    if not idle:
+        return set()
+    cib = live_cib(occasion.access.world(node))
     polled = status.nodes[node].pacemaker
     if not (isinstance(cib, bytes) and isinstance(polled, PacemakerStatus)):
         return idle
@@ -360,7 +403,8 @@ def _expected_without_pacemaker(occasion: Occasion, node: str) -> set[str]:
 def _end_of_maintenance(occasion: Occasion) -> Iterator[Unmet]:
     """The cluster must know where each resource runs. `precautions` has it probe its members before this is
     asked for the last time, but it cannot probe the other nodes."""
-    access, status = occasion.access, occasion.status
+    access = occasion.access
+    status = occasion.status
     state = resource_health(access, status)
     if not isinstance(state, ResourceHealth):
         if status.running(PACEMAKER):
@@ -375,6 +419,13 @@ def _end_of_maintenance(occasion: Occasion) -> Iterator[Unmet]:
         yield Unmet(loss.text, way_forward)
     if all(item.managed for item in state.cluster.resources) and not state.cluster.maintenance:
         return
+    yield from _services_on_absent_nodes(occasion, state)
+
+
+def _services_on_absent_nodes(occasion: Occasion, state: ResourceHealth) -> Iterator[Unmet]:
+    """Objects if a node outside the cluster runs a service, or may run one that would now start."""
+    access = occasion.access
+    status = occasion.status
     asked = {name_on_joining(status, name, state): name for name in status.nodes}
     services = {item.id for item in state.pacemaker.services if not item.clone}
     to_start = sorted(
@@ -403,14 +454,16 @@ def _end_of_maintenance(occasion: Occasion) -> Iterator[Unmet]:
 
 def _stop(occasion: Occasion) -> Iterator[Unmet]:
     """Nothing may be left behind that needs the daemons. The simulation judges quorum and the handover."""
-    access, status, step = occasion.access, occasion.status, occasion.step
+    access = occasion.access
+    status = occasion.status
+    step = occasion.step
     if isinstance(step, Run):
         step = WhileStopped(occasion.nodes, step.do[-1:])
     assert isinstance(step, WhileStopped)
-    objections = (
-        *(proxmox_objections(access, status) if COROSYNC in step.units else ()),
-        *stop_objections(status, step, maintenance=occasion.in_maintenance),
-    )
+    objections: list[str] = []
+    if COROSYNC in step.units:
+        objections += proxmox_objections(access, status)
+    objections += stop_objections(status, step, maintenance=occasion.in_maintenance)
     ask = ("See what the stop needs:", sh("  hadoctor plan --stop {}", step.nodes[0]))
     yield from _each(objections, ask)
 
@@ -429,7 +482,8 @@ def _cib_change(occasion: Occasion) -> Iterator[Unmet]:
 def _time_source(occasion: Occasion) -> Iterator[Unmet | Risk]:
     """The clock must not jump under corosync. A daemon that never had a source may still step it, and only
     chronyd can be told not to."""
-    (node,), step = occasion.nodes, occasion.step
+    (node,) = occasion.nodes
+    step = occasion.step
     if COROSYNC not in occasion.status.nodes[node].running:
         return
     world = occasion.access.world(node)
@@ -440,9 +494,10 @@ def _time_source(occasion: Occasion) -> Iterator[Unmet | Risk]:
         daemons = running_programs(world, PROCESSES)
         if isinstance(daemons, Unknown):
             yield Unmet(f"the time service of {node} is not known: {daemons.why}", _FIND_CAUSE)
-        if isinstance(daemons, Unknown) or not daemons:
             return
-        can_forbid = [*daemons] == ["chronyd"]
+        if not daemons:
+            return
+        can_forbid = list(daemons) == ["chronyd"]
     if not (can_forbid and NO_STEP.do in occasion.commands):
         yield Risk(f"if the clock of {node} is wrong, it may jump while the cluster runs")
 

@@ -96,6 +96,9 @@ class Prediction(NamedTuple):
         )
         return self.plus(addition)
 
+    def with_objections(self, objections: Iterable[str]) -> Prediction:
+        return self._replace(objections=_united(self.objections, objections))
+
     def plus(self, other: Prediction) -> Prediction:
         """Returns a prediction with all that either of the two has."""
         return Prediction(

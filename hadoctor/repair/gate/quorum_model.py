@@ -47,7 +47,8 @@ class QuorumModel:
     `model.vote_counting` counts the votes. No step is assumed to wait for last_man_standing to lower them."""
 
     def __init__(self, access: NodeAccess, polled: ClusterStatus) -> None:
-        self._access, self._status = access, polled
+        self._access = access
+        self._status = polled
         self.before = node_health(access, polled)
         self.nodes = dict(self.before)
         self.partitions = {name: polled.partition(name) for name in polled.nodes}
@@ -90,7 +91,7 @@ class QuorumModel:
     def start(self, names: Collection[str], units: Collection[str]) -> Iterator[str]:
         for name in names:
             self.nodes[name] = self.nodes[name]._replace(
-                daemons=self.nodes[name].daemons | {*units}
+                daemons=self.nodes[name].daemons | set(units)
             )
         starting = [name for name in names if COROSYNC in units and not self.partitions[name]]
         for name in starting:
@@ -122,7 +123,7 @@ class QuorumModel:
         conf = self._conf(name)
         entries = map(listed_member, conf.nodes if isinstance(conf, Corosync) else ())
         known = {member.name: member for member in entries} | self._own_votes
-        if name not in self._votes or not known.keys() >= {*members}:
+        if name not in self._votes or not known.keys() >= set(members):
             return True
         voters = (known[member]._replace(has_device_vote=None) for member in members)
         # wait_for_all does not help if corosync has once seen all nodes.
@@ -130,7 +131,8 @@ class QuorumModel:
         return quorum_without(votes).quorate is not False
 
     def reload(self, first: str) -> Iterator[str]:
-        partition, had_quorum = self.partitions[first], self.nodes[first].quorate
+        partition = self.partitions[first]
+        had_quorum = self.nodes[first].quorate
         for name in partition:
             conf = self._conf(name)
             # Corosync keeps its settings if it rejects the file.
@@ -164,7 +166,8 @@ class QuorumModel:
 
     def cut_links(self, name: str, links: Collection[int]) -> None:
         """Takes these links of a node down; all if `links` is empty. A key below is (node ID, link)."""
-        node, partition = self.nodes[name], self.partitions[name]
+        node = self.nodes[name]
+        partition = self.partitions[name]
         states = {key: up and bool(links) and key[1] not in links for key, up in node.links.items()}
         self.nodes[name] = node._replace(links=states)
         if partition and not any(states.values()):
@@ -182,7 +185,8 @@ class QuorumModel:
             yield from (harm.text for harm in harm_on_staying_node(daemons, two_node=True))
 
     def _has_sbd_without_disk(self, name: str) -> bool:
-        node, world = self._status.nodes[name], self._access.world(name)
+        node = self._status.nodes[name]
+        world = self._access.world(name)
         dumps = (run_checked(world, "sbd", "-d", disk, "dump") for disk in node.sbd_disks)
         readable = sum(not isinstance(dump, Unknown) for dump in dumps)
         return SBD in node.running and 2 * readable <= len(node.sbd_disks)
@@ -199,7 +203,8 @@ class QuorumModel:
         votes = running_votes(state, names)
         if votes.auto_tie_breaker or votes.device:
             world = self._access.world(name)
-            text, cmap = file_version(world, CONF), running_map(world)
+            text = file_version(world, CONF)
+            cmap = running_map(world)
             conf = parse_conf(text, self._access.targets[name]) if isinstance(text, bytes) else None
             votes = running_votes(state, names, conf, None if isinstance(cmap, Unknown) else cmap)
         own = [member for member in votes.members if member.nodeid == state.nodeid]
@@ -256,7 +261,8 @@ class QuorumModel:
 
     def _conf(self, name: str) -> Corosync | str:
         """Returns the file that corosync will read on a node, or why it cannot use it."""
-        text, targets = self.file(name, CONF), self._access.targets[name]
+        text = self.file(name, CONF)
+        targets = self._access.targets[name]
         if not isinstance(text, bytes):
             return f"{CONF} cannot be read on {name}"
         why = why_rejected(text, targets.corosync)
@@ -293,7 +299,8 @@ class QuorumModel:
 
     def _can_join(self, name: str, other: str) -> bool:
         """Returns whether a node that starts and one that runs would form a cluster."""
-        new, old = self._started_with[name], self._started_with.get(other)
+        new = self._started_with[name]
+        old = self._started_with.get(other)
         were_together = other in self._status.partition(name)
         if old is None:
             # If `name` had quorum apart from `other` and its settings stay, a restart does not unite them.
@@ -313,7 +320,8 @@ class QuorumModel:
         key = new.text("totem.keyfile") or AUTHKEY
         if new.crypto.is_enabled and self.file(name, key) != self.file(other, key):
             return False
-        links, peer = self.before[name].links, self._status.nodes[other].nodeid
+        links = self.before[name].links
+        peer = self._status.nodes[other].nodeid
         known = [links[peer, link] for link in intact_links(old, new) if (peer, link) in links]
         # They join, unless `other` keeps running and all links that they still share are known to be down.
         return any(known) or not (were_together and known) or other in self._started_with
@@ -321,7 +329,7 @@ class QuorumModel:
     def _is_on_loopback(self, name: str) -> bool:
         running = running_map(self._access.world(name))
         member = None if isinstance(running, Unknown) else running.member(running.local_nodeid)
-        addresses = [*map(parse, member.addresses.values())] if member else []
+        addresses = list(map(parse, member.addresses.values())) if member else []
         return bool(addresses) and all(
             isinstance(item, IpLiteral) and item.loopback for item in addresses
         )
@@ -332,7 +340,8 @@ class QuorumModel:
         old = self._started_with.get(other) or self._running_conf(other, new)
         intact = intact_links(old, new) if old else set()
         for end, peer in ((name, other), (other, name)):
-            nodeid, links = self._status.nodes[peer].nodeid, dict(self.nodes[end].links)
+            nodeid = self._status.nodes[peer].nodeid
+            links = dict(self.nodes[end].links)
             for key, worked in self.before[end].links.items():
                 if key[0] == nodeid:
                     links[key] = worked and key[1] in intact

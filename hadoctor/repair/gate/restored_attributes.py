@@ -48,7 +48,7 @@ def restored_attributes(pacemaker: Pacemaker, *, in_maintenance: bool) -> set[st
 def failing_probes(state: ResourceHealth, nodes: Collection[str]) -> Iterator[str]:
     """Yields the resources on these nodes that fail if Pacemaker restarts there in maintenance mode."""
     for id_, place in active_nodes(state.cluster, state.pacemaker).items():
-        if {*place.nodes} & {*nodes} and is_agent(
+        if set(place.nodes) & set(nodes) and is_agent(
             state.pacemaker.resources[id_], _AGENT_FAILING_PROBE
         ):
             yield id_

@@ -67,7 +67,8 @@ class ShareGate(Gate):
         diagnosis: Diagnosis | None = None,
     ) -> None:
         super().__init__(access, [node], status, diagnosis)
-        self._node, self._peers = node, peers
+        self._node = node
+        self._peers = peers
 
     def tasks(self, tasks: Iterable[Task], undoing: str = "") -> Prediction:
         tasks = tuple(tasks)
@@ -77,7 +78,8 @@ class ShareGate(Gate):
             return Prediction(objections=(f"cannot check the membership of {self._node}",))
         text = self._final_conf(actions, undoing)
         if starts := [action for action in actions if isinstance(action, (Start, WhileStopped))]:
-            checklist, model = self._checklist(), QuorumModel(self._access, self.status)
+            checklist = self._checklist()
+            model = QuorumModel(self._access, self.status)
             for action in actions:
                 checklist.action(action, model)
             start = checklist.added_to(self._predict_start(starts[0], text))
@@ -109,7 +111,8 @@ class ShareGate(Gate):
     def _drift(self, text: bytes) -> tuple[Difference, ...] | None:
         """Returns how the running corosync differs from a file; None if that is unknown."""
         world = self._access.world(self._node)
-        running, conf = running_map(world), parse_conf(text, self._access.targets[self._node])
+        running = running_map(world)
+        conf = parse_conf(text, self._access.targets[self._node])
         if isinstance(running, Unknown) or conf is None:
             return None
         return differences(conf, running, sockets(world))
@@ -148,8 +151,10 @@ class ShareGate(Gate):
         return prediction.with_risks([Risk(text, is_failover=True, needs_person=True)])
 
     def _predict_start(self, action: Start | WhileStopped, text: bytes) -> Prediction:
-        name, others = self._node, listed(self._peers)
-        node, objections = self.status.nodes[name], []
+        name = self._node
+        others = listed(self._peers)
+        node = self.status.nodes[name]
+        objections = []
         if COROSYNC in action.units and (
             why := why_rejected(text, self._access.targets[name].corosync)
         ):
@@ -165,7 +170,7 @@ class ShareGate(Gate):
             objections += self.stop_of_corosync([name])
             own = own_partition(node)
             if not own.maintenance:
-                stopped = sorted({*map(without_instance_number, own.running)})
+                stopped = sorted(set(map(without_instance_number, own.running)))
         outages = [LiveLoss(LossKind.OUTAGE, id_, f"OUTAGE of {id_}") for id_ in stopped]
         lines = [f"{outage} until {others} has joined" for outage in describe_losses(outages)]
         if PACEMAKER in action.units:

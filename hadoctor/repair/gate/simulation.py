@@ -97,8 +97,11 @@ class Simulation:
         check: Callable[[Action, QuorumModel, bool], None],
     ) -> None:
         self._check = check
-        self._access, self._status, self._scheduler = access, polled, scheduler
-        self._undoing, self._diagnosis = undoing, diagnosis
+        self._access = access
+        self._status = polled
+        self._scheduler = scheduler
+        self._undoing = undoing
+        self._diagnosis = diagnosis
         self.is_recovery = bool(undoing)
         """Whether the tasks undo or complete a run, so that only a loss of data speaks against a handover."""
         self._unsafe_stops: list[str] = []
@@ -135,7 +138,8 @@ class Simulation:
         return {(without_instance_number(action.resource), action.node) for action in starts}
 
     def result(self) -> Prediction:
-        old, nodes = self.membership.before, self.membership.nodes
+        old = self.membership.before
+        nodes = self.membership.nodes
         # `_state` sets `_baseline` together with `_latest`; both are missing if no resource was simulated.
         lasting = list(
             losses(
@@ -182,7 +186,8 @@ class Simulation:
                 self._lines.append(
                     "in maintenance mode, services keep running, but nothing monitors or recovers them"
                 )
-                earlier, self._resources_stay = self._resources_stay, True
+                earlier = self._resources_stay
+                self._resources_stay = True
                 self.tasks(inner)
                 self._resources_stay = earlier
             done = action
@@ -301,10 +306,12 @@ class Simulation:
         self._further = self._further.plus(predict_takeover(before, self._latest, self._diagnosis))
 
     def _strays(self, node: str, *, restarts: bool) -> dict[str, bool]:
-        state, own = self._state_for_join(), own_partition(self._status.nodes[node])
+        state = self._state_for_join()
+        own = own_partition(self._status.nodes[node])
         if state is None:
             return {}
-        world, name = self._access.world(node), name_on_joining(self._status, node, state)
+        world = self._access.world(node)
+        name = name_on_joining(self._status, node, state)
         return find_strays(world, name, state, own, restarts=restarts)
 
     def _join(self, strays: Mapping[str, Mapping[str, bool]], *, quorate: bool = True) -> list[str]:
@@ -567,7 +574,8 @@ class Simulation:
 
     def _after_restart(self, state: ResourceHealth, nodes: tuple[str, ...]) -> bytes:
         """Returns the CIB without the parts of its status that Pacemaker only has in memory."""
-        names, kept = self._unames(nodes), self._restored(state)
+        names = self._unames(nodes)
+        kept = self._restored(state)
         if self._resources_stay:
             self._objections += (
                 f"{id_} would fail, as a restart of Pacemaker clears its node attribute"
@@ -580,7 +588,8 @@ class Simulation:
         return restored_attributes(state.pacemaker, in_maintenance=self._resources_stay)
 
     def _install(self, number: int, action: Install) -> None:
-        content, path = action.content, action.path
+        content = action.content
+        path = action.path
         for node in action.nodes:
             new: object = content
             if isinstance(content, TextEdit):

@@ -64,7 +64,7 @@ def undo_stakes(
     if name not in status.running(PACEMAKER):
         return ()
     node = _Node(status.uname(name), status.nodes[name].cluster)
-    stakes = [*_port_stakes(node, cures)]
+    stakes = list(_port_stakes(node, cures))
     for record in records:
         if isinstance(record, AccessRecord):
             stakes += _access_stakes(node, record)

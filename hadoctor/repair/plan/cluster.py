@@ -236,7 +236,10 @@ class _Activation(NamedTuple):
             if name in copied or (together and self._is_requested(_DOWN_CODES, name))
         )
         if restart:
-            along, start = (start, ()) if together else ((), start)
+            along: tuple[str, ...] = ()
+            if together:
+                along = start
+                start = ()
             nodes = sorted((*names_of(restart), *along))
             is_sample = not along and all(host.running.is_package_sample for host in restart)
             # The members must read their key first, or the node may not join, and stay without Pacemaker.
