@@ -107,7 +107,7 @@ def _time_server_is_retired(cluster: Cluster) -> None:
     until(lambda: node.hadoctor("diagnose").code, bool, LIMIT)
 
 
-def _two_node_is_missing_during_patching(cluster: Cluster) -> None:
+def two_node_is_missing_during_patching(cluster: Cluster) -> None:
     """A reload does not notice that the option is gone, so it is switched off first."""
     for change in ("s/two_node: 1/two_node: 0/", "/two_node/d"):
         everywhere(cluster, edit(change))
@@ -151,7 +151,7 @@ FAULTS = (
     ),
     EverydayFault(
         "two-node",
-        _two_node_is_missing_during_patching,
+        two_node_is_missing_during_patching,
         _everywhere_true(f"grep -q 'two_node: 1' {CONF} && corosync-quorumtool -s | grep -q 2Node"),
         node="n1",
         why_no_undo="had no quorum before",
