@@ -19,7 +19,7 @@ from .inside import Result
 from .mending import VALIDATOR
 from .plan import FLOATING
 
-PLAN = {"full": True, "ssh": True, "chrony": True, "pacemaker": True, "links": 2, "desk": True}
+PLAN = {"full": True, "chrony": True, "pacemaker": True, "links": 2, "desk": True}
 EVERYTHING_ALLOWED = ("--yes", "--allow", "failover", "--stop-cluster", "lab")
 LIMIT = 420.0
 OUTAGE = 2.0

@@ -63,7 +63,7 @@ def tried(seed: int, kinds: tuple[Kind, ...]) -> Trial:
     blow = BLOWS[(seed // len(kinds) + seed % len(kinds)) % len(BLOWS)]
     # Of two nodes that lose each other, either may be fenced.
     size = 3 if blow == NODE_CUT else chance.choice((2, 2, 3))
-    plan = Plan(size, kind.transport, pacemaker=True, full=True, ssh=True, desk=True, token=3000)
+    plan = Plan(size, kind.transport, pacemaker=True, full=True, desk=True, token=3000)
     with Cluster(plan._replace(files=kind.files(plan)), limit=LIMIT) as cluster:
         victim = chance.choice(cluster.nodes)
         hit = victim if blow in (NODE_CUT, POWER) else None

@@ -139,12 +139,13 @@ class Layout(NamedTuple):
 
 
 @contextmanager
-def built(lab: Lab, layout: Layout) -> Iterator[Cluster]:
-    """Yields a healthy cluster with a desk. Its daemons start only once, with all features in place."""
+def built(lab: Lab, layout: Layout, *, ssh: bool = False) -> Iterator[Cluster]:
+    """Yields a healthy cluster with a desk. Its daemons start only once, with all features in place.
+    With `ssh`, root can log in from node to node."""
     with ExitStack() as stack:
         disk = stack.enter_context(disks(1))[0] if layout.sbd else None
         plan = Plan(nodes=layout.nodes, links=layout.links, token=TOKEN, stack=lab.stack.name)
-        options = {"links": layout.links, "token": TOKEN, "remotes": layout.remotes}
+        options = {"links": layout.links, "token": TOKEN, "remotes": layout.remotes, "ssh": ssh}
         if layout.nginx:
             options["services"] = (NGINX.name,)
         cluster = stack.enter_context(blank(lab, layout.hosts, _files(layout, plan), **options))
@@ -175,9 +176,9 @@ def built(lab: Lab, layout: Layout) -> Iterator[Cluster]:
 @contextmanager
 def blank(lab: Lab, hosts: list[str], files: dict[str, str], **options: Any) -> Iterator[Cluster]:
     """Yields hosts with these names, on which no daemon of the cluster runs. The desk knows the names,
-    and root can log in everywhere under any name or address."""
+    and can log in everywhere under any name or address."""
     names = {f"n{number}:/etc/hostname": f"{host}\n" for number, host in enumerate(hosts, 1)}
-    kind = {"blank": True, "full": True, "pacemaker": True, "ssh": True, "desk": True}
+    kind = {"blank": True, "full": True, "pacemaker": True, "desk": True}
     with lab.cluster(wait=False, nodes=len(hosts), files=names | files, **kind, **options) as made:
         made.desk.write("/etc/hosts", _host_table(hosts, made.plan.remotes))
         for machine in (*made.nodes, made.desk):

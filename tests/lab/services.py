@@ -434,7 +434,8 @@ BY_NAME = {one.name: one for one in (NGINX, APACHE, HAPROXY, MARIADB, REDIS, PGS
 
 
 def options(*services: Service) -> dict[str, Any]:
-    """The options of a `Plan` with these services, in which hadoctor has nothing to criticize."""
+    """The options of a `Plan` with these services, in which hadoctor has nothing to criticize.
+    They include `ssh`, as a node can only check a service's standby by logging in there."""
     kind = dict.fromkeys(("full", "pacemaker", "ssh", "chrony", "desk"), True)
     return {**kind, "links": 2, "token": 3000, "services": tuple(one.name for one in services)}
 

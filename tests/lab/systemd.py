@@ -41,7 +41,7 @@ def for_node(plan: Plan, name: str) -> Contents:
     wanted = [
         ("corosync.service", not plan.blank),
         ("pacemaker.service", plan.pacemaker and not plan.blank),
-        ("ssh.service", plan.ssh),
+        ("ssh.service", plan.has_sshd),
         ("chrony.service", plan.chrony),
     ]
     links = [
@@ -62,7 +62,7 @@ def for_node(plan: Plan, name: str) -> Contents:
     if plan.chrony:
         files.append(File(f"{UNITS}/chrony.service.d/lab.conf", CHRONY))
         links.append((f"{UNITS}/chronyd.service", "/lib/systemd/system/chrony.service"))
-    if plan.ssh:
+    if plan.has_sshd:
         links.append((f"{UNITS}/sshd.service", "/lib/systemd/system/ssh.service"))
     # The folder is recreated, so that none of the machine's own services start.
     folders = (Folder(UNITS), Folder("/var/log/chrony", 0o750, "_chrony:_chrony"))

@@ -16,7 +16,7 @@ FOR_SLES_16 = ("--target", "sles16", "--select", "RES018", "--yes", "--allow")
 
 @pytest.mark.exhaustive
 def test_a_dropped_agent_is_replaced_only_if_it_may_restart(lab: Lab) -> None:
-    with lab.cluster(ssh=True, pacemaker=True, desk=True) as cluster:
+    with lab.cluster(pacemaker=True, desk=True) as cluster:
         n1 = cluster["n1"]
         n1.sh(f"cibadmin --modify --xml-text '{OLD}' && crm_resource --wait", timeout=90)
 

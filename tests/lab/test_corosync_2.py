@@ -31,7 +31,7 @@ UNIT = "[Service]\nType=simple\nExecStop=\n"
 @pytest.fixture
 def cluster(lab: Lab) -> Iterator[Cluster]:
     """Without Pacemaker, whose libraries are those of corosync 3."""
-    with lab.cluster(full=True, ssh=True, chrony=True, desk=True, links=2) as cluster:
+    with lab.cluster(full=True, chrony=True, desk=True, links=2) as cluster:
         data = described(cluster, "udpu", "nftables")
         data["cluster"]["name"], data["host"]["distribution"] = "lab", "sles15"
         conf = files(data)["corosync.conf"].decode()

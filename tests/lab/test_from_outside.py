@@ -86,7 +86,7 @@ def _mode(cluster: Cluster) -> str:
 
 
 def test_only_the_new_option_does_more_than_copy_files(lab: Lab) -> None:
-    with lab.cluster(full=True, ssh=True, chrony=True, desk=True) as cluster:
+    with lab.cluster(full=True, chrony=True, desk=True) as cluster:
         desk, two = cluster.desk, cluster["n2"]
         cluster["n1"].run("chmod", "644", KEY, check=True)
         two.sh(f"systemctl stop corosync; rm {KEY}", check=True, timeout=60)

@@ -63,7 +63,7 @@ def test_a_random_moment(seed: int) -> None:
 def test_a_dry_run_shows_the_rest() -> None:
     available.require(True)
     rolling = next(one for one in KINDS if one.name == "rolling")
-    plan = Plan(pacemaker=True, full=True, ssh=True, desk=True, token=3000)
+    plan = Plan(pacemaker=True, full=True, desk=True, token=3000)
     with Cluster(plan._replace(files=rolling.files(plan)), limit=300) as cluster:
         one = cluster.nodes[0]
         struck(cluster, rolling, (3, 0.0), KILL, one)
@@ -85,7 +85,7 @@ def test_a_dry_run_shows_the_rest() -> None:
 @pytest.mark.parametrize("is_finished", [True, False], ids=["finish and undo", "undo"])
 def test_the_work_of_the_last_release(is_finished: bool) -> None:
     available.require(True)
-    plan = Plan(pacemaker=True, full=True, ssh=True, desk=True, token=3000)
+    plan = Plan(pacemaker=True, full=True, desk=True, token=3000)
     kind = next(one for one in KINDS if one.name == "rolling")
     with (
         on_lab_nodes(BEFORE_ONE_PLANNER) as old,

@@ -71,7 +71,7 @@ def test_a_restart_works_with_unfencing_and_starts_dependent_units_again(lab: La
 
 
 def test_a_start_that_may_fail_again_takes_its_group_along_only_with_consent(lab: Lab) -> None:
-    with built(lab, Layout()) as cluster:
+    with built(lab, Layout(), ssh=True) as cluster:
         for node in cluster.nodes:
             node.write("/etc/systemd/system/shop.service", FAILING_UNIT)
         n1 = cluster["n1"]
@@ -86,7 +86,7 @@ def test_a_start_that_may_fail_again_takes_its_group_along_only_with_consent(lab
 
 def test_maintenance_does_not_end_unasked_over_an_address_that_is_gone(lab: Lab) -> None:
     """The command runs on the other node, which cannot see that by itself."""
-    with built(lab, Layout()) as cluster:
+    with built(lab, Layout(), ssh=True) as cluster:
         (holder,) = (node for node in cluster.nodes if node.sh(f"ip -o addr | grep {FLOATING}").out)
         (other,) = (node for node in cluster.nodes if node is not holder)
         holder.sh(
@@ -101,7 +101,7 @@ class TestWebServer:
     @pytest.fixture(scope="class")
     @classmethod
     def cluster(cls, lab: Lab) -> Iterator[Cluster]:
-        with built(lab, Layout(nginx=True)) as cluster:
+        with built(lab, Layout(nginx=True), ssh=True) as cluster:
             yield cluster
 
     @pytest.mark.parametrize(

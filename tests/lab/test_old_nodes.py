@@ -51,7 +51,7 @@ AGENT = "hadoctor-is-read[y]"
 
 @pytest.fixture
 def cluster(lab, request):
-    made = lab.shared(ssh=True, desk=True, full=getattr(request, "param", False))
+    made = lab.shared(desk=True, full=getattr(request, "param", False))
     if lab.stack == HOST:
         made["n2"].run("ln", "-sf", old_python.needed(), "/usr/bin/python3", check=True)
     made["n2"].sh(f"rm -rf /var/lib/hadoctor; chmod 644 {KEY}", check=True)

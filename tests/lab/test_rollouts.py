@@ -20,7 +20,7 @@ from .test_sbd import SETTINGS
 
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab
-PLAN = {"full": True, "pacemaker": True, "ssh": True, "desk": True}
+PLAN = {"full": True, "pacemaker": True, "desk": True}
 STATE = f"sha256sum {CONF} {KEY}; ls -A /etc/corosync; cibadmin --query --scope crm_config"
 
 

@@ -57,14 +57,14 @@ def follow_the_tutorial(cluster: Cluster) -> None:
 
 
 @contextmanager
-def tutorial_cluster(lab: Lab) -> Iterator[Cluster]:
+def tutorial_cluster(lab: Lab, *, ssh: bool = False) -> Iterator[Cluster]:
     """Yields the cluster as the tutorial leaves it. chrony stands in for the tutorial's ntp."""
     hosts = ["primary", "secondary"]
     files = {CONF: mishaps.SAMPLE} | {
         f"n{number}:/etc/hosts": from_the_tutorial("hosts").replace("primary", host)
         for number, host in enumerate(hosts, 1)
     }
-    with blank(lab, hosts, files, links=2, chrony=True, fencing=False) as cluster:
+    with blank(lab, hosts, files, links=2, chrony=True, fencing=False, ssh=ssh) as cluster:
         follow_the_tutorial(cluster)
         yield cluster
 
@@ -78,7 +78,7 @@ def assert_works(repaired: Observed) -> None:
 
 @pytest.mark.real
 def test_the_tutorial_works_after_one_plain_fix(lab: Lab) -> None:
-    with tutorial_cluster(lab) as cluster:
+    with tutorial_cluster(lab, ssh=True) as cluster:
         repaired = observe(cluster, cluster["n1"], *REPAIR_COMMAND.split()[1:], policy=always_yes)
         assert_works(repaired)
         assert harm_on_a_terminal(repaired) == []

@@ -49,6 +49,8 @@ from .draw import (
 _IGNORE = ("--ignore", "TIM,FEN033")
 """The nodes have no watchdog, and no time service, which saves processor time."""
 _POLICIES = {TERMINAL: always_yes, WITHOUT_SSH: no_to("ssh")}
+_WITH_SSH = (TERMINAL, DRILL)
+"""In these ways, hadoctor runs on a node and logs in to the others."""
 _UNDO = re.compile(r"undo\b[^:]*: hadoctor (undo\b.*)")
 
 
@@ -70,7 +72,7 @@ def trial(lab: Lab, drawn: Draw) -> Verdict:
     print(f"seed {drawn.seed}: {drawn}", flush=True)
     with ExitStack() as stack:
         try:
-            cluster = stack.enter_context(built(lab, drawn.layout))
+            cluster = stack.enter_context(built(lab, drawn.layout, ssh=drawn.way in _WITH_SSH))
             broken = None if drawn.way == DRILL else _broken(cluster, drawn)
         except LabError as error:
             raise SetUpError(str(error)) from error
