@@ -42,6 +42,8 @@ class EverydayFault(NamedTuple):
     """This is a pattern for the true reason, if the undo must be refused."""
     tries_a_no: bool = False
     """The test first answers no to all questions. One fault for each way to repair is enough."""
+    typical: bool = False
+    """`make lab` runs it. The other kinds are repaired there on the production site."""
 
 
 @contextmanager
@@ -145,6 +147,7 @@ FAULTS = (
         _key_is_readable,
         _everywhere_true(f"test $(stat -c %a {KEY}) = 400"),
         changed_by_script=(f"file {KEY}",),
+        typical=True,
     ),
     EverydayFault(
         "time-source", _time_server_is_retired, _everywhere_true("chronyc waitsync 9 0 0 1")
@@ -164,7 +167,11 @@ FAULTS = (
         why_no_undo="stop the cluster there first",
     ),
     EverydayFault(
-        "new-key", _only_one_node_uses_the_new_key, _both_nodes_have_the_new_key, tries_a_no=True
+        "new-key",
+        _only_one_node_uses_the_new_key,
+        _both_nodes_have_the_new_key,
+        tries_a_no=True,
+        typical=True,
     ),
     EverydayFault(
         "bindnetaddr",

@@ -8,6 +8,8 @@ import shlex
 
 import pytest
 
+from tests.tiers import by_tier
+
 from . import by_hand
 from .cluster import Cluster
 from .everyday import FAULTS, EverydayFault, shared_cluster
@@ -97,7 +99,7 @@ def assert_undo_does_what_it_says(
     assert [key for _, key in left if key not in ("processes", "cmap")] == []
 
 
-@pytest.mark.parametrize("fault", FAULTS, ids=lambda fault: fault.name)
+@pytest.mark.parametrize("fault", by_tier(FAULTS), ids=lambda fault: fault.name)
 def test_one_run_repairs_it(lab: Lab, fault: EverydayFault) -> None:
     with shared_cluster(lab, fault) as cluster:
         fault.make(cluster)
