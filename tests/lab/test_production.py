@@ -85,9 +85,8 @@ def firewall_of(node: Node) -> tuple[str, ...]:
     return tuple(node.sh(command, timeout=LIMIT, check=True).out for command in commands)
 
 
-def close_cluster_ports(node: Node) -> None:
-    remove = "firewall-cmd --remove-service=high-availability"
-    sh(node, remove, f"{remove} --permanent")
+def change_firewall(node: Node, options: str) -> None:
+    sh(node, f"firewall-cmd {options}", f"firewall-cmd --permanent {options}")
 
 
 def with_askpass(desk: Node, password: str, *arguments: str) -> Result:
@@ -162,26 +161,30 @@ def test_another_key_by_an_approved_plan(cluster: Cluster) -> None:
 
 
 def test_a_change_that_locks_out_new_logins_is_rolled_back(cluster: Cluster) -> None:
+    """The change opens the port of pcsd. hadoctor never closes that of corosync on a member."""
     node = cluster["n2"]
-    close_cluster_ports(node)
+    change_firewall(node, "--add-port=5405/udp")
+    change_firewall(node, "--remove-service=high-availability")
     before = firewall_of(node)
     sh(node, f"mv {FIREWALL_CMD} {FIREWALL_CMD}.real")
     try:
         node.write(FIREWALL_CMD, LOCKS_OUT, 0o755)
         failed = observe(cluster, cluster.desk, *FIX, policy=always_yes)
+        after, login = firewall_of(node), cluster.desk.run("ssh", "node2", "true")
     finally:
         sh(node, f"mv {FIREWALL_CMD}.real {FIREWALL_CMD}")
+        change_firewall(node, "--add-service=ssh --add-service=high-availability")
+        change_firewall(node, "--remove-port=5405/udp")
     sh(node, "test -e /run/was-locked-out")
-    assert firewall_of(node) == before
-    sh(cluster.desk, "ssh node2 true")
+    assert (after, login.code) == (before, 0)
     assert harm_on_a_terminal(failed) == []
-    assert "rolled back" in failed.said
+    assert "FAILED and rolled back" in failed.said
     assert "node2 no longer answers" in failed.said
 
 
 def test_a_firewall_without_the_ports_of_the_cluster(cluster: Cluster) -> None:
     node = cluster["n2"]
-    close_cluster_ports(node)
+    change_firewall(node, "--remove-service=high-availability")
     repair(cluster)
     for settings in firewall_of(node):
         assert re.search(r"high-availability|\b5405\b.*udp", settings), settings
@@ -204,7 +207,9 @@ def test_two_node_is_missing_while_a_node_is_stopped(cluster: Cluster) -> None:
 def test_another_multicast_address(cluster: Cluster) -> None:
     everywhere(cluster, "systemctl stop pacemaker")
     everywhere(cluster, f"{STOP}; {TO_MULTICAST}")
-    everywhere(cluster, "firewall-cmd --permanent --add-protocol=igmp; firewall-cmd --reload")
+    for node in cluster.nodes:
+        change_firewall(node, "--add-service=high-availability")
+        change_firewall(node, "--add-protocol=igmp")
     everywhere(cluster, START)
     cluster.plan = cluster.plan._replace(transport="udp")
     cluster.wait_sound(LIMIT)
