@@ -161,9 +161,7 @@ def test_another_key_by_an_approved_plan(cluster: Cluster) -> None:
 
 
 def test_a_change_that_locks_out_new_logins_is_rolled_back(cluster: Cluster) -> None:
-    """The change opens the port of pcsd. hadoctor never closes that of corosync on a member."""
     node = cluster["n2"]
-    change_firewall(node, "--add-port=5405/udp")
     change_firewall(node, "--remove-service=high-availability")
     before = firewall_of(node)
     sh(node, f"mv {FIREWALL_CMD} {FIREWALL_CMD}.real")
@@ -174,7 +172,6 @@ def test_a_change_that_locks_out_new_logins_is_rolled_back(cluster: Cluster) -> 
     finally:
         sh(node, f"mv {FIREWALL_CMD}.real {FIREWALL_CMD}")
         change_firewall(node, "--add-service=ssh --add-service=high-availability")
-        change_firewall(node, "--remove-port=5405/udp")
     sh(node, "test -e /run/was-locked-out")
     assert (after, login.code) == (before, 0)
     assert harm_on_a_terminal(failed) == []
