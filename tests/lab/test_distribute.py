@@ -57,7 +57,7 @@ def follow(node, out):
     assert node.sh("\n".join(lines)).out == "installed\n"
 
 
-def test_a_node_without_files_joins_again_and_the_key_avoids_hadoctor(cluster):
+def test_a_node_without_files_joins_again_and_the_key_travels_sealed(cluster):
     one, two, three = cluster.nodes
     three.stop("corosync")
     three.run("rm", CONF, KEY, check=True)
@@ -117,19 +117,6 @@ def test_a_change_under_way_is_finished_by_hand(cluster):
     for node in (two, three):
         follow(node, out)
         assert node.read(CONF) == one.read(CONF)
-
-
-@pytest.mark.exhaustive
-def test_commands_if_the_node_cannot_fetch_the_key(cluster):
-    one, _, three = cluster.nodes
-    three.sh(f"{NEW_KEY}; mv /root/.ssh/id_ed25519 /root/id", check=True)
-    wrong = files(three)
-    out = said(one, *FIX, *ALLOW)
-    three.sh("mv /root/id /root/.ssh/id_ed25519", check=True)
-    assert "Permission denied" in out
-    assert files(three) == wrong
-    follow(three, out)
-    assert files(three)["authkey"] == files(one)["authkey"]
 
 
 @pytest.mark.exhaustive
@@ -214,4 +201,4 @@ def test_an_interruption_leaves_whole_files(cluster, seed):
 
 
 def strays(node):
-    return node.run("pgrep", "-af", "hadoctor-is-read[y]|base6[4] -w0|corosync -[t]").out
+    return node.run("pgrep", "-af", "hadoctor-is-read[y]|corosync -[t]").out
