@@ -16,7 +16,7 @@ DRILL = ("drill", "--yes", "--ignore", "TIM")
 
 
 def test_a_web_server_stays_only_where_it_works(lab: Lab) -> None:
-    with built(lab, Layout(nginx=True)) as cluster:
+    with built(lab, Layout(nginx=True), ssh=True) as cluster:
         first, second = NGINX.active(cluster), NGINX.standby(cluster)
         passed = first.hadoctor(*DRILL, timeout=180)
         assert (passed.code, "not examined" in passed.out) == (0, False), passed
