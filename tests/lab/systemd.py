@@ -15,7 +15,7 @@ MASKED = """
     systemd-udevd.service systemd-udevd-kernel.socket systemd-udevd-control.socket
     systemd-udev-trigger.service systemd-udev-settle.service systemd-hwdb-update.service
     getty.target console-getty.service systemd-networkd.service systemd-timesyncd.service
-    systemd-modules-load.service kmod-static-nodes.service
+    systemd-modules-load.service kmod-static-nodes.service openipmi.service
     systemd-sysctl.service systemd-binfmt.service systemd-pstore.service systemd-firstboot.service
     systemd-random-seed.service systemd-machine-id-commit.service systemd-sysusers.service
     systemd-repart.service systemd-update-utmp.service systemd-update-utmp-runlevel.service
