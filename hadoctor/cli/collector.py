@@ -127,8 +127,7 @@ class Collector:
         """Returns the node with the facts that tell what has happened, and what the cluster is doing."""
         node = with_recent_log(world, node)
         # The gauges for the loss of a node depend on the replicas that a database needs for its writes.
-        formats = (self.options.format, *(text.partition("=")[0] for text in self.options.output))
-        if not (self.for_planned_work or "prometheus" in formats):
+        if not (self.for_planned_work or "prometheus" in self.options.formats):
             return node
         from hadoctor.collect.probe.replica_and_controller_state import (
             with_replica_and_controller_state,
@@ -159,6 +158,11 @@ class Collector:
         if self.account:
             with showing_progress("reading the logs"):
                 probed = probed._replace(node=self._with_account(world, probed.node))
+        if self.options.probe_fencing:
+            from hadoctor.diagnosis.fence_test import this_node_with_plugs
+
+            with showing_progress("asking the fence devices"):
+                probed = probed._replace(node=this_node_with_plugs(probed.node))
         if thorough:
             from hadoctor.collect.probe.inventory import with_inventory
 
@@ -180,6 +184,11 @@ class Collector:
             return self._with_account(world, node) if self.account else node
 
         survey = poll_all_nodes(on, self._preload, poll, earlier, quiet=self.for_planned_work)
+        if self.options.probe_fencing:
+            from hadoctor.diagnosis.fence_test import survey_with_plugs
+
+            with showing_progress("asking the fence devices"):
+                survey = survey_with_plugs(survey)
         from hadoctor.collect.inputs.snapshot import installed_targets
         from hadoctor.collect.snapshots import Snapshots, make_member
 

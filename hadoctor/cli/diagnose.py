@@ -24,6 +24,7 @@ from hadoctor.cli.options import (
     Options,
     Output,
     Platform,
+    ProbeFencing,
     Profile,
     Select,
     Target,
@@ -55,6 +56,7 @@ def diagnose(
     ] = None,
     all_: AllNodes = False,
     on: On = None,
+    probe_fencing: ProbeFencing = False,
     probe: Annotated[
         bool,
         typer.Option(
@@ -183,6 +185,7 @@ def diagnose(
         color=color,
         verbose=verbose,
         probe=probe,
+        probe_fencing=probe_fencing,
         is_for_this_node=not (bundles or on),
     )
     allowed = [_parse_disruption(word) for words in allow or () for word in words.split(",")]
@@ -206,6 +209,15 @@ def diagnose(
             "--probe with files": probe and bool(bundles),
         }
     )
+    if probe_fencing and bundles:
+        fail("--probe-fencing asks live devices, and cannot be combined with files", Exit.USAGE)
+    is_monitoring = not {"nagios", "prometheus"}.isdisjoint(options.formats)
+    if probe_fencing and (fix or watch or wait is not None or is_monitoring):
+        fail(
+            "--probe-fencing cannot be combined with --fix, --watch, --wait, or the formats nagios"
+            " and prometheus: repeated logins can lock an account",
+            Exit.USAGE,
+        )
     if watch and (fix or bundles):
         fail(
             "--watch observes live nodes, and cannot be combined with --fix or bundles", Exit.USAGE

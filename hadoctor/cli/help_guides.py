@@ -75,7 +75,7 @@ GUIDES = {
     "diagnose": Guide(
         {
             COMMON: "--all --on --verbose --fix --dry-run",
-            "Where to look": "--probe --compare --watch --wait --interval",
+            "Where to look": "--probe --probe-fencing --compare --watch --wait --interval",
             "Repairs in scripts": "--approve --yes --allow --fix-cluster --stop-cluster",
             "What to check": "--select --ignore --target --platform --profile",
             "Report": "--format --output --open --color --fail-on",
@@ -94,7 +94,7 @@ GUIDES = {
     ),
     "plan": Guide(
         {
-            COMMON: "--stop --all --on --against --verbose",
+            COMMON: "--stop --all --on --probe-fencing --against --verbose",
             "The change": "--load --stdin-name --target",
             "Report": "--format --fail-on --color",
             **_SETTINGS_GROUP,
@@ -174,7 +174,7 @@ GUIDES = {
     ),
     "show": Guide(
         {
-            "With facts": "--all --on --output --probe",
+            "With facts": "--all --on --output --probe --probe-fencing",
             "With config": "--config --no-config --profile --select --ignore --target",
         },
         {

@@ -110,6 +110,14 @@ StdinName = Annotated[
     str, typer.Option("--stdin-name", metavar="NAME", help="Name for standard input in messages.")
 ]
 Yes = Annotated[bool, typer.Option("--yes", help="Don't ask for confirmation.")]
+ProbeFencing = Annotated[
+    bool,
+    typer.Option(
+        "--probe-fencing",
+        help="Also log in to the fence devices, and ask whether each node's plug is on. Switches"
+        " nothing. Don't run it on a schedule: wrong logins can lock an account.",
+    ),
+]
 AllNodes = Annotated[
     bool, typer.Option("--all", help="Ask all nodes of this node's cluster, over ssh.")
 ]
@@ -168,6 +176,7 @@ class Options(NamedTuple):
     """The values of --count: further kinds of files in folders whose findings affect the exit code."""
     probe: bool = False
     """The value of --probe, which only `diagnose` has."""
+    probe_fencing: bool = False
     is_for_this_node: bool = False
     """Whether the command examines this node or its cluster, so that the node's settings apply."""
 
@@ -179,6 +188,11 @@ class Options(NamedTuple):
     def names(self) -> list[str]:
         """Returns the paths, with the value of --stdin-name in place of `-`."""
         return [self.stdin_name if path == "-" else path for path in self.paths]
+
+    @property
+    def formats(self) -> tuple[str, ...]:
+        """Returns the formats of --format and --output."""
+        return (self.format, *(text.partition("=")[0] for text in self.output))
 
 
 DEFAULT_OPTIONS = Options()

@@ -18,6 +18,7 @@ from hadoctor.cli.options import (
     NoConfig,
     On,
     Options,
+    ProbeFencing,
     StdinName,
     Target,
     choice_option,
@@ -74,6 +75,7 @@ def plan(
     ] = None,
     all_: AllNodes = False,
     on: On = None,
+    probe_fencing: ProbeFencing = False,
     load: Annotated[
         str | None,
         typer.Option(
@@ -112,6 +114,8 @@ def plan(
         fail(f"--color takes {', '.join(COLOR_CHOICES)}, not {color!r}", Exit.USAGE)
     if against and (all_ or on):
         fail("--all and --on ask live nodes, and cannot be combined with --against", Exit.USAGE)
+    if probe_fencing and (against or not stop):
+        fail("--probe-fencing needs --stop, and cannot be combined with --against", Exit.USAGE)
     if paths.count("-") > 1:
         fail("only one input can be read from standard input", Exit.USAGE)
     options = Options(
@@ -123,6 +127,7 @@ def plan(
         stdin_name=stdin_name,
         color=color,
         verbose=verbose,
+        probe_fencing=probe_fencing,
         is_for_this_node=not (against or on),
     )
     predictor = Predictor(options, against or [], on or ([] if all_ else None))

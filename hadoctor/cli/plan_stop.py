@@ -104,6 +104,7 @@ def answer_stop(
                 cluster.live,
                 source,
                 findings=_shown(diagnosis.report.findings, loaded) if diagnosis else (),
+                needs_fence_test=options.probe_fencing,
                 unloaded_requests=tuple(unloaded),
                 config_options=("--config", options.config) if options.config else (),
             )
@@ -112,6 +113,8 @@ def answer_stop(
         fail(str(error), Exit.INPUT)
     if hint and plan.quorum and plan.unknown and not plan.objections:
         words = [f"--stop={node}" for node in leaving]
+        if options.probe_fencing:
+            words.append("--probe-fencing")
         return plan._replace(next_command=StopCommand(sh("hadoctor plan {} --all", words)))
     return plan
 

@@ -19,10 +19,12 @@ from hadoctor.cli.options import (
     NoConfig,
     On,
     Options,
+    ProbeFencing,
     Profile,
     Select,
     Target,
 )
+from hadoctor.cli.progress import counting_progress, showing_progress
 from hadoctor.cli.settings import load_config_and_rules
 
 TOPICS = ("facts", "config", "schema")
@@ -47,6 +49,7 @@ def show(
     ] = None,
     all_: AllNodes = False,
     on: On = None,
+    probe_fencing: ProbeFencing = False,
     probe: Annotated[
         bool,
         typer.Option(
@@ -87,6 +90,8 @@ def show(
         fail("--all, --on and -o are for show facts", Exit.USAGE)
     if what != "facts" and probe:
         fail("--probe is for show facts", Exit.USAGE)
+    if what != "facts" and probe_fencing:
+        fail("--probe-fencing is for show facts", Exit.USAGE)
     if what == "config":
         _print_config(options)
     elif what == "schema":
@@ -96,11 +101,11 @@ def show(
     elif all_ or on:
         if not folder:
             fail("--all and --on save a file per node: add -o FOLDER", Exit.USAGE)
-        _save_all_facts(on or [], folder)
+        _save_all_facts(on or [], folder, probe_fencing=probe_fencing)
     elif folder is not None:
         fail("-o needs --all or --on; for this node: hadoctor show facts > FILE", Exit.USAGE)
     else:
-        _print_local_facts(probe=probe)
+        _print_local_facts(probe=probe, probe_fencing=probe_fencing)
 
 
 def _print_config(options: Options) -> None:
@@ -114,8 +119,7 @@ def _print_config(options: Options) -> None:
         print(printable(line))
 
 
-def _print_local_facts(*, probe: bool) -> None:
-    from hadoctor.cli.progress import counting_progress
+def _print_local_facts(*, probe: bool, probe_fencing: bool) -> None:
     from hadoctor.collect.inputs.saved_facts import dump_facts
     from hadoctor.collect.probe.inventory import with_inventory
     from hadoctor.collect.probe.machine import Machine
@@ -126,10 +130,15 @@ def _print_local_facts(*, probe: bool) -> None:
     with counting_progress() as advance:
         node = with_recent_log(world, probe_node(world, advance, intrusive=probe).node)
         node = with_inventory(world, node)
+    if probe_fencing:
+        from hadoctor.diagnosis.fence_test import this_node_with_plugs
+
+        with showing_progress("asking the fence devices"):
+            node = this_node_with_plugs(node)
     sys.stdout.write(dump_facts(node) + "\n")
 
 
-def _save_all_facts(on: list[str], folder: str) -> None:
+def _save_all_facts(on: list[str], folder: str, *, probe_fencing: bool) -> None:
     from hadoctor.cli.all_nodes import poll_all_nodes, say_unreachable
     from hadoctor.collect.inputs.saved_facts import dump_facts
     from hadoctor.collect.recent_log import with_recent_log
@@ -140,6 +149,11 @@ def _save_all_facts(on: list[str], folder: str) -> None:
     survey = poll_all_nodes(
         on, poll=lambda world: with_recent_log(world, run_all_probes(world, thorough=True))
     )
+    if probe_fencing:
+        from hadoctor.diagnosis.fence_test import survey_with_plugs
+
+        with showing_progress("asking the fence devices"):
+            survey = survey_with_plugs(survey)
     paths = {
         result.name: os.path.join(folder, f"{result.name}.json") for result in survey.node_results
     }

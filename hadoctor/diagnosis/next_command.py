@@ -26,6 +26,7 @@ from hadoctor.facts.invariants import Breach
 from hadoctor.facts.logs.incidents import Trigger
 from hadoctor.facts.node.action_failures import FailedOn, headline_of
 from hadoctor.facts.node.cluster import is_real_name
+from hadoctor.facts.node.fencing import FENCE_TEST
 from hadoctor.finding import Reported
 from hadoctor.phrase import FIX_COMMAND, listed
 from hadoctor.thing import ThingKind
@@ -58,6 +59,10 @@ def next_command(diagnosis: Diagnosis, *, after_fix: bool = False) -> NextComman
     rule_page = NextCommand(sh("hadoctor rule {}", root.code))
     if snapshots.pasted:
         return _diagnosis_on_node(diagnosis) if wanted_outputs(diagnosis) else rule_page
+    if isinstance(root.finding.data, Breach) and root.finding.data.command == FENCE_TEST:
+        # --fix does not ask the devices, and so would find nothing.
+        test = sh("hadoctor diagnose --probe-fencing {}", diagnosis.node_options).strip()
+        return NextCommand(test, purpose="after the correction")
     standby = _planned_standby(diagnosis) if _is_live(diagnosis) else []
     if not (after_fix or standby) and _may_be_repaired(diagnosis):
         return NextCommand(sh("hadoctor diagnose --fix {}", diagnosis.node_options).strip())
@@ -66,7 +71,9 @@ def next_command(diagnosis: Diagnosis, *, after_fix: bool = False) -> NextComman
     if standby:
         return _stop_question(standby, diagnosis) or rule_page
     elsewhere = "" if snapshots.local_member_name in root.on else next(iter(_hosts(root)), "")
-    if more := _command_that_shows_more(causes[0], diagnosis, elsewhere):
+    # While fencing fails, `why` has the same answer for every service, and the report has given it.
+    is_blocked = nodes_to_confirm(causes[0])
+    if not is_blocked and (more := _command_that_shows_more(causes[0], diagnosis, elsewhere)):
         return more
     if any(remedy.cures_any([root]) for remedy in diagnosis.remedies):
         steps = sh("hadoctor diagnose --fix --select {}", root.code)

@@ -14,9 +14,10 @@ from typing import NamedTuple, TypeVar
 from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.facts import Facts, Missing, Unknown
+from hadoctor.facts.fence_verdicts import fence_verdicts
 from hadoctor.facts.node import gaps
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.fencing import FenceDevices, FenceHistory
+from hadoctor.facts.node.fencing import FENCE_TEST, FenceDevices, FenceHistory
 from hadoctor.facts.node.gaps import ClusterPart, has_failed
 from hadoctor.facts.node.instances import INFINITY, Instances, by_resource, stopped_resources
 from hadoctor.facts.node.links import KnetLinks, LinkHealth, Ring
@@ -379,9 +380,13 @@ def _fencing(facts: Facts) -> CheckResults:
         yield Breach("there is no fence device", CRM_MON, _CANNOT_FENCE)
     else:
         by_reason: dict[tuple[str, Severity], list[str]] = {}
+        tested = {verdict.node: verdict for verdict in fence_verdicts(facts)}
         for name in targets:
             if why := predictor.why_not_fenceable(name):
                 by_reason.setdefault((why, Severity.ERROR), []).append(name)
+            elif name in tested and tested[name].is_broken:
+                # No other finding replaces this one, as it may be a mere warning.
+                yield Breach(tested[name].sentence, FENCE_TEST, about=(node(name),))
             elif why := _why_fencing_fails(name, predictor, cluster, facts):
                 lost = any(state.name == name and state.unclean for state in cluster.nodes)
                 severity = Severity.ERROR if lost and cluster.quorate else Severity.WARNING
@@ -425,11 +430,7 @@ def _why_fencing_fails(
         return ""
     if only_sbd and disks and disks.disks and not disks.has_usable_majority:
         return "too few SBD disks are usable"
-    failed = {
-        item.id
-        for item in by_resource(cluster)
-        if item.failures and not _has_working_instance(item)
-    }
+    failed = failed_resources(cluster)
     if devices and all(device.id in failed for device in devices):
         return f"'{devices[0].id}' has failed"
     # A fencer can only answer for other nodes, and only if it knows every device that could fence them.
@@ -437,6 +438,15 @@ def _why_fencing_fails(
         return ""
     unlisted = any(entry.node == name and not entry.devices for entry in fencer.coverage)
     return "no fence device lists it" if unlisted else ""
+
+
+def failed_resources(cluster: ClusterState) -> set[str]:
+    """Returns the resources that have failed, and now work nowhere."""
+    return {
+        item.id
+        for item in by_resource(cluster)
+        if item.failures and not _has_working_instance(item)
+    }
 
 
 def _has_working_instance(resource: Instances) -> bool:

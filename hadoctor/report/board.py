@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.condition import Condition
 from hadoctor.defect import DifferingSettings, NeedsNode
+from hadoctor.diagnosis.advice import nodes_to_confirm
 from hadoctor.diagnosis.examined_nodes import conditions_of
 from hadoctor.diagnosis.health import HealthVerdict, Operation, judge_health
 from hadoctor.diagnosis.urgency import (
@@ -18,6 +19,7 @@ from hadoctor.diagnosis.urgency import (
     shown_severity,
 )
 from hadoctor.engine.registry import rule_of
+from hadoctor.facts.invariants import Invariant, Status
 from hadoctor.facts.node.gaps import ClusterPart
 from hadoctor.finding import Reported, Severity
 from hadoctor.phrase import listed
@@ -31,6 +33,7 @@ from hadoctor.report.causes import (
 )
 from hadoctor.report.detail import Detail
 from hadoctor.report.entry import finding_lines
+from hadoctor.report.fencing import fencing_lines
 from hadoctor.report.fold import ShownFinding
 from hadoctor.report.gaps import dropped_lines, skipped_lines, unchecked_sentences
 from hadoctor.report.health import describe_verdict, verdict_line
@@ -114,10 +117,17 @@ def body_lines(
     """Yields the lines below the status of the layers. `background` follows the findings, and `gaps` the
     verdict."""
     short = board_info.short_report
-    yield from (services_line(short.services), [])
+    yield services_line(short.services)
+    is_configured = bool(report.health and report.health.status(Invariant.FENCING) is Status.HOLDS)
+    works = short.operation is Operation.WORKS and not verdict.errors
+    yield from fencing_lines(short.plugs, seems_fine=is_configured and (works or verbose))
+    yield []
     causes = short.causes
     counted = [] if verbose else _counted_advice(causes)
     lines = _problem_lines(causes, counted, verbose, columns)
+    if _awaits_confirmation(report) and not verbose:
+        counted = [cause for cause in causes[1:] if not _has_error(cause)]
+        lines = _blocked_lines(causes)
     # The titles already set the sections apart, and a short report has no rows to spare.
     yield from lines if verbose else filter(None, lines)
     if count_urgent([cause.findings for cause in causes]):
@@ -295,14 +305,12 @@ def _counted_advice(causes: Sequence[FoldedCause]) -> list[FoldedCause]:
     """Returns the advice that only -v shows."""
     sections = causes_by_section(causes)
     current = sections[When.NOW]
-    has_outage = any(
-        reported.severity is Severity.ERROR for cause in current for reported in cause.findings
-    )
+    has_outage = any(map(_has_error, current))
     advice = [
         cause
         for when in (When.SETUP, When.PAST)
         for cause in sections[when]
-        if all(reported.severity < Severity.ERROR for reported in cause.findings)
+        if not _has_error(cause)
         if has_outage or not any(map(_endangers_takeover, cause.findings))
     ]
     return advice[0 if current else MAX_ADVICE :]
@@ -328,6 +336,29 @@ def _problem_lines(
         if lines:
             yield [("plain", SECTION_TITLES[when])]
             yield from (*lines, []) if lines[-1] else lines
+
+
+def _awaits_confirmation(report: Report) -> bool:
+    """Returns whether the advice of the first cause is to confirm that a node is off."""
+    if not (report.account.headline and report.causes and nodes_to_confirm(report.causes[0])):
+        return False
+    fix = report.causes[0].finding.finding.fix
+    return bool(fix and not fix.edits)
+
+
+def _blocked_lines(causes: Sequence[FoldedCause]) -> Lines:
+    """Yields only the errors and the way out, which is long. The headline and the services say what follows
+    from them, and must stay on the screen."""
+    yield [("plain", "probable cause:")]
+    yield from short_cause_lines(causes[0])
+    if others := [*filter(_has_error, causes[1:])]:
+        yield [("plain", "also found:")]
+    for cause in others:
+        yield from short_lines(cause.shown, with_fix=False)
+
+
+def _has_error(cause: FoldedCause) -> bool:
+    return any(reported.severity is Severity.ERROR for reported in cause.findings)
 
 
 def _endangers_takeover(reported: Reported) -> bool:

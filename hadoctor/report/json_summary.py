@@ -10,6 +10,7 @@ from hadoctor.diagnosis.urgency import is_current_problem
 from hadoctor.model.redaction import shown_bytes
 from hadoctor.report.causes import MAX_EVIDENCE, FoldedCause, main_consequences
 from hadoctor.report.entry import cited_outputs, has_lines, marks_of
+from hadoctor.report.fencing import plugs_field
 from hadoctor.report.frame import line_text
 from hadoctor.report.gaps import gap_sentences
 from hadoctor.report.health import describe_unexamined
@@ -46,6 +47,7 @@ def summary_object(diagnosis: Diagnosis) -> dict[str, Any]:
     return {
         "works": None if operation is Operation.UNKNOWN else operation is Operation.WORKS,
         "services": None if overview.why_unknown or overview.is_stack_down else services,
+        **plugs_field(short.plugs),
         "causes": [_cause_object(cause, diagnosis) for cause in short.causes],
         "not_checked": [*filter(None, gaps)],
         "next": next_object(short.next_command),

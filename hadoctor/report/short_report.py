@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from hadoctor.diagnosis.health import Operation, judge_operation
 from hadoctor.diagnosis.next_command import NextCommand, next_command
 from hadoctor.diagnosis.services import ServiceOverview, service_overview
+from hadoctor.facts.fence_verdicts import FenceVerdict, fence_verdicts
 from hadoctor.report.causes import FoldedCause, fold_causes, merge_repeats
 from hadoctor.report.next_step import with_remedy
 from hadoctor.report.node_messages import with_nodes
@@ -23,6 +24,7 @@ class ShortReport(NamedTuple):
     causes: Sequence[FoldedCause]
     """The likeliest cause comes first. Each has its most specific advice."""
     next_command: NextCommand | None
+    plugs: Sequence[FenceVerdict] = ()
 
 
 def short_report(diagnosis: Diagnosis, *, verbose: bool = False) -> ShortReport:
@@ -37,6 +39,7 @@ def short_report(diagnosis: Diagnosis, *, verbose: bool = False) -> ShortReport:
         services,
         causes if verbose else merge_repeats(causes),
         next_command(diagnosis),
+        max((fence_verdicts(member.facts) for member in snapshots.members), key=len),
     )
 
 

@@ -1,6 +1,6 @@
 """# FEN008 fence-devices-unusable
 
-A fence device cannot be used: it is disabled, or banned from every node that could use it.
+A fence device cannot be used: it is disabled, banned from every node that could use it, or may not switch.
 
 ## Why
 
@@ -8,6 +8,8 @@ The fencer of a node uses a device only if the resource may run there. So a disa
 constraints ban from every node, cannot fence. A node does not fence itself, so a device for a single node
 that may run only on that node is useless too. It does not matter where the device runs, only where it is
 banned.
+
+With `privlvl=user` or `callback`, an IPMI board refuses to switch the power. Its monitor can still pass.
 
 ## When to ignore it
 
@@ -43,9 +45,10 @@ daemons/fenced/pacemaker-fenced.c and fenced_commands.c of Pacemaker 2.1.5
 
 from hadoctor.defect import Intent, KeptFromRunning
 from hadoctor.facts import Unknown
-from hadoctor.finding import Finding, FindingKind, Fix, Note, Severity
+from hadoctor.finding import Finding, FindingKind, Fix, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.edits import fix, remove_pair
+from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.fencing_coverage import unusable_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
@@ -62,6 +65,15 @@ from hadoctor.thing import node, resources
     advice="let the device run on a node other than its target",
 )
 def fence_devices_unusable(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
+    for board in fence_devices(pacemaker):
+        if (level := board.read_only_level) and pacemaker.is_fencing_enabled is not False:
+            yield Finding(
+                f"fence device '{board.id}' may not switch the power with privlvl={level.value}",
+                level.at,
+                why="every fencing with it fails, even if its monitor passes",
+                fix=guided("set privlvl=operator, and give the board's account that level"),
+                about=(*resources(board.id), *map(node, sorted(board.targets or ()))),
+            )
     conf = corosync if isinstance(corosync, Corosync) else None
     for device, bans, only_allowed_node in unusable_devices(pacemaker, conf):
         role = device.resource.meta("target-role") if device.disabled else None

@@ -177,8 +177,7 @@ def _correction(trouble: ResourceTrouble) -> str:
             + f" on {listed([*dict.fromkeys(nodes_without_agent)])}"
         )
     if trouble.instances.is_fencing:
-        test = sh("stonith_admin --query={} && echo works", trouble.instances.id)
-        return f"correct the device or its settings, and test it: {test}"
+        return "correct the device or its settings"
     if (
         trouble.failures
         and effective_exit_code(trouble.failures[0]) == NO_PERMISSION

@@ -7,6 +7,9 @@ Fencing cannot work for a node, and no other rule says why.
 In a healthy cluster, each node has a watchdog or a fence device that another node may use, that lists the node, and that has
 not failed. Otherwise the resources of a lost node stay down. hadoctor does not fence a node to test this.
 
+With `--probe-fencing`, the device must also say that the node's plug is on. If it says "off" for an online node, the plug
+belongs to another machine. A fencing then reports success while the node keeps running.
+
 ## When to ignore it
 
 While you set up fencing.
@@ -44,8 +47,9 @@ property stonith-enabled=true cluster-infrastructure=corosync
 * Pacemaker Explained, "Fencing"; stonith_admin(8)
 """
 
-from hadoctor.facts.invariants import Health, Invariant
-from hadoctor.finding import Severity
+from hadoctor.facts.invariants import Breach, Health, Invariant
+from hadoctor.facts.node.fencing import FENCE_TEST
+from hadoctor.finding import Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 
 
@@ -60,6 +64,12 @@ from hadoctor.rule import Condition, Findings, When, rule
     advice="give the node a fence device that another node can use, and test it",
 )
 def node_cannot_be_fenced(health: Health) -> Findings:
-    yield from health.findings(
-        Invariant.FENCING, "if such a node is lost, its resources are not started elsewhere"
-    )
+    why = "if such a node is lost, its resources are not started elsewhere"
+    for finding in health.findings(Invariant.FENCING, why):
+        if isinstance(finding.data, Breach) and finding.data.command == FENCE_TEST:
+            yield finding._replace(
+                why="if it is lost, its resources stay down; with a wrong plug, they may run twice",
+                fix=guided("check the device's address, login and plug, and the network to it"),
+            )
+        else:
+            yield finding

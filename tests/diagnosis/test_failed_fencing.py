@@ -199,3 +199,13 @@ def test_the_stopped_device_of_the_lost_node_is_named(node, tmp_path):
     )
     (factor,) = answer(node, tmp_path, "vip").topics[0].explanation.reasons[0].factors
     assert factor.details[:-1] == ("fence device 'fence-n1' is stopped (target-role)",)
+
+
+@pytest.mark.real
+def test_the_report_fits_a_small_screen(node, tmp_path, capsys, monkeypatch):
+    monkeypatch.setattr("hadoctor.report.diagnosis.page_width", lambda: 80)
+    rows = printed(node, tmp_path, capsys).splitlines()
+    # A real agent's error and the hint for ssh need the other rows.
+    assert len(rows) <= 19
+    assert max(map(len, rows)) <= 80
+    assert rows[-1] == "next: hadoctor rule RUN056"

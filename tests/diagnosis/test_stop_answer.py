@@ -474,7 +474,7 @@ def printed(plan):
     return ["".join(text for _, text in row) for row in lines(plan, verbose=False)]
 
 
-TRIED, UNTRIED = "tried with 'db'", "not tried"
+TRIED, UNTRIED = "tried with 'db'", "not tried: whether the services work without n1"
 
 
 @table(

@@ -42,7 +42,6 @@ def test_a_fence_device_that_refuses(cluster: Cluster) -> None:
         one.write(AGENT, good, 0o755)
     assert (said.shown, "wrong password" in said.text) == ("RUN056", True), said.text
     assert "with 'fence-n2' failed" in said.text
-    assert "stonith_admin --query=fence-n2" in said.text
     assert "RUN077 vip and app are down until 'n2' is fenced" in said.text
     one.sh(command(said, "or"), timeout=60, check=True)
     cluster.wait_sound(60)

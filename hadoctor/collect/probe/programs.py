@@ -167,7 +167,9 @@ def _start(
 
 @contextlib.contextmanager
 def _input(data: bytes) -> Iterator[int]:
-    """Yields a file descriptor from which a program reads `data`, which is never on a disk."""
+    """Yields a file descriptor from which a program reads `data`, which is never on a disk.
+
+    All of it is there before the program starts. A fence agent must never get only a part."""
     if not data:
         yield subprocess.DEVNULL
         return

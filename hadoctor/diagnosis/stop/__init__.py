@@ -22,6 +22,7 @@ from hadoctor.diagnosis.reboot import Reboot
 from hadoctor.diagnosis.service_faults import service_faults
 from hadoctor.engine import Unmet
 from hadoctor.facts import Facts
+from hadoctor.facts.fence_verdicts import FenceVerdict
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.requests import Requests
 from hadoctor.facts.node.shell import Shell
@@ -119,6 +120,8 @@ class StopPlan(NamedTuple):
     """The scheduler's prediction; None if the state allows none."""
     down_now: tuple[str, ...] = ()
     """The services that are meant to run, but are down or have no primary before the stop."""
+    plugs: tuple[FenceVerdict, ...] = ()
+    """The results of --probe-fencing."""
 
     @property
     def answer(self) -> StopAnswer:
@@ -163,6 +166,8 @@ class ExaminedCluster(NamedTuple):
     """The options that name the user's settings, and so the site's requests."""
     route: SshRoute | None = None
     """For a drill with --on, the route to the node that runs it."""
+    needs_fence_test: bool = False
+    """Whether the user has asked for --probe-fencing."""
 
     @property
     def on_options(self) -> tuple[str, ...]:

@@ -24,6 +24,7 @@ from hadoctor.diagnosis.stop.takeover import (
 )
 from hadoctor.engine import Unmet
 from hadoctor.facts import Unknown
+from hadoctor.facts.fence_verdicts import NOT_TRIED
 from hadoctor.facts.node.drbd_status import Drbd
 from hadoctor.facts.node.readiness import NeedKind, Readiness
 from hadoctor.facts.node.replication import CopyState, ReplicaReports, why_not_rejoining
@@ -356,9 +357,7 @@ class _StopJudge:
             return False, why
         if isinstance(self.quorum, Unknown) and not self.ignores_quorum:
             return None, "is possible only if quorum holds"
-        if self.staying[1:]:
-            return True, f"{listed(self.staying)} can still fence each other"
-        return True, f"{self.staying[0]} can fence {listed(self.leaving)} if the stop fails"
+        return True, NOT_TRIED
 
     def _reboot(self, name: str) -> Reboot:
         waiting = (

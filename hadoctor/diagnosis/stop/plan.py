@@ -9,12 +9,14 @@ from hadoctor.command import sh
 from hadoctor.diagnosis.service_faults import is_seen
 from hadoctor.diagnosis.services import ServiceState, overview_of_status
 from hadoctor.diagnosis.stop import ExaminedCluster, StopAnswer, StopCommand, StopPlan
+from hadoctor.diagnosis.stop.fencing import with_fence_test
 from hadoctor.diagnosis.stop.judge import judge_stop
 from hadoctor.diagnosis.stop.standby_commands import (
     WAIT_SECONDS,
     emptying_commands,
     retreat_commands,
 )
+from hadoctor.facts.node.plugs import PlugState
 from hadoctor.facts.node.readiness import Readiness
 from hadoctor.finding import Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -30,6 +32,7 @@ def plan_stop(scheduler: Scheduler, cluster: ExaminedCluster, nodes: Sequence[st
     cluster = cluster._replace(state=with_stopped_offline(cluster.state, cluster.situation.cib))
     predict = partial(predict_handover, scheduler, cluster.situation, cluster.state, tuple(nodes))
     plan = judge_stop(cluster, nodes, StopKind.SHUTDOWN, predict)
+    plan = with_fence_test(plan, cluster)
     facts = cluster.facts.with_({Pacemaker: cluster.situation.pacemaker})
     services = overview_of_status(cluster.state, facts).services
     plan = plan._replace(
@@ -44,6 +47,10 @@ def plan_stop(scheduler: Scheduler, cluster: ExaminedCluster, nodes: Sequence[st
 def _next_command(plan: StopPlan, cluster: ExaminedCluster) -> StopCommand | None:
     if plan.handover is None:
         return _diagnose(cluster, "--wait", str(WAIT_SECONDS)) if cluster.live else None
+    for verdict in plan.plugs:
+        # Neither a drill nor a diagnosis without the test would show more about this.
+        if verdict.node in plan.nodes and (verdict.is_broken or verdict.state is PlugState.SKIPPED):
+            return None
     can_try = not (plan.objections or plan.handover.stopped or cluster.unloaded_requests)
     if can_try and (drills := _drills(plan, cluster)):
         return drills[0]

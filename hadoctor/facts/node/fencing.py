@@ -10,7 +10,10 @@ from hadoctor.command import Command, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.compared import ignored_when_comparing_snapshots
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.plugs import PlugAnswer
 from hadoctor.phrase import listed
+
+FENCE_TEST = sh("hadoctor diagnose --all --probe-fencing")
 
 
 class Coverage(NamedTuple):
@@ -28,6 +31,8 @@ class FenceDevices(NamedTuple):
     registered: tuple[str, ...] = ()
     coverage: tuple[Coverage, ...] = ()
     """The devices for each node that was asked about; empty if the fencer did not answer in time."""
+    plugs: tuple[PlugAnswer, ...] | None = None
+    """What the devices have answered on all examined nodes; None without --probe-fencing."""
 
 
 class FenceEvent(NamedTuple):

@@ -172,6 +172,12 @@ class FenceDevice:
         return any((values.interval(time, self.target) or 0) >= 1000 for time in times)
 
     @property
+    def read_only_level(self) -> Setting | None:
+        """Returns the parameter privlvl if that level of IPMI may not switch the power."""
+        level = self.param("privlvl")
+        return level if setting_text(level).lower() in ("user", "callback") else None
+
+    @property
     def disabled(self) -> bool:
         """Returns whether the device has target-role=Stopped, so that the fencer does not use it."""
         if self.resource.meta_depends_on_rule("target-role"):

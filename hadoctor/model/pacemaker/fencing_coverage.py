@@ -115,6 +115,24 @@ class FencingPredictor:
             )
         )
 
+    def usable_levels(self, lost: str) -> list[tuple[FenceDevice, ...]]:
+        """Returns the sets of devices that could fence a node together. Without known levels, each device
+        is a set of its own."""
+        lost = lost.lower()
+        usable = {device.id: device for device in self.devices if not self._fault(device, lost)}
+        levels = self._levels(lost) or [(id_,) for id_ in usable]
+        return [
+            tuple(usable[id_] for id_ in level)
+            for level in levels
+            if level and usable.keys() >= set(level)
+        ]
+
+    def knows_levels(self, lost: str) -> bool:
+        return self._levels(lost.lower()) is not None
+
+    def is_banned(self, device: FenceDevice, node: str) -> bool:
+        return node.lower() in banned_from(device.resource, self._bans)
+
     def _fault(self, device: FenceDevice, lost: str) -> str:
         """Returns why a device cannot fence a node; empty if it can."""
         if device.type == KDUMP_AGENT:
@@ -123,8 +141,10 @@ class FencingPredictor:
             return f"'{device.id}' is stopped"
         if device.targets is not None and lost not in device.targets:
             return f"'{device.id}' does not fence this node"
+        if level := device.read_only_level:
+            return f"'{device.id}' may not switch the power with privlvl={level.value}"
         survivors = self._nodes - {lost}
-        if survivors and survivors <= set(banned_from(device.resource, self._bans)):
+        if survivors and all(self.is_banned(device, node) for node in survivors):
             return f"'{device.id}' is not allowed on any other node"
         return ""
 

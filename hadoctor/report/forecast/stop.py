@@ -6,7 +6,9 @@ from collections.abc import Iterator, Sequence
 
 from hadoctor.diagnosis.reboot import Reboot
 from hadoctor.diagnosis.stop import ResourceChange, StopAnswer, StopCommand, StopPlan
+from hadoctor.facts.node.plugs import PlugState
 from hadoctor.phrase import WITH_FIX, listed, quoted
+from hadoctor.report.fencing import plugs_field
 from hadoctor.report.forecast.markdown import code_span, table
 from hadoctor.report.text import HANG, Piece, printable
 
@@ -73,6 +75,7 @@ def document(plan: StopPlan) -> dict[str, object]:
         "unknown": plan.unknown,
         "quorum": plan.quorum.quorate if plan.quorum else None,
         "fencing": plan.can_fence,
+        **plugs_field(plan.plugs),
         "resources": [
             {
                 "resource": change.resource,
@@ -161,8 +164,9 @@ def _headline(plan: StopPlan) -> str:
 def _what_was_tried(plan: StopPlan) -> str:
     if plan.is_tried:
         return f"tried with {quoted(plan.tried, MAX_LISTED)}"
-    partly = f" with {quoted(plan.untried, MAX_LISTED)}" if plan.tried else ""
-    return f"not tried{partly}"
+    if plan.tried:
+        return f"not tried with {quoted(plan.untried, MAX_LISTED)}"
+    return f"not tried: whether the services work without {listed(plan.nodes)}"
 
 
 def _rows(plan: StopPlan, verbose: bool) -> Iterator[Row]:
@@ -184,7 +188,7 @@ def _rows(plan: StopPlan, verbose: bool) -> Iterator[Row]:
             yield "quorum", _STYLES[None], f"is not needed, as no-quorum-policy is ignore: {votes}"
         else:
             yield "quorum", _STYLES[quorate], f"{text}: {votes}" if votes else text
-    yield "fencing", _STYLES[plan.can_fence], plan.fencing
+    yield from _fencing_rows(plan)
     yield from _resource_rows(plan.changes, len(plan.changes) if verbose else MAX_LISTED)
     for reboot in plan.reboots:
         yield from _reboot_rows(reboot)
@@ -198,6 +202,15 @@ def _rows(plan: StopPlan, verbose: bool) -> Iterator[Row]:
         yield from (("note", "note", note) for note in _notes(plan))
         yield from (("not checked", "warning", why) for why in plan.unchecked)
     yield from (("assumes", "dim", assumption) for assumption in plan.assumed)
+
+
+def _fencing_rows(plan: StopPlan) -> Iterator[Row]:
+    sentences = [verdict.sentence for verdict in plan.plugs]
+    if not sentences or not (plan.can_fence or plan.fencing in sentences):
+        yield "fencing", _STYLES[plan.can_fence], plan.fencing
+    for verdict in plan.plugs:
+        style = "good" if verdict.state is PlugState.ON else "warning"
+        yield "fencing", "error" if verdict.is_broken else style, verdict.sentence
 
 
 def _notes(plan: StopPlan) -> list[str]:

@@ -41,7 +41,7 @@ from hadoctor.command import sh
 from hadoctor.defect import FailedFencing
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.fencing import FenceDevices, FenceHistory
+from hadoctor.facts.node.fencing import FENCE_TEST, FenceDevices, FenceHistory
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.finding import Finding, Severity, guided
@@ -92,12 +92,7 @@ def fencing_failed(
         device_names = [
             name for entry in coverage if entry.node == target for name in entry.devices
         ]
-        # stonith_admin --query prints nothing, whatever the result, so the command ends with an echo.
-        test = " && ".join(
-            (*(sh("stonith_admin --query={}", name) for name in device_names), "echo works")
-        )
         with_devices = f" with {listed(map(repr, device_names))}" if device_names else ""
-        test_hint = f" (test: {test})" if device_names else ""
         finding = Finding(
             f"the last fencing of '{target}'{with_devices} failed ({last.action}{by}{when}){reason}",
             at=history_evidence(last),
@@ -108,12 +103,10 @@ def fencing_failed(
             else "the next fencing may fail as well",
             severity=Severity.ERROR if lost else None,
             fix=guided(
-                f"correct its fence device{test_hint}, then fence it: "
+                "correct its fence device, then fence it: "
                 + sh("stonith_admin --reboot={}", target)
                 if lost
-                else f"test its fence device: {test}"
-                if device_names
-                else sh("test its fence device, which stonith_admin --list={} names", target)
+                else f"test its fence device: {FENCE_TEST}"
             )
             if state is not None or not nodes
             else guided(sh("stonith_admin --cleanup --history={}", target)),
@@ -133,7 +126,7 @@ def fencing_failed(
 
 
 def _host_map_advice(target: str, names: list[str], pacemaker: Pacemaker | Unknown) -> str:
-    """Returns the advice to check the port that a device maps the node to, as the test of a device does not
+    """Returns the advice to check the port that a device maps the node to, as a device's monitor does not
     use it. Returns an empty string if no device has one."""
     if isinstance(pacemaker, Unknown):
         return ""

@@ -22,6 +22,7 @@ from hadoctor.collect.probe.world import SIZE_MAX, Mounts, ProcessorTimes
 from hadoctor.collect.remote import route
 from hadoctor.collect.remote.agent_source import LOADER, PROBE_AGENT, module_source, module_sources
 from hadoctor.collect.remote.connection import connect
+from hadoctor.collect.remote.plug_caller import PLUG_AGENT
 from hadoctor.collect.remote.route import SshRoute
 from hadoctor.collect.remote.simulator import SIMULATION_AGENT
 from hadoctor.collect.remote.world import RemoteWorld
@@ -48,7 +49,7 @@ def far(request, ssh, monkeypatch):
 
 
 def test_the_far_side_has_the_syntax_of_python_3_6():
-    agents = (PROBE_AGENT, SIMULATION_AGENT, AGENT, TIMER_MODULE)
+    agents = (PROBE_AGENT, PLUG_AGENT, SIMULATION_AGENT, AGENT, TIMER_MODULE)
     for name in {LOADER}.union(*map(module_sources, agents)):
         for node in ast.walk(ast.parse(module_source(name), name, feature_version=(3, 6))):
             word = getattr(node, "attr", None) or getattr(node, "arg", None)

@@ -1,6 +1,7 @@
 """Declares the probes for fencing. None of them fences a node.
 
 * `fencer` asks Pacemaker's fencer for its devices and history.
+* `plugs` plans the calls of --probe-fencing, and `status_input` builds a fence agent's input for them.
 * `sbd` reads the SBD disks, and `watchdog` the watchdogs.
 * `power_button` finds what the host does when a fence device presses that button."""
 

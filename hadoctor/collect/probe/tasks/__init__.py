@@ -10,7 +10,7 @@ against the return type of the task. This package also runs under Python 3.6.
 * `service_needs` finds what services use, and whether the node has it. `resource_processes` and
   `process_footprint` read /proc, `service_sources` and `script_calls` read units and scripts, `libraries`
   follows programs, and `destinations` tries servers. `local_files` looks up files for them.
-* `digests` and `excerpts` reduce files to what may leave the node.
+* `digests` and `excerpts` reduce files to what may leave the node. `cib_pairs` reads credentials.
 * `redis`, `mysql`, `sudo`, `resolver`, `units` and `processes` each ask one program, or the kernel.
 * `paths`, `config_settings`, `setting_digests`, `tuning`, `unit_arguments`, `tester` and `sandbox` find out
   whether a service could start."""

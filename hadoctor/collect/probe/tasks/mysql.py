@@ -7,6 +7,7 @@ import re
 from typing import NamedTuple
 
 from hadoctor.collect.probe.programs import find_program, run_program
+from hadoctor.collect.probe.tasks.cib_pairs import CIB_SECRET, pair_values
 from hadoctor.collect.probe.world import COMMAND_TIMEOUT, World
 from hadoctor.facts import Missing, Unknown
 
@@ -22,7 +23,6 @@ _FIELDS = re.compile(
 )
 """The text of an SQL error is left out, as it quotes the data."""
 _PLAIN_WORD = re.compile(r"[^\s\x00-\x1f]*")
-_CIB_SECRET = "lrm://"
 
 
 class MysqlAnswer(NamedTuple):
@@ -48,12 +48,12 @@ def mysql_replica_status(
     client = next((path for path in map(find_program, _CLIENTS) if isinstance(path, str)), None)
     if client is None:
         return Unknown("the client mysql is not installed", Missing.NOT_INSTALLED)
-    values = _pair_values(world)
+    values = pair_values(world.run)
     user = values.get(user_pair) if user_pair else "root"
     password = values.get(password_pair) if password_pair else ""
     if not user or password is None:
         return Unknown("its credentials cannot be read from the CIB", Missing.NOT_GIVEN)
-    if _CIB_SECRET in (user, password):
+    if CIB_SECRET in (user, password):
         return Unknown("its credentials are kept outside the CIB (cibsecret)", Missing.NOT_GIVEN)
     # The agents do not quote the credentials, so the server would get other ones from them.
     if not _PLAIN_WORD.fullmatch(user + password):
@@ -76,19 +76,6 @@ def _ask(login: tuple[str, ...], credentials: str, query: str) -> MysqlAnswer:
         number = re.search(r"(?m)^ERROR (\d{1,5})\b", result.err)
         return MysqlAnswer({}, f"error {number.group(1)}" if number else "the client failed")
     return MysqlAnswer({name: value.strip() for name, value in _FIELDS.findall(result.out)})
-
-
-def _pair_values(world: World) -> dict[str | None, str | None]:
-    """Returns the values of the CIB's pairs by their ids; none if the CIB cannot be read."""
-    from xml.etree.ElementTree import ParseError, fromstring
-
-    result = world.run("cibadmin", "--query", limit=8.0)
-    if isinstance(result, Unknown):
-        return {}
-    try:
-        return {pair.get("id"): pair.get("value") for pair in fromstring(result.out).iter("nvpair")}
-    except ParseError:
-        return {}
 
 
 def _quoted(value: str) -> str:

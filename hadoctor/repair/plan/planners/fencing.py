@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.fencing import FenceDevices, FenceHistory
+from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.power_button import PowerKey
 from hadoctor.facts.node.shell import Shell
 from hadoctor.finding import Severity
@@ -26,9 +26,7 @@ from hadoctor.repair.work.step import (
 
 
 @repairs("RUN008", "RUN004")
-def fence_by_hand(
-    context: Context, state: ClusterState, history: FenceHistory, devices: FenceDevices | Unknown
-) -> Repairs:
+def fence_by_hand(context: Context, state: ClusterState, history: FenceHistory) -> Repairs:
     """Plans for a node whose fencing fails. That is urgent: its services stay down until it is fenced."""
     ended = [event for event in history.events if event.status != "pending"]
     newest = {event.target: event.status for event in reversed(ended)}
@@ -36,14 +34,12 @@ def fence_by_hand(
     lost = [name for name in unclean if newest.get(name) == "failed"]
     if not lost:
         return
-    known = () if isinstance(devices, Unknown) else devices.registered
     yield context.procedure(
         f"fence {' and '.join(lost)}",
         "only somebody at the machine can see whether it is off",
         f"The services of {' and '.join(lost)} stay down until it is fenced. Find out why that fails:",
         *(sh("$ stonith_admin --list {}", name) for name in lost),
         "$ stonith_admin --history '*' --verbose",
-        *(sh("$ stonith_admin --query {} && echo works", name) for name in known),
         "When the device works again (Pacemaker gives up after ten attempts):",
         *(sh("  stonith_admin --reboot {}", name) for name in lost),
         "If you can't repair it now, switch the machine off by hand. Only then:",
