@@ -13,7 +13,7 @@ node1.
 
 Root cannot log in, and no node has a key for another. The desk logs in as `admin`, who has sudo, also if
 a command names no user. Only the desk has the command `hadoctor`. A site takes long to build, so let
-several tests share one.
+several tests share one. `fence_devices` gives it real fence agents.
 """
 
 from __future__ import annotations

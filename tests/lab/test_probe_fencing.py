@@ -12,6 +12,7 @@ from .fixtures import lab
 from .layout import LIMIT
 from .node import CHECKOUT
 from .polling import until
+from .workstation import commands_of, type_in
 
 __all__ = ["lab"]
 pytestmark = pytest.mark.lab
@@ -48,6 +49,17 @@ def test_sound_devices_are_asked_once_and_only_with_the_option(site):
     assert "node2 reaches node1's plug through 'fence-node1', and it is on" in said
     assert "node1 reaches node2's plug through 'fence-node2', and it is on" in said
     assert devices.requests(site)[before:] == ["board get power", "virsh domstate vm-node2"]
+
+
+def test_the_command_of_the_patch_day(site):
+    (command,) = commands_of("maintenance.md", "--probe-fencing")
+    assert commands_of("fencing.md", "--probe-fencing") == [command]
+    production.set_sudo(site, needs_password=True)
+    try:
+        ran = type_in(site, command)
+    finally:
+        production.set_sudo(site, needs_password=False)
+    assert (ran.code, ran.out.count(" reaches ")) == (0, 2)
 
 
 def test_a_wrong_password_and_a_renamed_machine(site):

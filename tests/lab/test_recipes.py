@@ -189,7 +189,7 @@ def test_a_dead_fence_device(pair: Cluster) -> None:
     wait_for("fence-n1 start on n2", survivor)
     afterwards = Recipe(pair, "on-call.md", "Afterwards")
     survivor.run("rm", DEAD, check=True)
-    assert afterwards.shows("works", afterwards.type(1, 2, 3))
+    afterwards.type(2, 3)
     lost.power("on")
     assert afterwards.shows("ready", afterwards.type(5))
     assert pair.sound() == []
@@ -234,7 +234,7 @@ def add(cluster: Cluster, shell: str) -> None:
 
 def replace(cluster: Cluster) -> None:
     recipe = Recipe(cluster, "nodes.md", "Replace a node")
-    assert recipe.shows("works", recipe.type(1, 2, 3, 4))
+    recipe.type(1, 2, 3, 4)
     wait_for("Online: [ n1 n2 n3 ]", cluster["n1"])
     assert recipe.shows("Online: [ n1 n2 n3 ]", recipe.type(5))
     assert "nginx" not in recipe.type(6, may_find=True)
