@@ -62,7 +62,9 @@ def next_command(diagnosis: Diagnosis, *, after_fix: bool = False) -> NextComman
     if isinstance(root.finding.data, Breach) and root.finding.data.command == FENCE_TEST:
         # --fix does not ask the devices, and so would find nothing.
         test = sh("hadoctor diagnose --probe-fencing {}", diagnosis.node_options).strip()
-        return NextCommand(test, purpose="after the correction")
+        return NextCommand(
+            test if _is_live(diagnosis) else FENCE_TEST, purpose="after the correction"
+        )
     standby = _planned_standby(diagnosis) if _is_live(diagnosis) else []
     if not (after_fix or standby) and _may_be_repaired(diagnosis):
         return NextCommand(sh("hadoctor diagnose --fix {}", diagnosis.node_options).strip())
