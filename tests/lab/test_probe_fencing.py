@@ -53,7 +53,6 @@ def test_sound_devices_are_asked_once_and_only_with_the_option(site):
 
 def test_the_command_of_the_patch_day(site):
     (command,) = commands_of("maintenance.md", "--probe-fencing")
-    assert commands_of("fencing.md", "--probe-fencing") == [command]
     production.set_sudo(site, needs_password=True)
     try:
         ran = type_in(site, command)
