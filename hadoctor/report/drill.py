@@ -239,7 +239,7 @@ def _verdict(outcome: DrillOutcome) -> Piece:
     if outcome.stuck:
         return (
             "error",
-            f"FAILED, and {node} is still on standby: {printable(outcome.stuck)}",
+            f"FAILED, and {node} may still be on standby: {printable(outcome.stuck)}",
         )
     if outcome.aborted:
         return "error", f"aborted, {node} is online again: {printable(outcome.aborted)}"

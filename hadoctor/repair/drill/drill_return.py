@@ -172,7 +172,7 @@ def return_repair(pins: Pins, failures: Collection[OwnFailure]) -> Repair:
     )
     steps += tuple(Run(failure.cleanup, EDITS_CIB, limit=_CLEANUP_TIMEOUT) for failure in failures)
     return Repair(
-        f"move {quoted([*pins])} back after a drill",
+        f"hold {quoted([*pins])} on the old node until the end of a drill",
         (),
         steps,
         disruption=Disruption.FAILOVER,
