@@ -14,6 +14,7 @@ from hadoctor.repair.operations import Operations
 from hadoctor.repair.permit import events
 from hadoctor.repair.permit.cautions import Caution
 from hadoctor.repair.permit.consent import Consent
+from hadoctor.repair.permit.job_choice import one_for_each_finding, outage_first
 from hadoctor.repair.permit.job_consent import JobConsent
 from hadoctor.repair.permit.needs import codes_of_outage, is_advice, repairs_outage
 from hadoctor.repair.permit.operator import RepairOperator
@@ -59,11 +60,18 @@ class Agenda:
             plan = for_scripts(plan)
         elif not self._options.select:
             plan = self._without_advice(plan, diagnosis.report)
+        approved = [job for job in plan.jobs if self._consent.is_decided(job, diagnosis)]
+        jobs = one_for_each_finding(plan.jobs, approved)
+        plan = plan._replace(jobs=outage_first(jobs, diagnosis.report))
         self.plan = plan
         new_jobs = tuple(job for job in plan.jobs if self._is_new(job, diagnosis))
         is_first = self.first_plan is None
-        self._operator.tell(events.PlanMade(diagnosis, plan, new_jobs, is_first))
-        self._show_cautions(new_jobs, access)
+        to_show = new_jobs
+        if self._options.approved:
+            # The other jobs are only named, when the loop refuses them.
+            to_show = tuple(job for job in new_jobs if job in approved)
+        self._operator.tell(events.PlanMade(diagnosis, plan, to_show, is_first))
+        self._show_cautions(to_show, access)
         if is_first:
             self.first_plan = plan
         self.shown += new_jobs

@@ -36,6 +36,7 @@ from hadoctor.repair.permit.permissions import Scope, permission_for
 from hadoctor.repair.plan.cluster import cluster_procedures
 from hadoctor.repair.plan.context import Context
 from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.plan.planners.hosts_file import codes_cured_in_hosts_file
 from hadoctor.repair.plan.share import absent_nodes, with_own_share
 from hadoctor.repair.plan.sound_peers import with_differences
 from hadoctor.repair.remote_plan import plan_remote_nodes
@@ -237,8 +238,9 @@ class RepairPlanner:
                 for reported in self._steady_findings()
                 if (reported.code, reported.finding.about) not in cured_by_opening
             ]
+            selected = self._selected - codes_cured_in_hosts_file(repairs)
             procedures = cluster_procedures(
-                copies, self.hosts(), findings, self._selected, permission.lowest
+                copies, self.hosts(), findings, selected, permission.lowest
             )
             planned = repair_plan(files, procedures, plans, facts, gate, cache(gate.rollout))
         return permission.jobs(planned)

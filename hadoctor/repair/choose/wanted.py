@@ -42,6 +42,7 @@ from hadoctor.rule import Condition
 from hadoctor.target import DEFAULT_TARGETS
 
 _NO_NODELIST_CODES = ("COR008", "COR021", "COR032", "RUN017", "RUN027")
+NEW_KEY_TITLE = "create a new key for all nodes"
 NO_KEY_CODES = ("SEC005", "SEC006")
 PACKET_CODES = _SENDS_ELSEWHERE, _SHARED_GROUP = "RUN350", "NET353"
 FOREIGN_BINDNETADDR = "NET006"
@@ -85,10 +86,10 @@ def choose(
         )
         if not (is_keyless and isinstance(conf, Corosync)) or conf_versions(hosts)[1:]:
             return None
-        # If corosync is down on all nodes, `get_key` already plans a new key.
-        if all(host.is_down for host in hosts):
+        # A script cannot accept this proposal, but gets the new key of `get_key` if all nodes are down.
+        if lowest is not Certainty.PROPOSED and all(host.is_down for host in hosts):
             return None
-        wanted = Wanted(conf, title="create a new key for all nodes")
+        wanted = Wanted(conf, title=NEW_KEY_TITLE)
     # Corosync 2 needs no nodelist. Its votes and members then show whether a node was not reached.
     seen = (len(host.running.member_ids) for host in hosts)
     if len(hosts) != (

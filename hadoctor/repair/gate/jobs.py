@@ -12,6 +12,7 @@ from hadoctor.facts import Facts
 from hadoctor.finding import Reported
 from hadoctor.repair.choose.copies import Proposal
 from hadoctor.repair.choose.transfer import Transfer
+from hadoctor.repair.choose.wanted import NEW_KEY_TITLE
 from hadoctor.repair.gate.gate import Gate, opens_firewall_links
 from hadoctor.repair.gate.prediction import NotPredicted, Prediction
 from hadoctor.repair.plan.activation import with_standby
@@ -24,10 +25,12 @@ from hadoctor.repair.work.actions import (
     PACEMAKER,
     TEXT_FILES,
     Install,
+    NewKey,
     Rollout,
     Start,
     WhileStopped,
     flatten,
+    nodes_of,
 )
 from hadoctor.repair.work.procedure import Procedure, Urgency, repair_lines, without_prompt
 from hadoctor.repair.work.step import ClusterEvent, CuredSymptom, Disruption, Repair, Run
@@ -63,7 +66,23 @@ class Job(NamedTuple):
     @property
     def key(self) -> object:
         """Identifies the job, so that a run tries it only once even if its steps change."""
-        return self.title, self.node, frozenset(symptom.key for symptom in self.cures)
+        place = "" if self.only_edits_cib else self.node
+        return self.title, place, frozenset(symptom.key for symptom in self.cures)
+
+    @property
+    def only_edits_cib(self) -> bool:
+        """Returns whether the job is a repair that does the same, whichever node runs it."""
+        if not isinstance(self.work, Repair):
+            return False
+        steps = self.work.steps
+        return all(isinstance(step, Run) and step.do[0] in _CLUSTER_WIDE_PROGRAMS for step in steps)
+
+    @property
+    def changed_nodes(self) -> tuple[str, ...]:
+        if not isinstance(self.work, Rollout):
+            return (self.node,)
+        named = {node for action in flatten(self.work.actions) for node in nodes_of(action)}
+        return tuple(sorted(named)) or self.work.nodes
 
     @property
     def disruption(self) -> Disruption:
@@ -350,7 +369,7 @@ def _cluster_job(
             rollout = rollout._replace(disruption=max(rollout.disruption, prediction.disruption))
             prediction = _with_later_effect(prediction, procedure)
             stopped = _with_risk(_orderly_stops(rollout, facts), prediction)
-            title = procedure.job_title or procedure.title
+            title = _job_title(procedure, rollout)
             cures = procedure.cures
             return Job(
                 title,
@@ -365,6 +384,16 @@ def _cluster_job(
         if prediction.applies or not procedure.lines:
             return _mark_unsafe(procedure, prediction)
     return procedure
+
+
+def _job_title(procedure: Procedure, rollout: Rollout) -> str:
+    """The procedure that copies a key has an alternative, for a cluster in which no node has one."""
+    contents = [
+        action.content for action in flatten(rollout.actions) if isinstance(action, Install)
+    ]
+    if len(contents) == 1 and isinstance(contents[0], NewKey):
+        return NEW_KEY_TITLE
+    return procedure.job_title or procedure.title
 
 
 def _with_later_effect(prediction: Prediction, work: Repair | Procedure) -> Prediction:
@@ -422,11 +451,7 @@ def _unique_jobs(jobs: Iterable[Job]) -> tuple[Job, ...]:
     """Removes duplicate jobs: several nodes may plan the same change of the cluster."""
     unique: dict[object, Job] = {}
     for job in jobs:
-        steps = job.work.steps if isinstance(job.work, Repair) else (None,)
-        for_all = all(
-            isinstance(step, Run) and step.do[0] in _CLUSTER_WIDE_PROGRAMS for step in steps
-        )
-        unique.setdefault((_work(job), "" if for_all else job.node), job)
+        unique.setdefault((_work(job), "" if job.only_edits_cib else job.node), job)
     return tuple(unique.values())
 
 

@@ -31,6 +31,7 @@ from hadoctor.repair.plan.cluster import (
 )
 from hadoctor.repair.plan.context import Context, symptoms_of
 from hadoctor.repair.plan.node_plan import Plan
+from hadoctor.repair.plan.planners.hosts_file import codes_cured_in_hosts_file
 from hadoctor.repair.work.actions import (
     CONF,
     COROSYNC,
@@ -65,7 +66,10 @@ def with_own_share(
     observed = observe_alone(host, intended_cluster(host.facts))
     if observed.cluster.proxmox or not (observed.cluster.local and observed.unreached):
         return plan
-    codes = {*selected, *(item.code for item in context.findings)}
+    cured_on_host = codes_cured_in_hosts_file(plan.repairs)
+    findings = tuple(item for item in context.findings if item.code not in cured_on_host)
+    context = context._replace(findings=findings)
+    codes = {*selected, *(item.code for item in findings)} - cured_on_host
     shares = list(_conf_share(observed, context, codes, down))
     if any(starts_corosync(rollout) for share in shares for rollout in share.rollouts):
         # The restart also starts Pacemaker.

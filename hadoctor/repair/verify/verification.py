@@ -11,6 +11,7 @@ from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.requests import RequestResult, Requests
+from hadoctor.finding import Severity
 from hadoctor.repair.apply.precautions import SavedCib, save_cibs
 from hadoctor.repair.apply.sessions import Sessions
 from hadoctor.repair.observe.dependent_units import running_dependents, stopped_units
@@ -254,6 +255,7 @@ def added_errors(before: Report, after: Report) -> Iterable[str]:
 
 
 def _remaining_problem(cures: Collection[CuredSymptom], before: Report, after: Report) -> str:
+    before, after = _without_lesser_infos(before, after)
     # Findings are counted, because an equal finding in another file may rightly remain.
     old, new = (
         Counter((reported.code, reported.finding.about) for reported in report.findings)
@@ -279,6 +281,21 @@ def _remaining_problem(cures: Collection[CuredSymptom], before: Report, after: R
         if symptom.code in unchecked and symptom.code not in after.checked:
             return f"{symptom.code} could not be checked afterwards: {unchecked[symptom.code]}"
     return next(iter(added_errors(before, after)), "")
+
+
+def _without_lesser_infos(before: Report, after: Report) -> list[Report]:
+    """Returns both reports without the info findings of the rules that had a warning or an error. Such a
+    remark does not mean that the fault is still there."""
+    grave = {item.code for item in before.findings if item.severity > Severity.INFO}
+    reports = []
+    for report in (before, after):
+        kept = [
+            item
+            for item in report.findings
+            if item.severity > Severity.INFO or item.code not in grave
+        ]
+        reports.append(report._replace(findings=tuple(kept)))
+    return reports
 
 
 def _with_future_findings(report: Report, keys: Collection[object]) -> Report:

@@ -30,7 +30,7 @@ from hadoctor.repair.choose.correction import (
     with_next_version,
 )
 from hadoctor.repair.choose.lost_peers import intended_cluster
-from hadoctor.repair.choose.wanted import NO_KEY_CODES, Wanted
+from hadoctor.repair.choose.wanted import NEW_KEY_TITLE, NO_KEY_CODES, Wanted
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.observe.conf_checks import (
     TWO_NODE,
@@ -204,7 +204,7 @@ def replace_weak_key(
         )
         actions = converge(observed, needs, installs(observed, Wanted(corosync, new_key=True)))
         yield context.procedure(
-            "create a new key for all nodes",
+            NEW_KEY_TITLE,
             "all nodes need it at the same time",
             script(cluster, *actions),
         )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from functools import partial
 
 from hadoctor.command import sh
@@ -16,16 +16,18 @@ from hadoctor.facts.node.local_node import LocalNodeFinder, preferred_address
 from hadoctor.facts.node.name_resolution import Names
 from hadoctor.facts.node.running_corosync import RunningMap
 from hadoctor.finding import Reported, Severity
+from hadoctor.host_name import short_name
 from hadoctor.model.address import IpLiteral, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.hosts_file import HostsPair, add_hosts_lines, host_name_forms, remove_host_names
 from hadoctor.model.nodelist import NodelistNode
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed
 from hadoctor.repair.observe.cluster_context import ClusterContext
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.plan.sound_peers import Peer, SoundPeers
 from hadoctor.repair.work.actions import CONF
-from hadoctor.repair.work.step import WriteFile
+from hadoctor.repair.work.step import Repair, WriteFile
 from hadoctor.source import Source
 
 HOSTS = "/etc/hosts"
@@ -42,6 +44,8 @@ def correct_hosts_file(
     names: Names,
     running: RunningMap | Unknown,
     cluster: ClusterContext,
+    cib: Pacemaker | Unknown,
+    peers: SoundPeers,
 ) -> Repairs:
     """Corrects the nodes' addresses in /etc/hosts, from the nodelist, corosync and the interfaces."""
     data = context.world.read(HOSTS)
@@ -51,11 +55,17 @@ def correct_hosts_file(
     local = entry if isinstance(entry, NodelistNode) else None
     cmap = None if isinstance(running, Unknown) else running
     findings = tuple(item for item in context.findings if isinstance(item.finding.data, WrongHosts))
+    strange = _strange_names(corosync, hosts, names, _names_in_use(identity, cmap, cib), peers)
+    # The fault is in corosync.conf then, and the finding has the edit for it.
+    findings = tuple(
+        item
+        for item in findings
+        if not (_has_edit(item) and strange.intersection(_wrong_hosts(item).names))
+    )
     if not findings:
         return
-    edit = _HostsEdit(
-        findings, corosync, CorrectAddresses(corosync, hosts, interfaces, cmap, local)
-    )
+    correct = CorrectAddresses(corosync, hosts, interfaces, cmap, local)
+    edit = _HostsEdit(findings, corosync, correct, strange)
     state = context.world.stat(HOSTS)
     is_link = not isinstance(state, Unknown) and state.kind == "link"
     after = hosts.source.text if is_link else edit.corrected(hosts.source.text)
@@ -96,6 +106,46 @@ def correct_hosts_file(
             *(sh("$ getent ahosts -- {}", name) for name in needed),
             cures=missing,
         )
+
+
+def codes_cured_in_hosts_file(planned: Iterable[Repair]) -> set[str]:
+    """Returns the rules about names that these repairs answer. Their findings also suggest an address for
+    corosync.conf, which would only work around the fault."""
+    codes = {symptom.code for repair in planned for symptom in repair.cures}
+    return codes & {"NET004", "NET009"}
+
+
+def _names_in_use(
+    identity: Identity, running: RunningMap | None, cib: Pacemaker | Unknown
+) -> set[str]:
+    """Returns the short names by which this host, its corosync or the CIB knows a node."""
+    names = [identity.hostname]
+    if isinstance(cib, Pacemaker):
+        names += [node.name for node in cib.members]
+    if running:
+        for node in running.nodes:
+            names += [node.name, *node.addresses.values()]
+    return {short_name(name) for name in names}
+
+
+def _strange_names(
+    corosync: Corosync, hosts: Hosts, names: Names, in_use: Collection[str], peers: SoundPeers
+) -> set[str]:
+    """Returns the ring addresses that nothing but this corosync.conf knows, such as a placeholder or a typo.
+    They must not get into /etc/hosts."""
+    resolvers = [names, *(peer.facts.get(Names) for peer in peers.peers)]
+    strange = set()
+    for node in corosync.nodes:
+        for entry in filter(is_host_name, node.addresses.values()):
+            if short_name(entry.text) in in_use or hosts.mappings(entry.text):
+                continue
+            if not any(_resolved(resolver, entry.text, corosync) for resolver in resolvers):
+                strange.add(entry.text)
+    return strange
+
+
+def _has_edit(reported: Reported) -> bool:
+    return bool(reported.finding.fix and reported.finding.fix.edits)
 
 
 @repairs("NET004", "NET009", "NET010", "NET011", "NET031", "CLU010")
@@ -197,14 +247,18 @@ class _HostsEdit:
     """Edits the text of /etc/hosts so that the names in some findings get their right addresses."""
 
     def __init__(
-        self, cures: tuple[Reported, ...], corosync: Corosync, correct: CorrectAddresses
+        self,
+        cures: tuple[Reported, ...],
+        corosync: Corosync,
+        correct: CorrectAddresses,
+        strange: Collection[str],
     ) -> None:
         self._findings = tuple(item for item in cures if not _is_undecidable_conflict(item))
         self._corosync = corosync
         self._correct = correct
         # For each name of a node: the node, and its right address if that is known.
         self._names = {
-            name: (node, address)
+            name: (node, None if name in strange else address)
             for node in corosync.nodes
             for name, address in correct.of(node).items()
         }

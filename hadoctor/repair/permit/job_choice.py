@@ -1,0 +1,55 @@
+"""Chooses one job for each finding, and puts first what ends an outage."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from hadoctor.engine import Report
+from hadoctor.repair.gate.jobs import Job
+from hadoctor.repair.permit.needs import repairs_outage
+from hadoctor.repair.work.step import ClusterEvent, Repair, Run
+
+
+def one_for_each_finding(jobs: Sequence[Job], approved: Sequence[Job] = ()) -> tuple[Job, ...]:
+    """Leaves out each job that cures a finding of an earlier one, or of an `approved` one. If it also cures
+    something else, the next plan has a job for that."""
+    chosen: list[Job] = []
+    for job in (*approved, *jobs):
+        if not any(cure_the_same(job, other) for other in chosen):
+            chosen.append(job)
+    return tuple(job for job in jobs if job in chosen)
+
+
+def cure_the_same(first: Job, second: Job) -> bool:
+    if set(first.changed_nodes).isdisjoint(second.changed_nodes):
+        return False
+    return not set(first.cures).isdisjoint(second.cures)
+
+
+def outage_first(jobs: Sequence[Job], report: Report) -> tuple[Job, ...]:
+    """Moves the repairs that cannot help to end an outage behind the jobs that do."""
+    urgent = [job for job in jobs if repairs_outage(job, report)]
+    if not urgent:
+        return tuple(jobs)
+    # Before a node joins, its clock, names and files should be right.
+    has_join = any(ClusterEvent.JOIN in job.events for job in jobs)
+
+    def can_follow(job: Job) -> bool:
+        if not isinstance(job.work, Repair) or job.is_prerequisite:
+            return False
+        if _only_enables_units(job.work):
+            return True
+        return job not in urgent and not has_join
+
+    return tuple(sorted(jobs, key=can_follow))
+
+
+def _only_enables_units(repair: Repair) -> bool:
+    """Returns whether the repair has no effect before the next boot. sbd is an exception: once it is
+    enabled, it starts with corosync."""
+    for step in repair.steps:
+        if not isinstance(step, Run) or step.do[:2] != ("systemctl", "enable"):
+            return False
+        if step.do[-1].removesuffix(".service") == "sbd":
+            return False
+    return True
