@@ -188,6 +188,8 @@ class RepairCourse:
         """Diagnoses the nodes of a scope."""
         self._operator.tell(events.ScopeEntered(scope))
         self.planner = self._make_planner(scope)
+        if self._consent.approved:
+            self.planner.has_approved_key_copy = self._consent.approved.has_key_copy
         if not self._loops:
             self._check_approved_nodes()
         self._outage_codes |= codes_of_outage(self.planner.diagnosis.report)

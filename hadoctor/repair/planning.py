@@ -33,7 +33,7 @@ from hadoctor.repair.observe.waiting import wait
 from hadoctor.repair.offer import plan_this_node
 from hadoctor.repair.permit.operator import RepairOperator
 from hadoctor.repair.permit.permissions import Scope, permission_for
-from hadoctor.repair.plan.cluster import cluster_procedures
+from hadoctor.repair.plan.cluster import cluster_procedures, without_separate_key_copy
 from hadoctor.repair.plan.context import Context
 from hadoctor.repair.plan.node_plan import Plan
 from hadoctor.repair.plan.planners.hosts_file import codes_cured_in_hosts_file
@@ -103,6 +103,8 @@ class RepairPlanner:
         """The codes of the selected rules."""
         self.installed: list[Transfer] = []
         """The files that this run has copied to nodes so far."""
+        self.has_approved_key_copy = False
+        """Whether an approved plan has the copy of the key as a change of its own, as those of 0.5 do."""
         self._proposals: dict[object, tuple[Reported, ...]] = {}
         self._set_diagnosis(diagnosis)
         if self.scope is Scope.CLUSTER and (destinations := self._destinations_without_nodelist()):
@@ -222,6 +224,8 @@ class RepairPlanner:
                 for proposal in proposals(self.hosts(), permission.lowest)
                 if proposal.code in self._selected
             )
+            if permission.has_rollouts and not self.has_approved_key_copy:
+                files = without_separate_key_copy(files, self.hosts(), self._steady_findings())
             plans = self._node_plans(files, access)
             copies = [*self.installed, *(copy for file in files for copy in file.transfers)]
             repairs = tuple(repair for node in plans.values() for repair in node.repairs)

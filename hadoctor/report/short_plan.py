@@ -15,7 +15,7 @@ from hadoctor.repair.permit.accepted_work import interrupted_by
 from hadoctor.repair.permit.cautions import Caution
 from hadoctor.repair.plan.planners.cib import NO_EFFECT
 from hadoctor.repair.plan.planners.daemons import JOIN_RISK
-from hadoctor.repair.work.actions import COROSYNC, PACEMAKER, Rollout
+from hadoctor.repair.work.actions import Rollout
 from hadoctor.repair.work.cib_patch import wait_step
 from hadoctor.repair.work.step import NO_OP, Repair, Run, WriteFile
 from hadoctor.report import jobs, repairs
@@ -111,7 +111,7 @@ def _repair_lines(repair: Repair, *, has_own_question: bool) -> Lines:
 def _rollout_lines(rollout: Rollout, title: str) -> Lines:
     """Yields the steps that change something. Those without a diff or a command share a line."""
     steps = [step for step in rollout_steps(rollout) if not step.only_checks]
-    if len(steps) == 1 and not steps[0].difference and _repeats(steps[0].text, title):
+    if len(steps) == 1 and not steps[0].difference and steps[0].text == title:
         return
     for stands_alone, group in groupby(
         steps, lambda step: bool(step.difference) or step.has_command
@@ -122,11 +122,6 @@ def _rollout_lines(rollout: Rollout, title: str) -> Lines:
         for step in group:
             yield indented_line("plain", f"{step.text}:" if step.difference else step.text)
             yield from _changed_lines(step.difference)
-
-
-def _repeats(step: str, title: str) -> bool:
-    """Returns whether a title says all that its only step says. In titles, both daemons are the cluster."""
-    return step == title or step.replace(listed((COROSYNC, PACEMAKER)), "the cluster") == title
 
 
 def _changed_lines(diff: Sequence[str]) -> Lines:

@@ -104,6 +104,12 @@ class SavedPlan(NamedTuple):
     not_included: tuple[str, ...] = ()
     """The urgent work that needs a further plan, or a person."""
 
+    @property
+    def has_key_copy(self) -> bool:
+        """Returns whether it has a transfer of the key. A rollout names no node."""
+        on_one_node = [change for change in self.changes if change.node]
+        return any(cure.code == "CLU002" for change in on_one_node for cure in change.cures)
+
     def predates_intent(self, job: Job, diagnosis: Diagnosis) -> bool:
         """Returns whether the job ends a state that was set after the plan, such as another standby."""
         cured = {symptom.key for symptom in job.cures}

@@ -14,7 +14,7 @@ from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Requires
 from hadoctor.phrase import listed
-from hadoctor.repair.choose.copies import Certainty, why_unverified
+from hadoctor.repair.choose.copies import Certainty, Proposal, proposals, why_unverified
 from hadoctor.repair.choose.correction import is_drift
 from hadoctor.repair.choose.transfer import Transfer
 from hadoctor.repair.choose.versions import conf_versions, key_versions
@@ -412,6 +412,23 @@ def _would_fence(host: LiveHost) -> bool:
     return fences_with_quorum(state)
 
 
+def without_separate_key_copy(
+    files: Sequence[Proposal], hosts: Sequence[LiveHost], findings: Sequence[Reported]
+) -> tuple[Proposal, ...]:
+    """Leaves out a proposed transfer of the key, if a script would get one rollout that copies the same key
+    and restarts the node. The gate can predict that as a whole."""
+    causes = [item for item in findings if item.severity > Severity.INFO and not item.follows_from]
+    has_rollout = any(procedure.rollouts for procedure in _key_of_quorate_node(causes, hosts))
+    if not has_rollout or any(file.transfers for file in proposals(hosts)):
+        return tuple(files)
+    quorate = {host.name for host in hosts if host.quorate}
+    remaining = []
+    for file in files:
+        others = [copy for copy in file.transfers if copy.order.origin.node not in quorate]
+        remaining.append(file._replace(transfers=tuple(others)))
+    return tuple(remaining)
+
+
 def _key_of_quorate_node(causes: list[Reported], hosts: Sequence[LiveHost]) -> Iterator[Procedure]:
     """Plans to copy the key from the quorate node of two, as the other one has nothing to lose."""
     cures = [cause for cause in causes if cause.code == "CLU002"]
@@ -428,7 +445,7 @@ def _key_of_quorate_node(causes: list[Reported], hosts: Sequence[LiveHost]) -> I
         )
         yield rollout_procedure(
             f"give {cluster.peers[0]} the key of {cluster.local}", cures, cluster, *actions
-        )
+        )._replace(evidence=(f"{cluster.local} has quorum, and {cluster.peers[0]} does not",))
 
 
 def _without_strangers(
