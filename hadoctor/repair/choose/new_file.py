@@ -1,8 +1,10 @@
-"""Writes a whole corosync.conf. This is the last resort, if no node has a nodelist that can be corrected."""
+"""Writes a corosync.conf for hosts of which none has a nodelist. A file of their own only gets the nodelist
+from it; see `missing_nodelist`."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import count
 
 from hadoctor.collect.probe.configuration import SAMPLE_NODE
 from hadoctor.command import is_plain
@@ -54,7 +56,7 @@ def _lacks_nodelist(host: LiveHost) -> bool:
 
 
 def _describe(hosts: Sequence[LiveHost]) -> Description | None:
-    """Returns the cluster of these hosts, with one link in a network that they share."""
+    """Returns the cluster of these hosts, with a link for each bindnetaddr, or else one in a shared network."""
     addresses = {host.name: _address_by_network(host) for host in hosts}
     # The bridge for containers has the same address on each host.
     shared = [
@@ -69,13 +71,13 @@ def _describe(hosts: Sequence[LiveHost]) -> Description | None:
     # Pacemaker needs names in the nodelist.
     if not (shared and is_complete) or any(isinstance(parse(name), IpLiteral) for name in names):
         return None
-    network = max(shared, key=lambda network: _is_bound(network, hosts))
+    networks = list(_bound_networks(shared, hosts)) or shared[:1]
     ids = [int(known[name]) for name in names if known.get(name, "").isdecimal()]
     numbers = ids if len({*ids} - {0}) == len(names) else range(1, len(names) + 1)
     return Description(
         next(filter(None, _cluster_names(hosts, cibs)), _DEFAULT_NAME),
         tuple(
-            NodeSpec(name, number, (addresses[name][network],))
+            NodeSpec(name, number, tuple(addresses[name][network] for network in networks))
             for name, number in zip(names, numbers, strict=True)
         ),
         next(iter(transports(hosts[0].release))),
@@ -92,9 +94,17 @@ def _cluster_names(hosts: Sequence[LiveHost], cibs: Sequence[Pacemaker]) -> Iter
     yield from sorted((name for name in names if name and is_plain(name)), key=_SAMPLE_NAME.__eq__)
 
 
-def _is_bound(network: Network, hosts: Sequence[LiveHost]) -> bool:
+def _bound_networks(shared: Sequence[Network], hosts: Sequence[LiveHost]) -> Iterator[Network]:
+    for link in count():
+        bound = [network for network in shared if _is_bound(network, link, hosts)]
+        if not bound:
+            return
+        yield bound[0]
+
+
+def _is_bound(network: Network, link: int, hosts: Sequence[LiveHost]) -> bool:
     """Returns whether the bindnetaddr of any host names this network."""
-    texts = (host.conf.text("totem.interface.0.bindnetaddr") for host in hosts if host.conf)
+    texts = (host.conf.text(f"totem.interface.{link}.bindnetaddr") for host in hosts if host.conf)
     binds = (parse(text) for text in texts if text)
     return any(isinstance(bind, IpLiteral) and network.holds(bind) for bind in binds)
 

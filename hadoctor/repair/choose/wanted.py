@@ -27,6 +27,7 @@ from hadoctor.repair.choose.correction import (
     is_about_bindnetaddr,
     with_next_version,
 )
+from hadoctor.repair.choose.missing_nodelist import has_own_file, with_nodelist
 from hadoctor.repair.choose.new_file import new_file
 from hadoctor.repair.choose.versions import conf_versions, key_versions
 from hadoctor.repair.observe.conf_checks import (
@@ -71,7 +72,7 @@ def choose(
 ) -> Wanted | None:
     """Returns the most urgent change for the `selected` codes; the next one depends on its result."""
     findings = [item for item in findings if item.code in selected]
-    wanted = _whole_file(hosts, findings)
+    wanted = _with_nodes(hosts, findings)
     # Where no file shows its nodes, this proposal replaces what each node would plan for itself.
     is_nameless = all(
         isinstance(host.conf, Corosync) and not host.conf.nodes and host.release.since("3.0")
@@ -237,21 +238,34 @@ def _is_harmless(change: CorosyncChange) -> bool:
     return change.required_action <= (Requires.RELOAD if may_differ else Requires.NOTHING)
 
 
-def _whole_file(hosts: Sequence[LiveHost], findings: Sequence[Reported]) -> Wanted | None:
+def _with_nodes(hosts: Sequence[LiveHost], findings: Sequence[Reported]) -> Wanted | None:
+    """Returns the files for hosts without a nodelist. Only if none has a file of its own is one written."""
     cures = tuple(item for item in findings if item.code in _NO_NODELIST_CODES)
     written = new_file(hosts) if cures else None
     conf = written and parse_conf(written[0], DEFAULT_TARGETS._replace(corosync=hosts[0].release))
     if not (written and conf):
         return None
-    edits = {
-        host.name: TextEdit(host.conf.source.data if host.conf else None, written[0])
-        for host in hosts
-    }
+    title = written[1]
+    completed: dict[str, Corosync] = {}
+    for host in filter(has_own_file, hosts):
+        own = with_nodelist(host, conf, lambda item: _is_fault(item) and _is_complete(item))
+        if own is None:
+            return None
+        completed[host.name] = own
+    if completed:
+        if len(group_by_conf(completed)) > 1:
+            return None
+        conf = completed[min(completed)]
+        title = f"add the nodelist to {CONF} on {listed([host.name for host in hosts])}"
+    edits = {}
+    for host in hosts:
+        old = host.conf.source.data if host.conf else None
+        edits[host.name] = TextEdit(old, completed.get(host.name, conf).source.data)
     has_key = [(len(key.nodes), key.defect) for key in key_versions(hosts)] == [(len(hosts), "")]
     needs_key = (
         conf.crypto.is_enabled and not has_key and not any(host.running.encrypts for host in hosts)
     )
-    return Wanted(conf, edits, needs_key, cures, written[1])
+    return Wanted(conf, edits, needs_key, cures, title)
 
 
 def _with_free_group(
