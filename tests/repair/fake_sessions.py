@@ -119,7 +119,7 @@ class FakeSessions(Sessions):
                 return records
             case "save", identity, record:
                 records[identity] = record
-            case "stage", identity, number, data:
+            case "stage" | "stage_edit", identity, number, *_, data:
                 files[staged_path(identity, number)] = data
             case "make_key", identity, number:
                 files[staged_path(identity, number)] = OTHER_KEY

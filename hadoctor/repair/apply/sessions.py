@@ -79,7 +79,7 @@ class NodeSession:
                 next(iter(prediction.refusals), "it has not passed the safety check"),
             )
         if isinstance(work, Transfer):
-            return self._result("install", work.order, work.new, limit=STEP_LIMIT)
+            return self._result("install", work.order, work.new, work.old, limit=STEP_LIMIT)
         # Each command may run once, and its undo twice.
         limits = (step.limit if isinstance(step, Run) else 0 for step in work.steps)
         self._limit = STEP_LIMIT + sum(3 * (STEP_LIMIT + limit) for limit in limits)

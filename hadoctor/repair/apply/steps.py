@@ -63,7 +63,7 @@ def stage_file(monitor: RunMonitor, identity: str, number: int, action: Install)
     """Puts the new version into the run's folder. No file is replaced until all nodes have checked it."""
     sessions, content = monitor.sessions, action.content
     if isinstance(content, TextEdit):
-        sessions.ask_all(action.nodes, "stage", identity, number, content.after)
+        sessions.ask_all(action.nodes, "stage_edit", identity, number, action.path, *content)
     elif isinstance(content, PeerCopy):
         origin = find_source(action, content.sources, monitor.access, monitor.poll())
         if origin is None:

@@ -29,6 +29,10 @@ from hadoctor.repair.choose.versions import (
     preferred_key,
 )
 from hadoctor.repair.observe.hosts import LiveHost
+from hadoctor.repair.on_node.unmask import (
+    has_stars_only_in_comments,
+    lines_with_stars,
+)
 from hadoctor.repair.work.step import CuredSymptom
 
 
@@ -175,6 +179,10 @@ def _source_rank(host: LiveHost) -> tuple[bool, bool, bool]:
 
 
 def _why_secret(transfer: Transfer) -> str:
+    if transfer.old and transfer.new and has_stars_only_in_comments(transfer.new):
+        comments = lines_with_stars(transfer.new)
+        if comments and comments == lines_with_stars(transfer.old):
+            return ""  # The node keeps its own copy of these lines.
     is_masked = any(may_be_masked(text) for text in (transfer.old, transfer.new) if text)
     return "the file may contain a secret, which hadoctor does not read" if is_masked else ""
 

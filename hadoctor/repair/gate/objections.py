@@ -17,6 +17,11 @@ from hadoctor.repair.observe.cluster_context import needs_corosync
 from hadoctor.repair.observe.file_source import file_version, find_source
 from hadoctor.repair.observe.status import SBD, ClusterStatus, NodeAccess
 from hadoctor.repair.on_node.fallback import START_UNIT
+from hadoctor.repair.on_node.unmask import (
+    has_stars_only_in_comments,
+    is_same_but_for_comments,
+    lines_with_stars,
+)
 from hadoctor.repair.work.actions import (
     COROSYNC,
     DEVICE,
@@ -63,11 +68,26 @@ def unmet_conditions(
             yield f"no node on which corosync runs has a different {path}"
         elif isinstance(content, TextEdit):
             texts = {name: file_version(access.world(name), path) for name in step.nodes}
-            others = [name for name, text in texts.items() if text != content.before]
+            others = [
+                name
+                for name, text in texts.items()
+                if not is_same_but_for_comments(content.before, text)
+            ]
             if unread := [name for name in others if texts[name] is None]:
                 yield f"{path} cannot be read on {listed(unread)}"
+            elif number := _line_of_secret(content):
+                yield f"line {number} of {path} may contain a secret, which does not leave the node"
             elif others:
                 yield f"{path} is different on {listed(others)}"
+
+
+def _line_of_secret(edit: TextEdit) -> int:
+    """Returns the number of a masked line that the nodes could not restore; 0 if there is none."""
+    kept = lines_with_stars(edit.after)
+    for number, line in enumerate((edit.before or b"").split(b"\n"), 1):
+        if b"***" in line and not (line in kept and has_stars_only_in_comments(line)):
+            return number
+    return 0
 
 
 def state_objections(

@@ -41,7 +41,11 @@ from hadoctor.repair.on_node.sealed_key import KeyReceiver, SealedKey, seal
 from hadoctor.repair.on_node.signals import StoppedError
 from hadoctor.repair.on_node.store import Store, staged_path
 from hadoctor.repair.on_node.system_log import RolloutLog
-from hadoctor.repair.on_node.unmask import unmask_step
+from hadoctor.repair.on_node.unmask import (
+    is_same_but_for_comments,
+    unmask_comments,
+    unmask_step,
+)
 from hadoctor.repair.work.refusal import RefusedError
 from hadoctor.repair.work.step import Argv, Repair
 from hadoctor.util.masks import KEY_MIN, Masks
@@ -92,12 +96,14 @@ class RepairRunner:
             return Result(Status.UNCHANGED, str(error))
         return self.run(repair._replace(steps=steps), *timer)
 
-    def install(self, raw_order: Any, data: bytes | None) -> Result:
-        """Installs the file of another node. `data` is None for a key, which has arrived sealed."""
+    def install(self, raw_order: Any, data: bytes | None, old: bytes | None = None) -> Result:
+        """Installs the file of another node. `data` is None for a key, which has arrived sealed. `old` is
+        the present text as hadoctor knows it."""
         order: InstallOrder = load(InstallOrder, raw_order)
         if data is None:
             data = _key_receiver.take()
         try:
+            data = unmask_comments(order.path, old, data)
             return self.run(install_repair(order, data))
         except RefusedError as error:
             return Result(Status.UNCHANGED, str(error))
@@ -216,7 +222,8 @@ def execute(command: list[str], limit: float) -> None:
 def holds(path: str, versions: list[bytes | None]) -> None:
     """Raises RefusedError unless the file has one of these contents."""
     file = disk.read_file(path)
-    if (file.data if file else None) not in versions:
+    real = file.data if file else None
+    if not any(is_same_but_for_comments(version, real) for version in versions):
         raise RefusedError(f"{path}: has changed since the plan, or contains a secret")
 
 
@@ -226,6 +233,15 @@ def text(path: str) -> bytes:
     if file is None or Masks(()).text(file.data) != file.data:
         raise RefusedError(f"{path}: is missing, or contains a secret")
     return file.data
+
+
+def stage_edit(identity: str, number: int, path: str, before: bytes | None, after: bytes) -> None:
+    """Stages the new text of a file, for task `number` of the run `identity`."""
+    file = disk.read_file(path)
+    if file and is_same_but_for_comments(after, file.data):
+        _store.stage(identity, number, file.data)  # It already has the new text.
+    else:
+        _store.stage(identity, number, unmask_comments(path, before, after))
 
 
 def make_key(identity: str, number: int) -> None:
@@ -289,7 +305,14 @@ def _uninterrupted(function: Callable[..., None]) -> Callable[..., None]:
     return write
 
 
-_WRITE_STEPS: list[Callable[..., None]] = [arm_start, arm, make_key, stage_key, prepare_empty_cib]
+_WRITE_STEPS: list[Callable[..., None]] = [
+    arm_start,
+    arm,
+    make_key,
+    stage_key,
+    stage_edit,
+    prepare_empty_cib,
+]
 _WRITE_STEPS += [_store.save, _store.stage, _store.put, _store.put_back]
 _STEPS: list[Callable[..., Any]] = [execute, disarm, holds, text, check, save_cib]
 _STEPS += [_rollout_log.note_change, _rollout_log.log_result]

@@ -27,7 +27,7 @@ def unmask_step(step: Step) -> Step:
     if not isinstance(step, WriteFile) or step.before is None or _STAR not in step.before:
         return step
     file = disk.read_file(step.path)
-    if file is None or file.data == step.before or not _is_masked_copy(step.before, file.data):
+    if file is None or file.data == step.before or not is_masked_copy(step.before, file.data):
         return step
     if step.after is None:
         return step._replace(before=file.data)
@@ -47,7 +47,33 @@ def unmask_step(step: Step) -> Step:
     return step._replace(before=file.data, after=b"\n".join(lines))
 
 
-def _is_masked_copy(masked: bytes, real: bytes) -> bool:
+def unmask_comments(path: str, before: bytes | None, after: bytes) -> bytes:
+    """Returns the new text of a file, with the comments that the file has now in place of masked ones."""
+    if before is None or not has_stars_only_in_comments(before):
+        return after
+    step = unmask_step(WriteFile(path, before, after))
+    assert isinstance(step, WriteFile)
+    return step.after or b""
+
+
+def is_same_but_for_comments(planned: object, real: object) -> bool:
+    """Returns whether a planned text is the real one, in which at most comments were masked."""
+    if planned == real:
+        return True
+    if not (isinstance(planned, bytes) and isinstance(real, bytes)):
+        return False
+    return has_stars_only_in_comments(planned) and is_masked_copy(planned, real)
+
+
+def lines_with_stars(text: bytes) -> list[bytes]:
+    return [line for line in text.split(b"\n") if _STAR in line]
+
+
+def has_stars_only_in_comments(text: bytes) -> bool:
+    return all(line.lstrip().startswith(b"#") for line in lines_with_stars(text))
+
+
+def is_masked_copy(masked: bytes, real: bytes) -> bool:
     """Returns whether `masked` is `real` with stars. Masking keeps the length of each line."""
     same_lines = list(map(len, masked.split(b"\n"))) == list(map(len, real.split(b"\n")))
     return same_lines and all(byte in (_STAR, real[at]) for at, byte in enumerate(masked))

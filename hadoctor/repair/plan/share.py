@@ -40,12 +40,14 @@ from hadoctor.repair.work.actions import (
     Execute,
     Rollout,
     Start,
+    TextEdit,
 )
 from hadoctor.repair.work.procedure import Procedure, Urgency
 from hadoctor.repair.work.refusal import Unmet
 from hadoctor.repair.work.step import CuredSymptom, Disruption, Repair, Run
 from hadoctor.repair.work.step_events import started_units, starts_corosync
 from hadoctor.rule import Condition, When
+from hadoctor.util.masks import Masks
 
 _WAY_FORWARD = (
     "With ssh, hadoctor can restart the nodes together:",
@@ -115,7 +117,7 @@ def _conf_share(
     if wanted is None:
         return
     need, cures = _need(observed, wanted, context.findings)
-    actions = converge(observed, {host.name: need}, installs(observed, wanted))
+    actions = converge(observed, {host.name: need}, installs(observed, _masked(wanted)))
     is_restart = need > Requires.RELOAD
     if not actions or (
         is_restart and any(separates(item) for item in context.related if item not in cures)
@@ -147,6 +149,15 @@ def _conf_share(
             unmet=(Unmet(why, _WAY_FORWARD, needs_ssh=True),),
         )
     yield share._replace(evidence=wanted.evidence)
+
+
+def _masked(wanted: Wanted) -> Wanted:
+    """The record of a rollout must have no secret. Over ssh, the nodes have masked their files already."""
+    mask = Masks(()).text
+    edits = {}
+    for name, edit in wanted.edits.items():
+        edits[name] = TextEdit(edit.before and mask(edit.before), mask(edit.after))
+    return wanted._replace(edits=edits)
 
 
 def _need(
