@@ -6,7 +6,9 @@ from hadoctor.collect.remote.errors import ConnectionLostError
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
 from hadoctor.facts import Facts
+from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.requests import Requests, combined_requests
+from hadoctor.facts.node.shell import shell_of
 from hadoctor.finding import Reported, Severity
 from hadoctor.repair.achievements import has_quorum
 from hadoctor.repair.apply.sessions import Sessions
@@ -70,6 +72,7 @@ class JobRun:
         """The state before the job. A transfer needs none, as it has no effect on the running daemons."""
         if not isinstance(job.work, Transfer):
             self._baseline = operations.baseline(sessions.access, self._tell)
+            self._baseline.shell = shell_of(planner.diagnosis.facts.get(Identity))
         if self._baseline and ClusterEvent.JOIN in job.events:
             self._baseline.save_cibs(sessions)
         if sets_cib_aside(job.work):

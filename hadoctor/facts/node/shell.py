@@ -75,6 +75,14 @@ class Shell(Enum):
             tools="crm_resource --resource {} --set-parameter {} --parameter-value {}",
         )
 
+    def delete_fence_parameter(self, device: str, name: str) -> Command:
+        return self._command(
+            *(device, name),
+            crm="crm resource param {} delete {}",
+            pcs="pcs stonith update {} {}=",
+            tools="crm_resource --resource {} --delete-parameter {}",
+        )
+
     def delete_meta(self, resource: str, name: str) -> Command:
         return self._command(
             resource,
@@ -101,6 +109,23 @@ class Shell(Enum):
             crm="crm resource clear {}",
             pcs="pcs resource clear {}",
             tools="crm_resource --clear --resource {}",
+        )
+
+    def ban(self, resource: str, node: str) -> Command:
+        """Keeps a resource off a node."""
+        return self._command(
+            resource,
+            node,
+            pcs="pcs resource ban {} {}",
+            tools="crm_resource --ban --resource {} --node {}",
+        )
+
+    def end_ban(self, resource: str, node: str) -> Command:
+        return self._command(
+            resource,
+            node,
+            pcs="pcs resource clear {} {}",
+            tools="crm_resource --clear --resource {} --node {}",
         )
 
     def start(self, resource: str) -> Command:

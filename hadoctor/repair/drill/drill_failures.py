@@ -8,6 +8,7 @@ from typing import NamedTuple
 from hadoctor.command import Command, sh
 from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.facts.node.replication import why_not_rejoining
+from hadoctor.facts.node.shell import Shell
 from hadoctor.repair.drill.drill_permission import DrillPlan
 from hadoctor.repair.plan.planners.failures import cleanup_command
 from hadoctor.repair.work.step import Argv
@@ -77,9 +78,14 @@ def restart_commands(plan: DrillPlan, failures: Collection[OwnFailure]) -> list[
         for failure in failures
         if failure.node not in plan.handover.before.get(failure.resource, ActiveNodes()).nodes
     )
-    return [
-        *(sh("crm_resource --ban --resource {} --node {}", *place) for place in banned),
-        *(sh("{}", failure.cleanup) for failure in failures),
-        sh("crm_resource --wait"),
-        *(sh("crm_resource --clear --resource {} --node {}", *place) for place in banned),
-    ]
+    shell = plan.examination.cluster.shell
+    commands = [shell.ban(resource, node) for resource, node in banned]
+    for failure in failures:
+        is_whole = failure.cleanup == cleanup_command(failure.resource, failure.node)
+        if shell is Shell.PCS and is_whole:
+            commands.append(shell.cleanup(failure.resource, failure.node))
+        else:
+            commands.append(sh("{}", failure.cleanup))
+    commands.append(sh("crm_resource --wait"))
+    commands += [shell.end_ban(resource, node) for resource, node in banned]
+    return commands

@@ -9,7 +9,7 @@ from hadoctor.collect.probe.firewall import firewall
 from hadoctor.collect.probe.outage.services import running_services
 from hadoctor.collect.probe.routes.interfaces import own_interfaces
 from hadoctor.collect.probe.world import World
-from hadoctor.command import Command, sh
+from hadoctor.command import Command
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import without_instance_number
 from hadoctor.facts.node.running_services import RunningServices
@@ -20,9 +20,6 @@ from hadoctor.repair.observe.interruptions import Instance
 from hadoctor.repair.observe.status import ClusterStatus, NodeAccess
 from hadoctor.scheduler import cib_xml
 from hadoctor.scheduler.moves import ActiveNodes, active_nodes
-
-_TOOLS = Shell.NONE
-"""Every node has Pacemaker's own tools."""
 
 
 class Outage(NamedTuple):
@@ -37,7 +34,11 @@ class Outage(NamedTuple):
 class OutageFinder:
     """Compares the instances that `ran` before a change with the `state` after it."""
 
-    def __init__(self, ran: Collection[Instance], state: ResourceHealth) -> None:
+    def __init__(
+        self, ran: Collection[Instance], state: ResourceHealth, shell: Shell = Shell.NONE
+    ) -> None:
+        # crmsh may ask questions, which would swallow the next pasted command.
+        self._shell = shell if shell is Shell.PCS else Shell.NONE
         self._state = state
         self._places = active_nodes(state.cluster, state.pacemaker)
         services = {service.id for service in state.pacemaker.services}
@@ -101,11 +102,11 @@ class OutageFinder:
         for owner in family:
             role = owner.own_meta.get("target-role")
             if role and (role.value or "").lower() == "stopped":
-                commands.append(_TOOLS.start(owner.id))
+                commands.append(self._shell.start(owner.id))
         ids = {owner.id for owner in family}
         for ban in cluster.bans:
             if ban.resource in ids and ban.node in origins:
-                commands.append(_TOOLS.delete_constraint(ban.id))
+                commands.append(self._shell.delete_constraint(ban.id))
         for member in cluster.nodes:
             if member.standby and member.name in origins:
                 commands.append(self._end_of_standby(member.name))
@@ -113,23 +114,23 @@ class OutageFinder:
         outage = Outage(resource, text, tuple(commands))
         for node in sorted(failed_on - origins):
             outage = self._kept_off(outage, node)
-        cleanups = (_TOOLS.cleanup(resource, node) for node in sorted(failed_on))
+        cleanups = (self._shell.cleanup(resource, node) for node in sorted(failed_on))
         return outage._replace(way_back=(*outage.way_back, *cleanups))
 
     def _end_of_standby(self, node: str) -> Command:
         if cib_xml.STANDBY in cib_xml.attributes(self._state.cib, node):
-            return _TOOLS.end_transient(node, cib_xml.STANDBY)
-        return _TOOLS.online(node)
+            return self._shell.end_transient(node, cib_xml.STANDBY)
+        return self._shell.online(node)
 
     def _kept_off(self, outage: Outage, node: str) -> Outage:
         """Adds the command that keeps a service off a node. A mere move can lose against a preference."""
         if any(node in origins for origins in self._origins.values()):
             top = self._state.pacemaker.resources[outage.resource].outermost.id
-            command = sh("crm_resource --ban --resource {} --node {}", top, node)
-            undo = sh("crm_resource --clear --resource {} --node {}", top, node)
+            command = self._shell.ban(top, node)
+            undo = self._shell.end_ban(top, node)
         else:
-            command = _TOOLS.standby(node)
-            undo = _TOOLS.online(node)
+            command = self._shell.standby(node)
+            undo = self._shell.online(node)
         return outage._replace(way_back=(*outage.way_back, command), later=(*outage.later, undo))
 
 

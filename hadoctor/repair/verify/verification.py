@@ -11,6 +11,7 @@ from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.requests import RequestResult, Requests
+from hadoctor.facts.node.shell import Shell
 from hadoctor.finding import Severity
 from hadoctor.repair.apply.precautions import SavedCib, save_cibs
 from hadoctor.repair.apply.sessions import Sessions
@@ -50,6 +51,8 @@ class Baseline:
         self._access, self._notify = access, notify
         polled = self._status = poll(access, access.routes)
         self._saved: SavedCib | None = None
+        self.shell = Shell.NONE
+        """The cluster's shell, for the way back from an outage."""
         self.outages: tuple[Outage, ...] = ()
         """After `losses`: what ran before and does not serve now, even if the user has accepted that."""
         self._health = read_health(access, polled)
@@ -125,7 +128,7 @@ class Baseline:
         gone: dict[str, bool] = {}
         if isinstance(earlier, ResourceHealth):
             gone = find_stopped(earlier.cluster, state.cluster, earlier.pacemaker)
-        finder = OutageFinder(ran, state)
+        finder = OutageFinder(ran, state, self.shell)
         outages = list(finder.stopped([id_ for id_, is_demoted in gone.items() if is_demoted]))
         outages += finder.blocked(self._access, polled)
         outages += self._refusing_after_move(finder, polled, state)

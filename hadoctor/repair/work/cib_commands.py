@@ -110,6 +110,15 @@ def _set_nvpair(root: ET.Element, path: str, name: str, value: str | None, shell
     if owner.tag == "node" and name == "standby":
         node = owner.get("uname", "")
         return {None: shell.online(node), "on": shell.standby(node)}.get(value, "")
+    if (
+        pairs.tag == "instance_attributes"
+        and owner.tag == "primitive"
+        and owner.get("class") == "stonith"
+    ):
+        device = owner.get("id", "")
+        if value is None:
+            return shell.delete_fence_parameter(device, name)
+        return shell.set_fence_parameter(device, name, value)
     if pairs.tag != "meta_attributes" or not _is_unshared(root, owner, name, same):
         return ""
     # pcs has other commands for fence devices, which differ between its releases.
