@@ -1,7 +1,8 @@
-"""Allows cluster traffic with the firewall's own tool. Repairs only add rules that accept other nodes."""
+"""Allows cluster traffic with the firewall's own tool. A script only gets rules that accept other nodes."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 from functools import cache, partial
 from typing import NamedTuple
@@ -26,6 +27,7 @@ from hadoctor.model.firewall.accept_rules import (
     has_ufw_rule,
 )
 from hadoctor.model.firewall.firewalld_zones import (
+    FIREWALLD_SERVICE,
     link_ports,
     parse_zones,
     zone_differences,
@@ -35,6 +37,7 @@ from hadoctor.model.firewall.obstacles import FirewallObstacle, obstacles_after_
 from hadoctor.model.firewall.packets import ConnectionState, Packet
 from hadoctor.model.firewall.passage import Passage
 from hadoctor.model.firewall.ruleset import FirewallRule, RuleSet
+from hadoctor.repair.choose.copies import Certainty
 from hadoctor.repair.plan.context import Context, Repairs, repairs
 from hadoctor.repair.plan.planners.clock import forbidding_steps
 from hadoctor.repair.plan.planners.firewall_boot_files import boot_file_steps
@@ -70,6 +73,64 @@ class FinalRule(NamedTuple):
     place: BlockingChain
     rule: FirewallRule
     why: str
+
+
+@repairs(*_LINK_CODES, "FW007")
+def restore_firewalld_service(context: Context, network: FirewallContext) -> Repairs:
+    """Adds the service that pcs's guides set up, if a zone blocks pcsd as well as corosync. That opens more
+    than the rules below, so a person must agree."""
+    obstacles = [obstacle for obstacle, _ in context.with_data(FirewallObstacle)]
+    blocks_pcsd = any(obstacle.service == "pcsd" for obstacle in obstacles)
+    if context.lowest is not Certainty.PROPOSED or not (blocks_pcsd and context.with_code("FW001")):
+        return
+    if any(obstacle.passage not in _CERTAINLY_BLOCKED for obstacle in obstacles):
+        return
+    packets = [packet for obstacle in obstacles for packet in obstacle.packets]
+    zones = _zones_without_service(_RuleFinder(network.rules, context.world, TAG), packets)
+    if not zones or not _service_accepts(context.world, packets):
+        return
+    yield context.repair(
+        f"allow the service {FIREWALLD_SERVICE} in firewalld",
+        *(step for zone in zones for step in _service_steps(context.world, zone)),
+        may_disconnect=True,
+        risk="this opens the cluster's ports to the whole zone",
+        settle_seconds=15.0,
+        is_proposed=True,
+    )
+
+
+def _zones_without_service(finder: _RuleFinder, packets: list[Packet]) -> list[str]:
+    """Returns the zones, as `--zone=NAME`, if they only lack an entry for these packets."""
+    if any(rule for packet in packets for rule in finder.final_rules(packet)):
+        return []
+    openings = finder.openings(packets)
+    for rule in openings:
+        # A priority is needed to get ahead of a rule that rejects the packets.
+        if not rule.scope.startswith("--zone") or rule.place.rule_manager.priority:
+            return []
+    return sorted({rule.scope for rule in openings})
+
+
+def _service_accepts(world: World, packets: list[Packet]) -> bool:
+    service = world.run("firewall-cmd", f"--info-service={FIREWALLD_SERVICE}")
+    if isinstance(service, Unknown):
+        return False
+    accepted = set()
+    for first, last, protocol in re.findall(r"(\d{1,5})(?:-(\d{1,5}))?/(\w+)", service.out):
+        accepted |= {(protocol, port) for port in range(int(first), int(last or first) + 1)}
+    return all((packet.protocol, packet.destination_port) in accepted for packet in packets)
+
+
+def _service_steps(world: World, zone: str) -> Iterator[Run]:
+    for options in (("--permanent", zone), (zone,)):
+        add, remove, query = (
+            ("firewall-cmd", *options, f"--{verb}-service={FIREWALLD_SERVICE}")
+            for verb in ("add", "remove", "query")
+        )
+        present = world.run(*query)
+        if isinstance(present, Unknown) or not present.ok:
+            written = _firewalld_files(zone) if "--permanent" in options else ()
+            yield Run(add, JOINS, remove, query, written)
 
 
 @repairs(*_LINK_CODES)
