@@ -84,18 +84,25 @@ def run_repairs(
             f"{'nothing more' if results else 'nothing'} was changed: {error}",
             Exit.CHANGE_FAILED if scope is Scope.FILES else Exit.INPUT,
         )
+    code = _exit_code(outcome, course.planner, options, consent)
     if dialogue.human:
-        print_ending(outcome, course.planner, dialogue)
+        print_ending(outcome, course.planner, dialogue, code)
     else:
         print_left_out(outcome, dialogue)
         if outcome.why_no_changes and outcome.shown:
             dialogue.say(f"nothing was changed: {outcome.why_no_changes}")
     write_documents(outcome)
+    sys.exit(code)
+
+
+def _exit_code(
+    outcome: RepairOutcome, planner: RepairPlanner, options: Options, consent: Consent
+) -> int:
     if outcome.failed or outcome.missed:
-        sys.exit(Exit.CHANGE_FAILED)
-    sys.exit(
-        Exit.CLEAN if consent.approved else exit_code(course.planner.diagnosis.report, options)
-    )
+        return Exit.CHANGE_FAILED
+    if consent.approved:
+        return Exit.CLEAN
+    return exit_code(planner.diagnosis.report, options)
 
 
 def _read_approved(path: str, destinations: Sequence[Destination]) -> SavedPlan:

@@ -87,12 +87,18 @@ def _summary(
         "changed": any(result.has_changed for result in outcome.results),
         "results": [result_object(item, dialogue.undo_identity(item)) for item in outcome.results],
         "left_out": _left_out(outcome),
+        "no_longer_needed": [
+            {"title": change.title, "node": change.node or None}
+            for change in outcome.no_longer_needed
+        ],
         "undo": dialogue.undo_of(undo_offer(outcome).reversible) or None,
     }
 
 
 def _left_out(outcome: RepairOutcome) -> list[dict[str, Any]]:
-    reasons = {(change.title, change.node): why for change, why in outcome.missed}
+    reasons = {
+        (change.title, change.node): why for change, why in (*outcome.missed, *outcome.not_tried)
+    }
     for job in outcome.open_jobs:
         why = NEEDS_A_PERSON if job in outcome.for_a_person else outcome.refusals.get(job.key)
         reasons[job.title, job.node] = why or outcome.why_no_changes or "other work must come first"

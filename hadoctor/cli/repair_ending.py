@@ -1,9 +1,13 @@
-"""The end of `diagnose --fix`: the services, what was wrong, the next command, and the verdict."""
+"""The end of `diagnose --fix`: the services, the result of each change, what is left, and the verdict.
+
+Long instructions come first, so that all of that is on the last screen."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
+from hadoctor.cli.exit import Exit
+from hadoctor.cli.exit_code import failing_severity
 from hadoctor.cli.repair_dialogue import RepairDialogue
 from hadoctor.command import sh
 from hadoctor.diagnosis.next_command import next_command
@@ -24,6 +28,7 @@ from hadoctor.repair.remainder import (
     Referral,
     Remainder,
     final_report,
+    lacks_next_step,
     needs_all_steps,
     next_with_saved_plan,
     planned_copies,
@@ -33,7 +38,7 @@ from hadoctor.repair.remainder import (
 from hadoctor.report import jobs
 from hadoctor.report.diagnosis import short_report_lines
 from hadoctor.report.distribution import remaining_steps
-from hadoctor.report.job_result import outage_lines
+from hadoctor.report.job_result import outage_lines, result_lines
 from hadoctor.report.next_step import next_line
 from hadoctor.report.repairs import procedure_lines, selection_of
 from hadoctor.report.services import operation_line, services_line
@@ -44,7 +49,9 @@ NEEDS_A_PERSON = "it needs a terminal or an approved plan"
 _FIX_WITH_SSH = f"{FIX_COMMAND} --all"
 
 
-def print_ending(outcome: RepairOutcome, planner: RepairPlanner, dialogue: RepairDialogue) -> None:
+def print_ending(
+    outcome: RepairOutcome, planner: RepairPlanner, dialogue: RepairDialogue, exit_code: int
+) -> None:
     diagnosis, plan = planner.diagnosis, outcome.last_plan
     has_selection = bool(dialogue.report_options.select)
     with_all_steps = needs_all_steps(
@@ -70,10 +77,12 @@ def print_ending(outcome: RepairOutcome, planner: RepairPlanner, dialogue: Repai
             dialogue.show(iter([services_line(service_overview(diagnosis.snapshots))]))
         case FinalReport.NEWS:
             dialogue.summarize(diagnosis)
-    _print_changes(outcome, diagnosis, dialogue)
     dialogue.show(iter(choices))
     if planner.scope is Scope.FILES:
         _print_activation(outcome, planner, dialogue)
+    _print_steps(remainder, dialogue)
+    _print_results(outcome, dialogue)
+    _print_changes(outcome, diagnosis, dialogue)
     _print_remainder(remainder, dialogue)
     print_left_out(outcome, dialogue)
     if lost := remainder.to_confirm:
@@ -86,18 +95,69 @@ def print_ending(outcome: RepairOutcome, planner: RepairPlanner, dialogue: Repai
     elif remainder.referral:
         _print_referral(remainder.referral, dialogue)
         _print_pcs_command(outcome, diagnosis, dialogue)
-    elif (
-        extent is FinalReport.FULL
-        and not outcome.failed
-        and (step := next_command(diagnosis, after_fix=True))
-    ):
-        dialogue.show(iter([next_line(step)]))
-        if step.node and planner.scope.is_local:
-            _print_pcs_command(outcome, diagnosis, dialogue)
+    elif extent is FinalReport.FULL or lacks_next_step(outcome, diagnosis, remainder):
+        _print_next_command(outcome, planner, dialogue)
     for node_plan in plan.by_node.values():
         for broken in node_plan.broken:
             dialogue.say(f"bug in hadoctor, please report it: {broken}")
+    if exit_code and (outcome.results or outcome.failed or outcome.missed):
+        dialogue.say(
+            f"exit code {exit_code:d}: {_why_not_clean(exit_code, outcome, diagnosis, dialogue)}"
+        )
     _print_verdict(outcome, diagnosis, dialogue)
+
+
+def _print_next_command(
+    outcome: RepairOutcome, planner: RepairPlanner, dialogue: RepairDialogue
+) -> None:
+    step = None if outcome.failed else next_command(planner.diagnosis, after_fix=True)
+    if step:
+        dialogue.show(iter([next_line(step)]))
+        if step.node and planner.scope.is_local:
+            _print_pcs_command(outcome, planner.diagnosis, dialogue)
+    elif outcome.results or outcome.failed:
+        dialogue.say(f"next: {_diagnose_command(dialogue)}")
+
+
+def _why_not_clean(
+    exit_code: int, outcome: RepairOutcome, diagnosis: Diagnosis, dialogue: RepairDialogue
+) -> str:
+    if outcome.is_worse:
+        return "a change has had an effect that was not accepted, or could not be checked"
+    if outcome.failed:
+        return "a change has failed, or could not be made"
+    if outcome.missed:
+        return "an approved change was not made"
+    if exit_code == Exit.INTERNAL:
+        return "a rule has crashed"
+    lowest = failing_severity(dialogue.report_options)
+    if exit_code != Exit.FINDINGS or lowest is None:
+        return "not everything could be examined"
+    findings = diagnosis.report.with_changes().findings
+    codes = list(dict.fromkeys(item.code for item in findings if item.severity >= lowest))
+    return f"{listed(codes)} {'is' if len(codes) == 1 else 'are'} still found"
+
+
+def _print_results(outcome: RepairOutcome, dialogue: RepairDialogue) -> None:
+    """Prints one line for each change that was planned."""
+
+    def name(title: str, node: str) -> str:
+        needs_node = node and dialogue.names_nodes and not title.endswith(f" on {node}")
+        return f"{title} on {node}" if needs_node else title
+
+    for result in outcome.results:
+        title = name(result.job.title, result.job.node)
+        if not (result.succeeded or result.resumed):
+            dialogue.say(f"failed: {title}")
+            dialogue.say(f"  {next(result_lines(result))}")
+        elif result.job.is_temporary:
+            dialogue.say(f"done, but only until a reboot: {title}")
+        else:
+            dialogue.say(f"done: {title}")
+    for change in outcome.no_longer_needed:
+        dialogue.say(f"no longer needed: {name(change.title, change.node)}")
+    for change, why in outcome.not_tried:
+        dialogue.say(f"not tried: {name(change.title, change.node)}: {why}")
 
 
 def print_left_out(outcome: RepairOutcome, dialogue: RepairDialogue) -> None:
@@ -169,22 +229,28 @@ def print_undo(outcome: RepairOutcome, dialogue: RepairDialogue) -> None:
     dialogue.say(f"{label}: {dialogue.undo_of(offer.reversible)}")
 
 
-def _print_remainder(remainder: Remainder, dialogue: RepairDialogue) -> None:
-    def place(work: ManualWork) -> str:
-        return f" on {work.node}" if dialogue.names_nodes else ""
+def _place(work: ManualWork, dialogue: RepairDialogue) -> str:
+    return f" on {work.node}" if dialogue.names_nodes else ""
 
+
+def _print_steps(remainder: Remainder, dialogue: RepairDialogue) -> None:
+    for work in remainder.to_follow:
+        if work.procedure.lines:
+            dialogue.say(f"next{_place(work, dialogue)}, as root:")
+            dialogue.show(procedure_lines(work.procedure))
+        else:
+            dialogue.say(
+                f"not done{_place(work, dialogue)}: {work.procedure.title}: {work.procedure.why}"
+            )
+
+
+def _print_remainder(remainder: Remainder, dialogue: RepairDialogue) -> None:
     def command(codes: str) -> str:
         return _diagnose_command(dialogue, "--fix", "--select", codes)
 
-    for work in remainder.to_follow:
-        if work.procedure.lines:
-            dialogue.say(f"next{place(work)}, as root:")
-            dialogue.show(procedure_lines(work.procedure))
-        else:
-            dialogue.say(f"not done{place(work)}: {work.procedure.title}: {work.procedure.why}")
     for work in remainder.to_mention:
         steps = f": {command(selection_of(work.procedure))}" if work.procedure.cures else ""
-        dialogue.say(f"left to do{place(work)}: {work.procedure.title}{steps}")
+        dialogue.say(f"left to do{_place(work, dialogue)}: {work.procedure.title}{steps}")
     if remainder.later_codes:
         selection = command(",".join(remainder.later_codes))
         dialogue.say(f"for later: {_first_of(remainder.later_defects)}: {selection}")

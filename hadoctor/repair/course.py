@@ -8,7 +8,12 @@ from collections.abc import Callable
 
 from hadoctor.facts.unreachable import ConnectionFailure
 from hadoctor.repair.gate.jobs import RepairPlan
-from hadoctor.repair.left_out import jobs_for_a_person, missed_changes
+from hadoctor.repair.left_out import (
+    MissedChange,
+    jobs_for_a_person,
+    missed_changes,
+    unapplied_changes,
+)
 from hadoctor.repair.loop import RepairLoop
 from hadoctor.repair.observe.run_record import RolloutRun
 from hadoctor.repair.operations import Operations
@@ -78,8 +83,30 @@ class RepairCourse:
             how = "with" if approved.uses_ssh else "without"
             raise UsageError(f"the plan was made {how} --all or --on: approve it in the same way")
         if self._consent.is_reviewed(self._operator):
-            return self._run_for_person(uses_ssh=uses_ssh)
-        return self._run_for_script(scope)
+            outcome = self._run_for_person(uses_ssh=uses_ssh)
+        else:
+            outcome = self._run_for_script(scope)
+        return self._with_unapplied_changes(outcome)
+
+    def _with_unapplied_changes(self, outcome: RepairOutcome) -> RepairOutcome:
+        """Says what has become of each planned change that has no result."""
+        if self._approvals:
+            changes = self._approvals.unused
+        elif outcome.why_no_changes or (outcome.is_declined and not outcome.results):
+            return outcome
+        else:
+            applied = [result.job for result in outcome.results]
+            changes = unapplied_changes(outcome.shown, applied, outcome.last_plan)
+        if outcome.failed:
+            needed = [MissedChange(change, "the run has failed before it") for change in changes]
+        else:
+            needed = list(missed_changes(changes, outcome.last_plan, self.planner))
+        still_open = [item.change for item in needed]
+        gone = tuple(change for change in changes if change not in still_open)
+        outcome = outcome._replace(no_longer_needed=gone)
+        if self._approvals and not outcome.failed:
+            return outcome._replace(missed=tuple(needed))
+        return outcome._replace(not_tried=tuple(needed))
 
     def _run_for_script(self, scope: Scope) -> RepairOutcome:
         self._enter(scope)
@@ -96,11 +123,7 @@ class RepairCourse:
             self._repair_own_share()
         else:
             self._begin_here()
-        outcome = self.outcome
-        if self._approvals and not outcome.failed:
-            missed = missed_changes(self._approvals.unused, outcome.last_plan, self.planner)
-            return outcome._replace(missed=tuple(missed))
-        return outcome
+        return self.outcome
 
     def _begin_here(self) -> None:
         """Repairs this node if that is enough, and otherwise turns to the other nodes."""

@@ -1,14 +1,15 @@
-"""Finds the work that a run without questions has not done: repairs that its options do not permit, and
-approved changes that are still needed."""
+"""Finds the work that a run has not done: repairs that its options do not permit, and
+planned changes that are still needed."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.collect.remote.errors import ConnectionLostError, RemoteCallError
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.observe.waiting import Notify
+from hadoctor.repair.permit.accepted_work import is_same_work
 from hadoctor.repair.permit.permissions import Scope
 from hadoctor.repair.permit.saved_plan import SavedChange
 from hadoctor.repair.planning import RepairPlanner
@@ -44,6 +45,22 @@ def _aims(job: Job) -> set[object]:
     return {(node, symptom.key) for symptom in job.cures} or {job.key}
 
 
+def unapplied_changes(
+    shown: Sequence[Job], applied: Sequence[Job], plan: RepairPlan
+) -> list[SavedChange]:
+    """Returns the jobs that were shown, and that no applied job stands for."""
+    changes = {}
+    for job in shown:
+        if not any(_is_same_change(job, other) for other in applied):
+            changes[job.title, job.node] = SavedChange.of(job, plan, ())
+    return list(changes.values())
+
+
+def _is_same_change(first: Job, second: Job) -> bool:
+    has_same_name = (first.title, first.node) == (second.title, second.node)
+    return has_same_name or first.key == second.key or is_same_work(first, second)
+
+
 def missed_changes(
     unused: Iterable[SavedChange], plan: RepairPlan, planner: RepairPlanner
 ) -> Iterator[MissedChange]:
@@ -68,7 +85,10 @@ def _why_still_planned(change: SavedChange, plan: RepairPlan) -> str:
 
 
 def _why_not_cured(change: SavedChange, plan: RepairPlan, planner: RepairPlanner) -> str:
-    report = planner.report_on(change.node)
+    try:
+        report = planner.report_on(change.node)
+    except RefusedError as error:
+        return str(error)
     found = {(reported.code, reported.finding.about) for reported in report.findings}
     found.update(file.symptom.key for file in plan.proposals)
     checked = report.checked | planner.diagnosis.report.checked

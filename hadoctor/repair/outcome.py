@@ -9,6 +9,7 @@ from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.left_out import MissedChange
 from hadoctor.repair.permit.cautions import Caution
+from hadoctor.repair.permit.saved_plan import SavedChange
 from hadoctor.repair.verify.job_result import JobResult
 
 
@@ -42,6 +43,10 @@ class RepairOutcome(NamedTuple):
     """The further jobs that a terminal or a saved plan would offer."""
     missed: tuple[MissedChange, ...] = ()
     """The approved changes that were not started, and are not known to be done."""
+    not_tried: tuple[MissedChange, ...] = ()
+    """The other planned changes that were not started, each with the reason."""
+    no_longer_needed: tuple[SavedChange, ...] = ()
+    """The planned changes whose findings have gone without them."""
 
     @property
     def open_jobs(self) -> tuple[Job, ...]:

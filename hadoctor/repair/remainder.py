@@ -74,6 +74,7 @@ class FinalReport(Enum):
     """How much of the last diagnosis the user needs."""
 
     FULL = auto()
+    """Only for a run that has nothing to do. After a change, it would push the result off the screen."""
     SHORT = auto()
     """The services and the current problems."""
     SERVICES = auto()
@@ -90,15 +91,13 @@ def final_report(
     if outcome.is_worse or remaining_outages(outcome, diagnosis):
         return FinalReport.SHORT
     if outcome.failed:
-        return FinalReport.FULL
-    if outcome.results and not _has_problem(diagnosis):
-        return FinalReport.SERVICES
+        return FinalReport.SHORT
+    if outcome.results:
+        return FinalReport.SHORT if _has_problem(diagnosis) else FinalReport.SERVICES
     # Without a next step, the user needs the advice of the whole diagnosis.
     plan = outcome.last_plan
     if not (plan.jobs or remainder.to_follow or plan.nodes_with_share or has_choices):
         return FinalReport.FULL
-    if outcome.results:
-        return FinalReport.SHORT
     return FinalReport.NOTHING if outcome.shown else FinalReport.NEWS
 
 
@@ -173,6 +172,16 @@ def next_after_run(diagnosis: Diagnosis, remainder: Remainder) -> NextCommand | 
     if (referral := remainder.referral) and not referral.manual_fix:
         return NextCommand(FIX_COMMAND, referral.nodes[0])
     return next_command(diagnosis, after_fix=True)
+
+
+def lacks_next_step(outcome: RepairOutcome, diagnosis: Diagnosis, remainder: Remainder) -> bool:
+    """Returns whether a run has changed something, and leaves a problem for which it has no plan."""
+    if outcome.is_worse or remaining_outages(outcome, diagnosis):
+        return False  # These have an ending of their own.
+    if outcome.failed:
+        return True
+    has_plan = bool(outcome.last_plan.jobs or remainder.to_follow)
+    return bool(outcome.results) and _has_problem(diagnosis) and not has_plan
 
 
 def _manual_work(plans: Mapping[str, Plan]) -> list[ManualWork]:

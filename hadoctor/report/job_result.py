@@ -49,7 +49,7 @@ def result_lines(result: JobResult) -> Iterator[str]:
         yield f"{_FAILURE_TEXTS.get(result.state, _INTERRUPTED_TEXT)}: {result.why}"
     if worse:
         yield f"the cluster is not as before: {worse}"
-        yield "hadoctor changes nothing more; start with the diagnosis below"
+        yield "hadoctor changes nothing more"
 
 
 def outage_lines(outages: Sequence[Outage], diagnose_command: str) -> Iterator[str]:

@@ -24,6 +24,7 @@ from hadoctor.repair.work.actions import (
     COROSYNC,
     PACEMAKER,
     TEXT_FILES,
+    Execute,
     Install,
     NewKey,
     Rollout,
@@ -116,6 +117,16 @@ class Job(NamedTuple):
     def edits_conf(self) -> bool:
         actions = flatten(self.work.actions) if isinstance(self.work, Rollout) else ()
         return any(isinstance(action, Install) and action.path == CONF for action in actions)
+
+    @property
+    def is_temporary(self) -> bool:
+        """Returns whether the change is stored nowhere, and so lasts only until a reboot."""
+        if isinstance(self.work, Transfer):
+            return False
+        if isinstance(self.work, Repair):
+            return self.work.is_temporary
+        actions = flatten(self.work.actions)
+        return any(isinstance(action, Execute) and action.do[0] == "ip" for action in actions)
 
     @property
     def copies_key(self) -> bool:

@@ -48,6 +48,7 @@ class Context(NamedTuple):
         ] = (),  # the primitives that the preview stops, moves, demotes or reloads
         is_proposed: bool = False,
         later_effect: str = "",
+        is_temporary: bool = False,
     ) -> Repair:
         symptoms = symptoms_of(self.findings if cures is None else cures)
         return Repair(
@@ -62,6 +63,7 @@ class Context(NamedTuple):
             tuple(sorted(affected)),
             is_proposed,
             later_effect=later_effect,
+            is_temporary=is_temporary,
         )
 
     def procedure(

@@ -170,6 +170,8 @@ class Repair(NamedTuple):
     """Unless it is 0, the node does not roll the repair back once corosync has more members than this."""
     later_effect: str = ""
     """What is at stake at a later boot, monitor or failover. No gate can predict it, so a person decides."""
+    is_temporary: bool = False
+    """Whether the change is lost at the next reboot."""
 
 
 def check_command(check: Argv, path: str) -> Command:

@@ -170,6 +170,7 @@ def exempt_from_uncertain_rules(
         cures=tuple(cure for _, cure in suspects),
         may_disconnect=True,
         risk=_risk(openings, steps),
+        is_temporary=not _outlasts_reboot(openings, steps),
         settle_seconds=15.0,
         is_proposed=True,
     )
@@ -260,6 +261,7 @@ def _unblock(
             ),
             may_disconnect=True,
             risk=_risk(openings, steps),
+            is_temporary=not _outlasts_reboot(openings, steps),
             settle_seconds=15.0,
             # A rule for replies opens all the ports from which a request may have come.
             is_proposed=_are_replies(passable),
@@ -271,12 +273,15 @@ def _unblock(
 
 
 def _risk(openings: list[AcceptRule], steps: list[Step]) -> str:
+    return "" if _outlasts_reboot(openings, steps) else "the rules are lost at the next reboot"
+
+
+def _outlasts_reboot(openings: list[AcceptRule], steps: list[Step]) -> bool:
     written = any(isinstance(step, WriteFile) for step in steps)
-    lasting = written or all(
+    return written or all(
         rule.permanent or (rule.place.rule_manager.tool == "firewalld" and rule.check_command)
         for rule in openings
     )
-    return "" if lasting else "the rules are lost at the next reboot"
 
 
 class _RuleFinder:
